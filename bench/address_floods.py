@@ -24,7 +24,7 @@ FLOODS: dict[str, Callable[[Any], object]] = {
     "small writes": lambda client: client.execute_command("MSET", *range(2_000)),
 }
 # What the machines' journals say, and what it means.
-SIGNS = {'"event":"leader"': "new_leaders", "transfers leadership of term": "handovers_begun", "Entering MASTER STATE": "address_moves",
+SIGNS = {'"event":"leader"': "new_leaders", "transferring leadership in term": "handovers_begun", "Entering MASTER STATE": "address_moves",
          "is DOWN, reason: Layer4": "nodes_taken_out"}
 
 

@@ -26,7 +26,7 @@ from patronus import ROOT, Patronus, find_binary
 from systems import Node
 
 RETENTION = "8MiB"
-BEGINS_AGAIN = "restarts from the state"
+BEGINS_AGAIN = "restarting from the snapshot"
 # The measured clients write what those of `make bench` write, so that their own checkpoints don't hide the transfer.
 KEYS = 10_000
 VALUE_BYTES = 256

@@ -86,7 +86,7 @@ class Clocks(Case):
             said = clock_of(wrong)
             self.assertFalse(said["ok"])
             self.assertTrue(said["tolerated"])
-            self.assertIn("ahead of the cluster's time", said["reason"])
+            self.assertIn("ahead of cluster time", said["reason"])
             self.saw(said["reason"])
 
     def test_a_cluster_that_followed_wrong_clocks_recovers(self) -> None:

@@ -208,7 +208,7 @@ class Databases(Case):
             self.assertEqual(keyed.faults + sites.faults, [])
             cluster.wait_caught_up()
             self.wait_equal(cluster, sites.made)
-            said = [line for node in cluster.nodes for line in node.log_lines() if "set aside as dashboard.db.damaged-" in line]
+            said = [line for node in cluster.nodes for line in node.log_lines() if "quarantined as dashboard.db.damaged-" in line]
             self.assertEqual(len(said), len(times), said)
             self.saw("; ".join(times) + f"; {keyed.written} keyed writes and {sites.made} sites, no failed request")
 

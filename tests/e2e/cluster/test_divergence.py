@@ -34,7 +34,7 @@ class Divergence(Ctl):
         with Writers(cluster.balancer, keyed=False) as writers:
             node.start()
             # Its log keeps that, however slowly this test gets to look.
-            node.wait_logged(f"the state of node {node} differs")
+            node.wait_logged(f"the state of node {node} diverges")
             noticed = time.monotonic()
             wait_for("its directory to be kept", (node.data / "aside-1" / "image.mdb").exists)
             wait_for("it to be ready again", node.is_ready)
@@ -45,7 +45,7 @@ class Divergence(Ctl):
         self.assertEqual(writers.faults, [])
         self.assertEqual(node.list_all("load"), cluster.others(node)[0].list_all("load"))
         history = self.ok(self.ctl(self.operator(cluster), "history"))
-        self.assertIn(f"the state of node {node} differed from the majority's", history)
+        self.assertIn(f"the state of node {node} diverged from the majority", history)
         self.assertEqual(metric(node, "patronus_state_divergences"), 1, history)
         return (f"noticed {noticed - began:.1f} s after its start, ready again {healed - noticed:.1f} s later; "
                 f"{writers.written} writes, none failed")

@@ -114,7 +114,7 @@ class ByName(Case):
             for number, node in enumerate(cluster.nodes, 1):
                 self.settle(node, number, port)
                 node.start()
-            waits = [self._waits_for(node, "does not lead to any node") for node in cluster.nodes]
+            waits = [self._waits_for(node, "could not be resolved") for node in cluster.nodes]
             stranger = Stranger(self.address(98), port)
             self.addCleanup(stranger.close)
             others = [self.address(98), self.address(99)]  # where nobody is, and where somebody else is
@@ -127,7 +127,7 @@ class ByName(Case):
             self.assertGreater(stranger.visits, 0)
             for node in cluster.nodes:
                 self.assertEqual(self.lines(node, "this node itself"), [])
-                self.assertEqual(len(self.lines(node, "does not lead to any node")), 1, "a fault is one line")
+                self.assertEqual(len(self.lines(node, "could not be resolved")), 1, "a fault is one line")
                 self.assertLess(len(self.lines(node, '"event":"names"')), 6)
 
             for node in cluster.nodes:
@@ -162,7 +162,7 @@ class ByName(Case):
                 self.settle(node, number, port)
                 node.start()
             for node in cluster.nodes:  # one that is not up yet counts, after a while, as not there
-                self._waits_for(node, "does not lead to any node")
+                self._waits_for(node, "could not be resolved")
             self.hosts.lead_to(map(self.address, (1, 2, 3, 4)))
             waits = [self._waits_for(node, "4 nodes are present") for node in cluster.nodes]
             holds_for("none is founded", lambda: all(one.status()["cluster_id"] is None for one in cluster.nodes), 1)
@@ -192,9 +192,9 @@ class ByName(Case):
             *first, last = cluster.nodes
             for node in first:
                 node.start()
-            waits = self._waits_for(first[0], "needs all 3 nodes; 2 present")
+            waits = self._waits_for(first[0], "requires all 3 nodes; 2 present")
             silent = wait_for("the reason to be logged", lambda: self.lines(first[0], '"event":"unreached"'))
-            self.assertIn(f"the node at {names[2]}:{port} is not reached: ", silent[0])
+            self.assertIn(f"the node at {names[2]}:{port} is unreachable: ", silent[0])
             self.assertIn("connection refused", silent[0])
             last.start()
             cluster.wait_ready()
@@ -214,11 +214,11 @@ class ByName(Case):
             node = cluster.nodes[0]
             self.settle(node, 1, node.peer_port)
             node.start()
-            waits = self._waits_for(node, "is being looked up")
+            waits = self._waits_for(node, "is being resolved")
             server.settimeout(DEADLINE_SECONDS)
             self.assertIn(b"\x05nodes\x08patronus", server.recv(512))
             looks = holds_for("it answers", node.is_live, 1)
-            self.assertIn("is being looked up", str(node.status()["waits_for"]))
+            self.assertIn("is being resolved", str(node.status()["waits_for"]))
             began = time.monotonic()
             self.assertEqual(node.terminate(), 0)
             seconds = time.monotonic() - began
@@ -243,7 +243,7 @@ class ByName(Case):
             cluster.wait_ready([node])
             starts = len(self.lines(node, '"event":"start"'))
             self.assert_status(cluster.leader().post(f"/api/v1/admin/reinit/{node.name}"), 202)
-            node.wait_logged("set aside as")
+            node.wait_logged("quarantined the data as")
             began = time.monotonic()
             wait_for(f"{node} to start again", lambda: len(self.lines(node, '"event":"start"')) > starts)
             seconds = time.monotonic() - began

@@ -167,7 +167,7 @@ class Founding(Case):
             self.assertFalse(wrong.is_ready())
             for node, before in zip(others, lines):
                 self.assertLess(len(node.log_lines()) - before, 3, node.log_lines()[-10:])
-                self.assertEqual(sum("runs twice" in line for line in node.log_lines()), 1)
+                self.assertEqual(sum("is running twice" in line for line in node.log_lines()), 1)
             self.saw(f"{looks} looks: {self._runs_twice(others[0])}")
 
     @staticmethod

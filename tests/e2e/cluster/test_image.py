@@ -14,7 +14,7 @@ from waiting import wait_for
 
 def held_by_image(node: Node) -> int:
     """What the image held when the node started last, as it said."""
-    said = [found for line in node.log_lines() if (found := re.search(r"holds all up to entry (\d+)", line))]
+    said = [found for line in node.log_lines() if (found := re.search(r"checkpoint at entry (\d+)", line))]
     return int(said[-1][1])
 
 
@@ -60,7 +60,7 @@ class Image(Case):
             cluster.wait_caught_up()
             check_stored(node, writes)
             line = next(line for line in node.log_lines() if "image.mdb" in line)
-            self.assertIn("the state comes from the log, which is whole", line)
+            self.assertIn("rebuilding the state from the log, which is intact", line)
             self.assertTrue((node.data / "aside-1" / "image.mdb").exists())
             self.saw(line)
 

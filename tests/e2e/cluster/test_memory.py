@@ -34,7 +34,7 @@ class Memory(Case):
                 node.start()
             cluster.wait_ready()
             cluster.wait_caught_up()
-            self.assertFalse([line for line in away.log_lines() if "fetches the state" in line])
+            self.assertFalse([line for line in away.log_lines() if "fetching the snapshot" in line])
             self.assertEqual(away.get("bulk", "key").body, bytes([WRITTEN_MIB - 1]) * MIB)
             self.saw(f"{away} has received {WRITTEN_MIB} MiB of log, and no snapshot")
 

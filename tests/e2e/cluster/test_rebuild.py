@@ -15,7 +15,7 @@ from waiting import holds_for, wait_for
 # So that logs are cut and images are needed.
 SETTINGS = {"PATRONUS_CHECKPOINT_INTERVAL": "200ms", "PATRONUS_LOG_RETENTION": "1MiB"}
 NODES = "/api/v1/cluster/nodes"
-WAITS = "its disk was damaged"
+WAITS = "the data directory was corrupt"
 
 
 def zeros(path: Path, first: int = 0) -> None:
@@ -83,7 +83,7 @@ class Rebuild(Case):
             for node in cluster.nodes:
                 check_stored(node, writes)
                 check_bulk(node, written)
-            said = [line for node in cluster.nodes for line in node.log_lines() if "is set aside as" in line]
+            said = [line for node in cluster.nodes for line in node.log_lines() if "quarantined as aside-" in line]
             self.assertEqual(len(said), 2 * 3)
             self.saw(f"{len(DAMAGES)} kinds of damage, each to a follower and to the leader; all {len(writes)} acknowledged "
                      f"writes are on every node; e.g. {said[0]}")
@@ -148,8 +148,8 @@ class Rebuild(Case):
                 file.seek(at)
                 file.write(b"W")
             refused = node.post("/api/v1/snapshots", None)
-            self.assertIn("damaged", self.assert_problem(refused, 503)["detail"])
-            node.wait_logged("is damaged", "rebuilt from memory")
+            self.assertIn("corrupt", self.assert_problem(refused, 503)["detail"])
+            node.wait_logged("is corrupt", "rebuilding it from memory")
             wait_for("the image to be as it should be", lambda: node.post("/api/v1/snapshots", None).status == 201)
             self.assertIn("\npatronus_checkpoint_damage_total 1\n", node.ask("GET", "/metrics").text())
             self.assertEqual(node.get("rotten", "key").body, b"A VALUE THAT WILL ROT")
@@ -254,7 +254,7 @@ class Rebuild(Case):
             zeros_over_the_log(node)
             node.start()
             self.assertEqual(node.wait_ended(), 1)
-            self.assertIn("no other node has what it holds", node.log_lines()[-1])
+            self.assertIn("no other node has this data", node.log_lines()[-1])
             self.assertFalse(list(node.data.glob("aside-*")))
             shutil.rmtree(node.data)
             kept.rename(node.data)

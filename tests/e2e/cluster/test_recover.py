@@ -63,7 +63,7 @@ class Recover(Case):
             cluster.wait_caught_up()
             survivor, *lost = cluster.nodes
             old_id = survivor.status()["cluster_id"]
-            self.assertIn("a majority may still be there", self.assert_exit(self.recover([survivor], "--yes"), CONFLICT))
+            self.assertIn("the cluster may still have a quorum", self.assert_exit(self.recover([survivor], "--yes"), CONFLICT))
             seen = survivor.applied_index()
             for node in lost:
                 node.kill()
@@ -72,7 +72,7 @@ class Recover(Case):
             self.assertIn("token", self.assert_exit(self.recover([survivor], "--yes", secret="ab" * 16 + CLUSTER_SECRET[:32]),
                                                     5))
             looked = self.assert_exit(self.recover([survivor]), OK)
-            self.assertIn("nothing was done", looked)
+            self.assertIn("nothing was changed", looked)
             self.assertEqual(survivor.ask("GET", "/api/v1/cluster/status").json()["cluster_id"], old_id)
 
             said = self.assert_exit(self.recover([survivor], "--yes"), OK)
@@ -133,7 +133,7 @@ class Recover(Case):
             ends = {one["node"]: one["last_index"] for one in found["survivors"]}
             self.assertGreater(ends[ahead.name], ends[behind.name])
             # One that doesn't answer may hold more.
-            self.assertIn("leave out", self.assert_exit(self.recover([behind, leader], "--yes"), 1))
+            self.assertIn("skip the lost nodes", self.assert_exit(self.recover([behind, leader], "--yes"), 1))
             self.assert_exit(self.recover([behind, ahead], "--yes"), OK)
             self.assertEqual(behind.wait_ended(), 1)
             check_bulk(ahead, written)

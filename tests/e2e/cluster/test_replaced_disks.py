@@ -66,7 +66,7 @@ class ReplacedDisks(Case):
             cluster.wait_caught_up([first, second])
             for node in (first, second):
                 check_stored(node, writes)
-            first.wait_logged("goes on without the lost disk")
+            first.wait_logged("is continuing without the lost disk")
 
     def test_status_tells_what_the_next_failure_means(self) -> None:
         with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:

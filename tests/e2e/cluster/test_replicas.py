@@ -104,7 +104,7 @@ class Replicas(Ctl):
             assert cluster.authority is not None
             stranger.environment |= cluster.authority.environment_of(stranger.name)
             cluster.add(stranger)
-            cluster.nodes[0].wait_logged("is a replica with the certificate of a voter")
+            cluster.nodes[0].wait_logged("is a read replica with a voter certificate")
             cluster.wait_ready([first, second])
 
     def test_a_replica_with_the_id_of_a_voter_is_a_finding(self) -> None:
@@ -114,7 +114,7 @@ class Replicas(Ctl):
             replica.environment["PATRONUS_NODE_ID"] = cluster.nodes[1].name
             cluster.add(replica)
             operator, voter = self.operator(cluster), cluster.nodes[0]
-            wait_for("the finding", lambda: "is a replica with the id of the voter" in operator.run(
+            wait_for("the finding", lambda: "is a read replica with the same ID as voter" in operator.run(
                 "doctor", *operator.flags([voter]), PATRONUS_TOKEN=str(voter.token)).stdout)
 
     def test_a_replica_gets_the_whole_state_and_never_slows_the_voters(self) -> None:
@@ -140,7 +140,7 @@ class Replicas(Ctl):
             del pretender.environment["PATRONUS_ROLE"]
             pretender.start()
             self.assertNotEqual(pretender.wait_ended(), 0)
-            self.saw(pretender.wait_logged("is for replicas, which never vote"))
+            self.saw(pretender.wait_logged("is a certificate for replicas, which never vote"))
 
 
 if __name__ == "__main__":

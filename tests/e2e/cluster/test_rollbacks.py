@@ -64,7 +64,7 @@ class Rollbacks(Case):
 
     def recover(self, cluster, command):
         """As it is printed, the command changes nothing."""
-        self.assertIn("nothing was done; with --yes", succeed(cluster, command))
+        self.assertIn("nothing was changed; with --yes", succeed(cluster, command))
         return succeed(cluster, f"{command} --yes")
 
     def test_a_running_witness_prevents_the_loss(self):
@@ -121,7 +121,7 @@ class Rollbacks(Case):
     @staticmethod
     def has_no_leader(node):
         components = node.ask("GET", "/health/ready?verbose").json()["components"]
-        return any(one["reason"].startswith("no leader heard of for") for one in components)
+        return any(one["reason"].startswith("no contact with a leader for") for one in components)
 
 
 if __name__ == "__main__":

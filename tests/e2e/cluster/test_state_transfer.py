@@ -41,7 +41,7 @@ class StateTransfer(Case):
                 writers.wait_for_more(50)
                 writes = writers.finish()
             cluster.wait_caught_up()
-            self.assertEqual(said(away, "restarts from the state"), 1)
+            self.assertEqual(said(away, "restarting from the snapshot"), 1)
             self.assertIsNone(away.process.poll(), "whoever supervises it saw no end")
             self.assertEqual(away.process.pid, process)
             self.assertGreater(metric(away, "patronus_log_first_index"), held)
@@ -63,10 +63,10 @@ class StateTransfer(Case):
                     node.start()
             cluster.wait_ready()
             cluster.wait_caught_up()
-            self.assertEqual(said(away, "restarts from the state"), 1)
+            self.assertEqual(said(away, "restarting from the snapshot"), 1)
             check_bulk(away, written)
             self.saw(f"{away} was away from entry {held} on and began again from the state: "
-                     f"{next(line for line in away.log_lines() if 'fetches the state' in line)}")
+                     f"{next(line for line in away.log_lines() if 'fetching the snapshot' in line)}")
 
     def test_a_new_node_is_given_the_state(self) -> None:
         with Cluster(settings=SETTINGS).start() as cluster:
@@ -80,7 +80,7 @@ class StateTransfer(Case):
                 one["id"] == new.name and one["standing"] == "voter" for one in
                 cluster.nodes[0].ask("GET", NODES).json()["nodes"]))
             cluster.wait_ready()
-            self.assertEqual(said(new, "restarts from the state"), 1)
+            self.assertEqual(said(new, "restarting from the snapshot"), 1)
             check_bulk(new, written)
 
     def test_power_that_fails_on_the_way_costs_nothing(self) -> None:
@@ -97,15 +97,15 @@ class StateTransfer(Case):
                 self._wait_cut(others, held)
                 away.start()
                 # Each time a little later on the way: while it fetches, while it installs, after that.
-                wait_for("it to fetch", lambda: said(away, "fetches the state") > installed or said(away, "begins again"))
+                wait_for("it to fetch", lambda: said(away, "fetching the snapshot") > installed or said(away, "begins again"))
                 time.sleep(0.03 * turn)
                 away.kill()
                 away.start()
-                installed = said(away, "fetches the state")
+                installed = said(away, "fetching the snapshot")
                 cluster.wait_ready()
             cluster.wait_caught_up()
             check_bulk(away, written)
-            self.saw(f"killed eight times on the way; the state was fetched {said(away, 'fetches the state')} times and "
+            self.saw(f"killed eight times on the way; the state was fetched {said(away, 'fetching the snapshot')} times and "
                      f"begun from {said(away, 'begins again')} times")
 
     def test_the_next_leader_gives_what_the_last_could_not(self) -> None:
@@ -118,7 +118,7 @@ class StateTransfer(Case):
             self._wait_cut(others, held)
             leader = cluster.leader(others)
             away.start()
-            wait_for("it to fetch", lambda: said(away, "fetches the state") > 0)
+            wait_for("it to fetch", lambda: said(away, "fetching the snapshot") > 0)
             leader.kill()
             wait_for(f"{away} to be ready", away.is_ready)
             check_bulk(away, {key: written[key] for key in list(written)[::20]})

@@ -68,7 +68,7 @@ class Import(Case):
         self.addCleanup(writer.kill)
         wait_for("a client to write", lambda: theirs.ask("range", {"key": b"/registry/busy", "range_end": b"/registry/busz"}).get("count"))
         wait_for("an import to meet a write",
-                 lambda: "etcd has changed during the copy" in self.cluster.ctl("etcd", "import", address, "--prefix", "/").stderr)
+                 lambda: "etcd changed during the copy" in self.cluster.ctl("etcd", "import", address, "--prefix", "/").stderr)
         self.saw("20,003 keys and 3 leases; a repetition, a conflict, a value that is too large, and a client that still writes")
 
     def test_a_lock_keeps_its_holder(self) -> None:
@@ -101,7 +101,7 @@ class Import(Case):
         self.assertEqual(self._import(OK, address, *files)[0]["verified"], 1)
         self.assertIn("use https://", self._import(ERROR, address)[1])
         self.assertIn("--etcd-cert", self._import(ERROR, address, "--etcd-ca", ca)[1])
-        self.assertIn("ENDPOINT is an address", self._import(USAGE, "ftp://a")[1])
+        self.assertIn("invalid ENDPOINT: expected an address", self._import(USAGE, "ftp://a")[1])
         self.assertIn("check the port", self._import(ERROR, self.cluster.nodes[0].address)[1])
         etcdctl("user", "add", "root:se:cret")
         etcdctl("auth", "enable")

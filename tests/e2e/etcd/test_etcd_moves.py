@@ -105,7 +105,7 @@ class Moves(Case):
         report = self._move(ERROR, "import", "--app", "shop", "--check")[0]
         self.assertEqual((codes(report, "problem"), codes(report, "warning")), ({"exists", "quota", "not_copied"}, {"extra"}))
         self.assertEqual(self._move(OK, "import", "--app", "shop", "--check", "--mirror", "--prefix", "a/")[0]["keys"], 1)
-        self.assertIn("refuses to delete", self._move(ERROR, "import", "--app", "shop", "--mirror", "--prefix", "b/")[1])
+        self.assertIn("will not delete", self._move(ERROR, "import", "--app", "shop", "--mirror", "--prefix", "b/")[1])
         self.assertEqual(contents(ours), before)
 
         self.assertEqual(kinds(self._move(CONFLICT, "import", "--app", "shop", "--replace", "--prefix", "a/")[0]), [("extra", "a/done")])
@@ -115,7 +115,7 @@ class Moves(Case):
     def test_everything_leaves_or_is_reported(self) -> None:
         self._start("--max-txn-ops=16", "--max-request-bytes=200000")
         ours = self._application("shop")
-        self.assertIn("doesn't exist", self._move(ERROR, "export", "--namespace", "shpo")[1])
+        self.assertIn("does not exist", self._move(ERROR, "export", "--namespace", "shpo")[1])
         queue = [b"job/%x" % lease for lease in (30, 10, 20)]
         for lease in (30, 10, 20, 40):
             ours.ask("grant", {"ID": lease, "TTL": 600})
@@ -134,7 +134,7 @@ class Moves(Case):
         report = self._move(ERROR, "export", "--app", "shop", "--mirror")[0]
         self.assertEqual(sorted(kinds(report)), [("not_copied", "hash"), ("not_copied", "large")])
         self.assertEqual([report[name] for name in ("verified", "deleted", "leases")], [105, 40, 4])
-        self.assertRegex("\n".join(report["restart"]), r"(?s)watches keys.*a lock .*3 keys.*still connected.*127\.0\.0\.1")
+        self.assertRegex("\n".join(report["restart"]), r"(?s)watch keys.*a lock, .*3 keys.*still connected.*127\.0\.0\.1")
         copied, original = contents(self.theirs), contents(ours)
         self.assertAlmostEqual(self.theirs.ask("lease", {"ID": copied.pop(b"expiring")[1]})["grantedTTL"], 450, delta=50)
         self.assertEqual(copied.pop(b"bits"), (bytes(9_999) + b"\x80", 0))
@@ -168,9 +168,9 @@ class Moves(Case):
             done = operator.run(*operator.flags(self.cluster.running()), "etcd", "import", self.address, "--namespace", name,
                                 PATRONUS_TOKEN=token)
             self.assertEqual(done.returncode, OK, done.stderr)
-            self.assertIn("restart every client that watches", done.stdout)
+            self.assertIn("restart all clients that watch", done.stdout)
             self.assertIn("revisions were not raised", done.stderr)
-            self.assertEqual("another application uses the ids of 1 lease" in done.stderr, name == "blog", done.stderr)
+            self.assertEqual("another application uses the IDs of 1 lease" in done.stderr, name == "blog", done.stderr)
         self.assertEqual(self._client(self.cluster.etcd_port, tokens["shop"]).ask("renew", {"ID": 7})["TTL"], 600)
 
         for node in self.cluster.nodes:

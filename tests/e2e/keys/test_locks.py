@@ -140,7 +140,7 @@ class Commands(Ctl):
                 for node in cluster.nodes:
                     node.resume()
             self.assertEqual(run.returncode, 3, errors)
-            self.assertIn("is free when its lease ends, within 5s", errors)
+            self.assertIn("will be released when its lease expires, within 5s", errors)
             self.saw(f"it ended {took:.1f} s after its command")
             cluster.wait_ready()
 
@@ -156,7 +156,7 @@ class Commands(Ctl):
                     node.resume()
                 errors = run.communicate(timeout=30)[1]
             self.assertEqual(run.returncode, CONFLICT, errors)
-            self.assertIn("can't be renewed; ending the command", errors)
+            self.assertIn("could not be renewed; terminating the command", errors)
             cluster.wait_ready()
 
 

@@ -51,7 +51,7 @@ class Doctor(Ctl):
 
             told = run("doctor", "--production")
             self.assertEqual(told.returncode, DEGRADED, told.stderr)
-            self.assertRegex(told.stdout, r"\[ \] backups: there is no backup\n +\S*patronusctl .*backup set ")
+            self.assertRegex(told.stdout, r"\[ \] backups: no backups are configured\n +\S*patronusctl .*backup set ")
             self.assertEqual(done(), {"nodes", "failover"})
             (cluster.directory / "backups").mkdir()
             self.ok(run("backup", "set", f"file://{cluster.directory}/backups"))
@@ -67,8 +67,8 @@ class Doctor(Ctl):
             logged_in = {"PATRONUS_TOKEN": str(cluster.nodes[0].token)}
             node = cluster.followers()[0]
             told = self.ok(me.run("doctor", *me.flags(), **logged_in))
-            self.assertRegex(told, r"(?s)- no backup is configured.*\nnothing is wrong\n\Z")
-            self.assertNotIn("all is well", told)
+            self.assertRegex(told, r"(?s)- no backups are configured.*\nno problems found\n\Z")
+            self.assertNotIn("all checks passed", told)
             self.assertIn("not logged in", self.ok(me.run("doctor", *me.flags())))
             # A script must notice that its login has ended.
             self.ok(me.run("doctor", *me.flags(), PATRONUS_TOKEN="ended"), NOT_ALLOWED)
@@ -118,14 +118,14 @@ class Doctor(Ctl):
         """With these timeouts, a command that waited would not end before the test's deadline."""
         with Cluster(election_timeout=SHORT_TIMEOUT, settings=ENDLESS_REQUESTS).start() as cluster:
             me = self.lose_quorum_and_token(cluster)
-            self.assertIn("nobody can write", self.ok(me.run("status", "--timeout", "10m"), NO_QUORUM))
+            self.assertIn("writes are unavailable", self.ok(me.run("status", "--timeout", "10m"), NO_QUORUM))
 
     def test_an_outage_is_told_as_what_it_is(self) -> None:
         """Not as a token that has expired, and not after a minute."""
         with Cluster(election_timeout=SHORT_TIMEOUT, settings=IMPATIENT).start() as cluster:
             me = self.lose_quorum_and_token(cluster)
-            self.assertIn("nobody can write", self.ok(me.run("status"), NO_QUORUM))
-            self.assertIn("nobody can write", self.ok(me.run("doctor"), NO_QUORUM))
+            self.assertIn("writes are unavailable", self.ok(me.run("status"), NO_QUORUM))
+            self.assertIn("writes are unavailable", self.ok(me.run("doctor"), NO_QUORUM))
             done = me.run("state", "put", "ops", "k", "v")
             self.ok(done, NO_QUORUM)
             self.assertNotIn("token", done.stderr)
@@ -141,7 +141,7 @@ class Doctor(Ctl):
             cluster.leader(cluster.others(lost))
             # It is the only endpoint that is known, and names the others.
             wait_for("the others to be found", lambda: me.run("status").returncode == DEGRADED)
-            self.assertIn("writes are served", me.run("status").stdout)
+            self.assertIn("writes are available", me.run("status").stdout)
             everywhere = me.flags([lost, *cluster.others(lost)])
             self.ok(me.run("state", "put", "ops", "k", "v", *everywhere, PATRONUS_TOKEN=str(lost.token)))
             self.ok(me.run("state", "put", "ops", "k", "w"))

@@ -135,8 +135,8 @@ class Findings(Ctl):
             found = seen.wait("no_quorum")
             self.assertTrue(found["last_resort"], found)
             self.assertEqual(seen.me.run("doctor").returncode, NO_QUORUM)
-            wait_for("it to be sure that no leader is left", lambda: "nothing was done" in seen.paste(found, codes=(OK, CONFLICT)))
-            self.assertIn("leads cluster", seen.paste(found, added="--yes"))
+            wait_for("it to be sure that no leader is left", lambda: "nothing was changed" in seen.paste(found, codes=(OK, CONFLICT)))
+            self.assertIn("is now the leader of cluster", seen.paste(found, added="--yes"))
             seen.wait_gone("no_quorum")
             seen.wait("one_voter")
             for node in lost:
@@ -158,7 +158,7 @@ class Findings(Ctl):
             seen = Examined(self, cluster)
 
             clock.set("+100")
-            self.assertRegex(seen.wait("clock", first)["text"], r"clock is \d+ s ahead of the cluster's time")
+            self.assertRegex(seen.wait("clock", first)["text"], r"clock is \d+ s ahead of cluster time")
             clock.set("+0")
             seen.wait_gone("clock", first)
 
@@ -177,7 +177,7 @@ class Findings(Ctl):
             twin.environment |= {"PATRONUS_NODE_ID": third.name, "PATRONUS_PEERS": third.environment["PATRONUS_PEERS"]}
             twin.start()
             stack.callback(lambda: twin.kill() if twin.alive() else None)
-            self.assertIn(f"{third} runs twice", seen.wait("same_id")["text"])
+            self.assertIn(f"{third} is running twice", seen.wait("same_id")["text"])
             twin.kill()
 
             # The same program, but for its version. Always the development build: in an optimised one that isn't a string.

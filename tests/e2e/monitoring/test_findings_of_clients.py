@@ -84,8 +84,8 @@ class Findings(Ctl):
         self.assertEqual(program.write_until_refused(), {200, 429})
         found = seen.wait("keyed_writes_refused")
         user = login["user"]["id"]
-        self.assertIn(f"writes of user {user} ", found["text"])
-        self.assertIn(" user list` shows who it is", found["remedy"])
+        self.assertIn(f"writes by user {user} ", found["text"])
+        self.assertIn(" user list` to identify the user", found["remedy"])
         listed = self.ok(seen.me.run("user", "list")).splitlines()
         self.assertTrue(any(user in line and PROGRAM in line for line in listed), listed)
         # Another user still has room.
@@ -97,9 +97,9 @@ class Findings(Ctl):
             for _ in range(SOCKETS):
                 sockets.enter_context(socket.create_connection(("127.0.0.1", node.port), 10))
             found = seen.wait("impaired", node)
-            self.assertIn("its component clients fails", found["text"])
-            self.assertIn("LimitNOFILE=); most is held by a client at 127.0.0.1", found["text"])
-            self.assertIn("raise the limit", found["remedy"])
+            self.assertIn("its clients component is failing", found["text"])
+            self.assertIn("LimitNOFILE=); the largest consumer is an unauthenticated client at 127.0.0.1", found["text"])
+            self.assertIn("raise the reported limit", found["remedy"])
         seen.wait_gone("impaired", node)
 
     def wait_for_a_vote(self, seen: Examined) -> None:
@@ -115,7 +115,7 @@ class Findings(Ctl):
         # It gets its vote only after it has kept up for a while. Frozen before that, it stays without one.
         wait_for("it to be a member", is_learner)
         node.pause()
-        self.assertIn("wait until it has a vote", seen.wait("no_vote", node)["remedy"])
+        self.assertIn("wait until it becomes a voter", seen.wait("no_vote", node)["remedy"])
         node.resume()
         seen.wait_gone("no_vote", node)
         self.ok(seen.me.run("node", "remove", node.name))

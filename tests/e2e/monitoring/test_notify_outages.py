@@ -27,7 +27,7 @@ class Outages(Ctl):
             receiver.status = 200
             lost = receiver.wait_webhook("no_quorum", "firing")
             self.assertEqual(lost["severity"], "critical")
-            self.assertIn(f"node {second.name} has no leader", lost["message"])
+            self.assertIn(f"node {second.name} has lost quorum", lost["message"])
             self.assertEqual(receiver.webhooks("silent", "firing"), [])
 
             # No node of the next majority knows that the outage was reported.

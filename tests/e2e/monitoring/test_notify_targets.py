@@ -74,7 +74,7 @@ class Targets(Ctl):
         self.ok(self.ctl("notify", "pause", "soon"), USAGE)
         self.assertIn("would remove", self.ok(self.ctl("notify", "remove", "ops", "--dry-run")))
         self.ok(self.ctl("notify", "remove", "ops", "--yes"))
-        self.assertIn("there is no target", self.ok(self.ctl("notify", "list")))
+        self.assertIn("no notification targets are configured", self.ok(self.ctl("notify", "list")))
 
     def test_mail_goes_by_starttls_or_smtps_with_a_login(self) -> None:
         self.start()
@@ -90,7 +90,7 @@ class Targets(Ctl):
                                 "--to", "a@example.org, b@example.org", "--secret-file", "-", "--test", *more, stdin=password)
             self.assertIn("--target-ca", add("-untrusted", b"pass word\n").stderr)
             self.assertEqual(server.passwords, [])
-            self.assertIn("refused the user or the password", add("-wrong", b"other\n", *trust).stderr)
+            self.assertIn("rejected the username or password", add("-wrong", b"other\n", *trust).stderr)
             self.ok(add("", b"pass word\n", *trust))
             (recipients, mail), = server.mails
             self.assertEqual((recipients, mail["From"]), (["a@example.org", "b@example.org"], "Patronus <me@example.org>"))
@@ -126,7 +126,7 @@ class Targets(Ctl):
         new = self.ok(self.user.run("secret", "new"))
         secret.write_text(secret.read_text() + new)
         node.signal(signal.SIGHUP)
-        node.wait_logged("the fingerprints of this node's cluster secrets")
+        node.wait_logged("cluster secret fingerprints on this node")
         self.ok(self.ctl("secret", "switch"))
         self.ok(self.ctl("secret", "retire", "--yes"))
         snapshot = self.user.home / "snapshot"

@@ -232,7 +232,7 @@ class Failing(Case):
         with Cluster() as cluster:
             first = cluster.nodes[0]
             first.start()
-            first.wait_logged('"event":"unready"', "creating a cluster needs all 3 nodes")
+            first.wait_logged('"event":"unready"', "creating a cluster requires all 3 nodes")
             for node in cluster.nodes[1:]:
                 node.start()
             for node in cluster.nodes:

@@ -42,7 +42,7 @@ FILES = {"text": "correct horse battery staple\n", "batch": '{"then": [{"op": "g
 OTHERS = ("backup drill", "backup run", "balancer certificate set",
           "balancer renew", "balancer run", "balancer setup", "bench", "completion", "config validate", "etcd", "export", "kubernetes",
           "logout", "node fork", "node renew", "probe-responder", "redis", "render litestream", "secret new", "setup", "site agent ",
-          "site join", "site leave", "site status", "snapshot restore", "snapshot status", "tls")
+          "site join", "site leave", "site status", "snapshot restore", "snapshot status", "tls", "version")
 
 
 def commands() -> list[str]:

@@ -44,8 +44,8 @@ class Outage(Ctl):
                 for node in (first, second):
                     self.assertIn(f"node {node} is down", told)
                 self.assertNotIn("not logged in", told)
-                self.assertEqual(self.ok(run("node", "list")).count("not heard"), 2)
-                self.assertEqual(self.ok(run("status"), NO_QUORUM).count("not heard"), 2)
+                self.assertEqual(self.ok(run("node", "list")).count("unreachable"), 2)
+                self.assertEqual(self.ok(run("status"), NO_QUORUM).count("unreachable"), 2)
                 self.assertIn("start", self.ok(run("history")))
             self.assertIn("--cluster-secret-file", self.ok(stranger.run("doctor", *there), NO_QUORUM))
             refused = stranger.run("history", *there)
@@ -62,7 +62,7 @@ class Outage(Ctl):
             for node in cluster.nodes[1:]:
                 node.start()
             told = wait_for("both empty disks to be seen", lambda: (
-                text := me.run("doctor").stdout).count("has another data directory") == 2 and text)
+                text := me.run("doctor").stdout).count("is using a different data directory") == 2 and text)
             self.assertIn("node recover", told)
             self.assertNotIn("wait a few seconds", told)
             self.assertNotIn("node remove", told)

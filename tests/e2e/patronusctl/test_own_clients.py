@@ -120,9 +120,9 @@ class Failing(Ctl):
             self.assert_status(node.ask("DELETE", f"/api/v1/leases/{lease}"), 204)
             restore = ["snapshot", "restore", "-", "--into-cluster", "--keep-sessions", *there]
             plan = self.ok(me.run(*restore, "--dry-run", stdin=saved.stdout, **settings))
-            self.assertIn("keys with a lease return only if it still lives; the snapshot has 1", plan)
+            self.assertIn("leased keys are restored only if their lease is still active; leased keys in the snapshot: 1", plan)
             told = self.ok(me.run(*restore, "--yes", stdin=saved.stdout, **settings))
-            self.assertEqual(told.count("1 key whose lease has ended (1 in app)"), 2, told)
+            self.assertEqual(told.count("1 key with an expired or revoked lease (1 in app)"), 2, told)
             self.assert_status(node.get("app", "leased"), 404)
             self.assertLessEqual(node.ask("GET", "/api/v1/state/redis/sess:1?meta=1").json()["ttl_seconds"], 86_400)
             self.assert_status(node.get("app", "large"), 200)

@@ -59,7 +59,7 @@ class Tls(Case):
         self.assertIs(self.shown("ca.crt")["is_authority"], True)
         before = {path.name: path.read_bytes() for path in self.directory.iterdir()}
         line = self.tls("init", code=ERROR).stderr
-        self.assertIn("not overwritten", line)
+        self.assertIn("refusing to overwrite", line)
         self.assertEqual({path.name: path.read_bytes() for path in self.directory.iterdir()}, before)
         self.saw(line.strip()[-60:])
 
@@ -211,7 +211,8 @@ class Tls(Case):
         both = json.loads(self.ctl("tls", "show", *files, "-o", "json", code=DEGRADED).stdout)
         self.assertEqual(both["certificates"][0]["status"], "revoked")
         table = self.ctl("tls", "show", *files, code=DEGRADED).stdout
-        for word in ("revokes for", "number", "next due", str(both["certificates"][0]["serial"])):
+        self.assertEqual(table.count("issuer"), 2, table)
+        for word in ("number", "next update", str(both["certificates"][0]["serial"])):
             self.assertIn(word, table)
         self.saw("a certificate beside its list is shown as revoked, exit code 3")
 
@@ -226,14 +227,14 @@ class Tls(Case):
         self.assertEqual(self.shown_list()["number"], 4)
         # Where there is none, one is begun, and that is said.
         (self.directory / "ca.crl").unlink()
-        self.assertIn("begun that revokes nothing", self.tls("crl").stderr)
+        self.assertIn("a new, empty revocation list is used", self.tls("crl").stderr)
         self.assertEqual(self.shown_list()["revoked"], [])
         # What is not its own is never signed as if it were.
         other = self.directory.with_name("other")
         self.ctl("tls", "init", "--dir", str(other))
         (self.directory / "ca.crl").write_bytes((other / "ca.crl").read_bytes())
         line = self.tls("crl", code=ERROR).stderr
-        self.assertIn("not signed by the authority", line)
+        self.assertIn("not signed by the CA", line)
         self.saw(line.strip()[-80:])
 
     def test_what_can_not_be_revoked(self) -> None:
@@ -242,11 +243,11 @@ class Tls(Case):
         for name in ("nobody", "12:34", "0" * 31, "../x"):
             with self.subTest(name):
                 line = self.tls("revoke", name, code=ERROR).stderr
-        self.assertIn("can't revoke itself", self.tls("revoke", "ca", code=ERROR).stderr)
+        self.assertIn("is a CA certificate and cannot be revoked", self.tls("revoke", "ca", code=ERROR).stderr)
         other = self.directory.with_name("other")
         self.ctl("tls", "init", "--dir", str(other))
         self.ctl("tls", "issue", "--dir", str(other), "--node", "n1")
-        self.assertIn("another authority", self.tls("revoke", str(other / "n1.crt"), code=ERROR).stderr)
+        self.assertIn("a different CA", self.tls("revoke", str(other / "n1.crt"), code=ERROR).stderr)
         self.tls("revoke", code=USAGE)
         self.tls("crl", "--days", "-1", code=USAGE)
         self.assertEqual(self.shown_list()["number"], 1)
@@ -281,7 +282,7 @@ class Tls(Case):
         self.tls("init")
         self.assertIn("warning", self.tls("issue", "--node", "long", "--days", "399").stderr)
         self.assertEqual(self.tls("issue", "--node", "right", "--days", "398").stderr, "")
-        self.assertIn("ends with its authority", self.tls("issue", "--node", "longest", "--days", "9999").stderr)
+        self.assertIn("will expire together with its CA", self.tls("issue", "--node", "longest", "--days", "9999").stderr)
         self.saw("398 days are silent, 399 a warning")
 
     def test_wrong_usage(self) -> None:
@@ -339,8 +340,8 @@ class CommandLine(Case):
 
     def test_what_is_wrong_is_told_with_what_would_be_right(self) -> None:
         for arguments, told in ((["statsu"], "did you mean status?"), (["node", "drian", "a"], "did you mean drain?"),
-                                (["leader"], "use one of show, transfer"), (["leader", "xyzzy"], "use one of show, transfer"),
-                                (["-o", "yaml", "status"], "use table or json"), (["node", "drain"], "NODE is required")):
+                                (["leader"], "expected one of show, transfer"), (["leader", "xyzzy"], "expected one of show, transfer"),
+                                (["-o", "yaml", "status"], "expected table or json"), (["node", "drain"], "NODE is required")):
             done = run_ctl(*arguments)
             self.assertEqual(done.returncode, USAGE, arguments)
             self.assertRegex(done.stderr, r"\Apatronusctl: .+\n\Z")
@@ -378,7 +379,7 @@ class CommandLine(Case):
                 os.environ.pop("PATRONUS_PASSWORD", None)
                 os.execv(str(patronusctl()), ["patronusctl", "login", "--email", "me@example.org"])
             shown = b""
-            while b"password of" not in shown:
+            while b"password for" not in shown:
                 shown += os.read(terminal, 1024)
             echoes = lambda: bool(termios.tcgetattr(terminal)[3] & termios.ECHO)
             self.assertFalse(echoes(), "what is typed is not shown")

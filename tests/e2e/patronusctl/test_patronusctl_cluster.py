@@ -46,7 +46,7 @@ class Commands(Ctl):
             self.saw("logged in, wrote, moved leadership, drained, made a user, refreshed, logged out")
 
     def state(self, me: Operator) -> None:
-        self.assertIn("made at revision", self.ok(me.run("state", "put", "ops", "k", "one")))
+        self.assertIn("created k (revision", self.ok(me.run("state", "put", "ops", "k", "one")))
         self.assertEqual(self.ok(me.run("state", "get", "ops", "k")), "one")
         put = self.shown(me.run("state", "put", "ops", "k", "--file", "-", "-o", "json", stdin=b"two\0\xff"))
         self.assertEqual(put["version"], 2)
@@ -60,13 +60,14 @@ class Commands(Ctl):
         self.assertEqual([item["key"] for item in listed], ["a/b c", "k"])
         self.assertIn("would delete", self.ok(me.run("state", "delete", "ops", "k", "--dry-run")))
         self.ok(me.run("state", "delete", "ops", "k"))
-        self.assertIn("no key", me.run("state", "get", "ops", "k").stderr)
+        self.assertIn("key 'k' not found", me.run("state", "get", "ops", "k").stderr)
         self.batches(me)
 
     def batches(self, me: Operator) -> None:
         is_new = {"key": "b", "target": "exists", "op": "=", "value": False}
         batch = {"compare": [is_new], "then": [{"op": "put", "key": "b", "value": "1"}]}
-        self.assertRegex(self.ok(me.run("state", "batch", "ops", json.dumps(batch))), r"put +b +revision \d+\ndone at revision \d+")
+        self.assertRegex(self.ok(me.run("state", "batch", "ops", json.dumps(batch))),
+                         r"put +b +revision \d+\napplied the batch \(revision \d+\)")
         self.ok(me.run("state", "batch", "ops", json.dumps(batch)), CONFLICT)
         batch["else"] = [{"op": "get", "key": "b"}, {"op": "delete", "key": "b"}]
         sent = json.dumps(batch).encode()
@@ -109,8 +110,8 @@ class Commands(Ctl):
         status = self.shown(me.run("status", "-o", "json"))
         self.assertEqual((status["leader"], len(status["nodes"])), (cluster.leader().name, 3))
         table = self.ok(me.run("status"))
-        self.assertIn("the cluster is healthy: writes are served, and 1 node may fail", table)
-        self.assertEqual(table.count("writes go on"), 3)
+        self.assertIn("the cluster is healthy: it accepts writes and tolerates 1 node failure", table)
+        self.assertEqual(table.count("writes continue"), 3)
         self.assertIn("CAUSE", self.ok(me.run("history")))
         self.assertEqual(self.shown(me.run("leader", "show", "-o", "json"))["leader"], cluster.leader().name)
         self.assertEqual(len(self.ok(me.run("node", "list")).splitlines()), 4)
@@ -118,17 +119,17 @@ class Commands(Ctl):
     def moves(self, me: Operator, cluster: Cluster) -> None:
         old = cluster.leader()
         target = cluster.others(old)[1]
-        self.assertIn("would have", self.ok(me.run("leader", "transfer", "--to", target.name, "--dry-run")))
+        self.assertIn("would transfer leadership", self.ok(me.run("leader", "transfer", "--to", target.name, "--dry-run")))
         self.assertEqual(cluster.leader(), old)
         told = self.ok(me.run("leader", "transfer", "--to", target.name))
-        self.assertIn(f"node {target.name} leads term", told)
+        self.assertRegex(told, rf"transferred leadership from {old.name} to {target.name} in \d+ ms \(term \d+\)")
         self.assertIn("before: leader " + old.name, told)
         self.assertIn("after: leader " + target.name, told)
         self.ok(me.run("leader", "transfer", "--to", target.name), CONFLICT)
         self.ok(me.run("leader", "transfer", "--to", "n9"), ERROR)
         moved = self.shown(me.run("leader", "force-election", "-o", "json"))
         self.assertEqual(moved["old_leader"], target.name)
-        self.assertIn("drains", self.ok(me.run("node", "drain", target.name)))
+        self.assertIn("is draining", self.ok(me.run("node", "drain", target.name)))
         self.assertEqual(target.ask("GET", "/health/ready").status, 404)
         wait_for("the leader to know", lambda: me.run("status").returncode == DEGRADED)
         self.ok(me.run("leader", "transfer", "--to", target.name), CONFLICT)
@@ -150,7 +151,7 @@ class Commands(Ctl):
             return {key["kid"] for key in json.loads(self.ok(me.run("api", "GET", "/.well-known/jwks.json")))["keys"]}
 
         before = keys()
-        self.assertIn("a new key", self.ok(me.run("key", "rotate")))
+        self.assertIn("rotated the signing key", self.ok(me.run("key", "rotate")))
         self.assertEqual(self.shown(me.run("key", "rotate", "-o", "json")), {"rotated": True})
         wait_for("two new keys", lambda: len(keys() - before) == 2)
         session = json.loads(eye.session.read_text())["session_id"]
@@ -158,7 +159,7 @@ class Commands(Ctl):
         self.ok(eye.run("session", "list"), NOT_ALLOWED)
         self.assertIn("eye@example.org", self.ok(me.run("user", "list")))
         self.ok(me.run("user", "remove", user))
-        self.assertIn("this one", self.ok(me.run("session", "list")))
+        self.assertIn("current", self.ok(me.run("session", "list")))
         self.ok(me.run("session", "revoke"), USAGE)
 
     def users(self, me: Operator) -> None:
@@ -174,7 +175,7 @@ class Commands(Ctl):
         self.assertEqual(self.shown(me.run("user", "role", email, "operator", "-o", "json"))["role"], "operator")
         self.ok(other.run("state", "put", "ops", "theirs", "v"))
         self.ok(me.run("user", "password", user, PATRONUS_PASSWORD="short"), ERROR)
-        self.assertIn("sessions have ended", self.ok(me.run("user", "password", email.upper(), PATRONUS_PASSWORD=new)))
+        self.assertIn("sessions were revoked", self.ok(me.run("user", "password", email.upper(), PATRONUS_PASSWORD=new)))
         self.ok(other.run("state", "list", "ops"), NOT_ALLOWED)
         log_in(new, OK)
         self.ok(me.run("user", "disable", user))
@@ -279,7 +280,7 @@ class Commands(Ctl):
             with Cluster(size=1, prefix="other").start() as other:
                 stranger = Operator(other, me.home)
                 self.ok(stranger.run("node", "list", *stranger.flags()), NOT_ALLOWED)
-                self.assertIn("this needs a login", stranger.run("node", "list", *stranger.flags()).stderr)
+                self.assertIn("login required", stranger.run("node", "list", *stranger.flags()).stderr)
             nobody = self.ok(me.run("status", "--endpoint", "http://127.0.0.1:1", "--timeout", "2s"), ERROR)
             self.assertEqual(nobody, "")
             for wrong in (("--endpoint", "http://example.org:80"), ("--endpoint", "ftp://a:1"), ("--timeout", "soon"),

@@ -44,19 +44,19 @@ class Slips(SharedClusterCase):
     def test_settings_that_delete_keys(self) -> None:
         for number in range(10):
             self.assert_status(self.cluster.nodes[0].put("cache", str(number), b"x" * 1_000_000), 201)
-        self.assert_asks("namespace set cache --history 256", "shorten the history")
+        self.assert_asks("namespace set cache --history 256", "truncate the history")
         self.assertNotIn("warning", self.said("namespace set cache --eviction expiring --private"))
-        self.assert_asks("config set quota_bytes 16MiB", "delete keys until the 10 keys of the namespace cache")
+        self.assert_asks("config set quota_bytes 16MiB", "evict keys until the 10 keys in namespace cache")
         self.assertNotIn("warning", self.said("config rollback"))
-        self.assert_asks("config rollback", "fit into 8")
+        self.assert_asks("config rollback", "fit within 8")
         self.said("config unset quota_bytes")
-        self.assert_asks("namespace set cache --quota 256 --eviction oldest", "fit into 256")
+        self.assert_asks("namespace set cache --quota 256 --eviction oldest", "fit within 256")
         self.assert_asks("namespace set cache --public", "to all viewers")
 
     def test_files_that_replace_data(self) -> None:
         self.said("state put shop k old", "state export shop shop.json", "state put shop k new")
-        self.assert_asks("state import shop shop.json", "replace 1 of the values")
-        self.assert_asks("state export shpo shop.json", "by an empty export")
+        self.assert_asks("state import shop shop.json", "overwrite 1 value")
+        self.assert_asks("state export shpo shop.json", "with an empty export")
         self.said("site add a --endpoint 127.0.0.1:1,fiber,2 --tags x", "site add b", "site set a --tags ''",
                   "policy add voice --source a --destination b")
         (self.cluster.directory / "sites.csv").write_text("name,address,interface_type\na,127.0.0.1:2,lte\n")
@@ -65,20 +65,20 @@ class Slips(SharedClusterCase):
 
     def test_access_that_widens_or_stays(self) -> None:
         self.said("namespace set team-2 --private", "namespace grant team-2 --group ops --access write")
-        self.assertIn("has a grant to write the namespace team-2", self.said("group add ops"))
+        self.assertIn("has write access to namespace team-2", self.said("group add ops"))
         made = self.said("token add app --role operator --redis team")
-        self.assertIn("team-2 exists already", made)
+        self.assertIn("team-2 already exists", made)
         self.assertIn("token app", self.said("namespace show team-2"))
-        self.assertIn("keeps the rights of its role operator", self.said("namespace grant team-2 --token app"))
-        self.assert_asks("namespace remove team-2", "all viewers can read")
-        self.assert_asks("token revoke -- " + made.split()[-1], "revoke the token app")
+        self.assertIn("keeps the permissions of its operator role", self.said("namespace grant team-2 --token app"))
+        self.assert_asks("namespace remove team-2", "readable by all viewers")
+        self.assertIn("warning: this will revoke token app", self.said("token revoke -- " + made.split()[-1]))
         self.said("sso set --issuer https://a.example --client-id c --no-client-secret --admit-all")
         self.assert_asks("sso set --issuer https://b.example --no-client-secret", "admit-all")
         for line in ("sso set --copy-group b", "sso unset copy-group"):
             self.said("sso set --copy-group staff=a")
-            self.assert_asks(line, "out of these groups: a")
+            self.assert_asks(line, "from these groups: a")
         self.said("config set second_factor_roles member,viewer")
-        self.assert_asks("config set second_factor_roles member", "role viewer do without a second factor")
+        self.assert_asks("config set second_factor_roles member", "stop requiring a second factor for users with the role viewer")
 
     def test_a_watch_ends_with_its_output(self) -> None:
         revision = self.cluster.nodes[0].put("watched", "k", b"v").json()["mod_revision"]

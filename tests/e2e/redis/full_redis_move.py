@@ -148,7 +148,7 @@ class Servers(MoveCase):
             self.assertEqual([one["kind"] for one in self.move(6, "import", port=first)["differences"]], ["exists"])
         # Debian's Redis 7.0
         self.assertIn(("problem", "field_expiry"), self.check(1, "export"))
-        self.assertIn("lacks HPEXPIRE", self.move(1, "export")["differences"][0]["reason"])
+        self.assertIn("does not support HPEXPIRE", self.move(1, "export")["differences"][0]["reason"])
         self.assertEqual(self.source.hlen("hash"), 2999)
 
     def test_a_cluster_of_version_3_loses_the_expiry_of_fields(self) -> None:
@@ -157,7 +157,7 @@ class Servers(MoveCase):
         self.client(port).hset("hash", "f", "v")
         self.client(port).execute_command("HEXPIRE", "hash", 3600, "FIELDS", 1, "f")
         self.assertLessEqual({("problem", "field_expiry"), ("problem", "cluster_version")}, set(self.check(1, "import", port=port)))
-        self.assertIn("lacks HPEXPIRE", self.move(1, "import", port=port)["differences"][0]["reason"])
+        self.assertIn("does not support HPEXPIRE", self.move(1, "import", port=port)["differences"][0]["reason"])
 
     def test_an_rdb_file_moves_through_a_temporary_server(self) -> None:
         self.source.rpush("queue", "a", "b")

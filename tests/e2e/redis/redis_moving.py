@@ -65,7 +65,7 @@ class Following:
         return self
 
     def ready(self, seconds: float = DEADLINE_SECONDS) -> Following:
-        return self.wait_said("ready for the cut-over", seconds=seconds)
+        return self.wait_said("ready for cutover", seconds=seconds)
 
     def ended(self, code: int, text: str = "") -> Any:
         """Its report, if it has printed one."""

@@ -37,7 +37,7 @@ class Connections(Ctl):
                 self.assertEqual(connect("quiet")[0].ask(b"PUBLISH", b"news", b"still here").value, b"1")
                 self.assertEqual(subscriber.read().value[2].value, b"still here")
             text = seen.wait("impaired", node)["text"]
-            self.assertIn("(PATRONUS_REDIS_CONNECTIONS); most is held by the application greedy", text)
+            self.assertIn("(PATRONUS_REDIS_CONNECTIONS); the largest consumer is application greedy", text)
             self.assertNotIn("greedy", node.ask("GET", "/health/ready?verbose").text())
             self.saw(text)
 

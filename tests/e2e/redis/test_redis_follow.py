@@ -94,13 +94,13 @@ class Follow(MoveCase):
         self.addCleanup(os.close, ours)
         self.addCleanup(os.close, theirs)
         with writing(lambda _: self.source.incr("counter")):
-            report = self.follow("import").ready().cut_over(6, "a client still writes to the source")
+            report = self.follow("import").ready().cut_over(6, "a client is still writing to the source")
             self.assertEqual((report["finished"], [one["key"] for one in report["differences"]]), (False, ["counter"]))
             following = self.follow("import", "--mirror", terminal=theirs).ready()
             os.write(ours, b"\n")
             following.wait_said("press Enter", times=2)
         os.write(ours, b"\n")
-        following.ended(0, "cut over")
+        following.ended(0, "cutover complete")
         self.assertEqual(self.node.get(self.namespace, "counter").body, self.source.get("counter"))
 
 
@@ -116,7 +116,7 @@ class Safeguards(MoveCase):
         def swap() -> None:
             self.source.pipeline().swapdb(0, 9).set("a", "new").delete("a").execute()
         base = self.namespace
-        for number, (lose, text) in enumerate(((self.source.flushall, "was emptied"), (restart, "Redis at"), (swap, "swapped"))):
+        for number, (lose, text) in enumerate(((self.source.flushall, "was flushed"), (restart, "Redis at"), (swap, "swapped"))):
             self.namespace = f"{base}{number}"
             self.source.mset(dict.fromkeys(self.KEYS, "1"))
             following = self.follow("import").ready()
@@ -128,7 +128,7 @@ class Safeguards(MoveCase):
         self.over_http("write", *(("SET", key, 1) for key in self.KEYS))
         following = self.follow("export").ready()
         self.ctl(0, "--yes", "namespace", "clear", self.namespace)
-        following.ended(1, "was emptied")
+        following.ended(1, "was cleared")
         self.assertEqual(self.source.dbsize(), 3)
 
     def test_another_client_writes_to_the_cluster(self) -> None:
@@ -136,7 +136,8 @@ class Safeguards(MoveCase):
         for command in (("SET", "a", "theirs"), ("DEL", "b"), ("SET", "new", "theirs")):
             following = self.follow("import", "--mirror").ready()
             self.over_http("write", command)
-            following.ended(6, f"another client writes to the namespace {self.namespace}, or it evicts keys (database 0, key '{command[1]}")
+            following.ended(6, f"another client is writing to namespace {self.namespace}, or keys are being evicted "
+                               f"(database 0, key '{command[1]}")
         self.assertEqual(self.node.get(self.namespace, "new").body, b"theirs")
 
     def test_another_client_writes_to_redis(self) -> None:
@@ -146,17 +147,17 @@ class Safeguards(MoveCase):
         following.cut_over(6, "key 'stream'")
         following = self.follow("export", "--mirror").ready()
         self.source.set("a", "theirs")
-        following.ended(6, "another client writes to Redis")
+        following.ended(6, "another client is writing to Redis")
         self.assertEqual(self.source.get("a"), b"theirs")
 
     def test_the_same_command_after_the_cut_over(self) -> None:
         self.source.set("a", "1")
         self.follow("import").ready().cut_over()
         self.over_http("write", ("SET", "order", "new"))
-        self.follow("import").ended(6, "needs an empty destination")
+        self.follow("import").ended(6, "requires an empty destination")
         self.assertIn(("problem", "destination"), self.check(1, "import", "--follow"))
         with writing(lambda _: self.over_http("write", ("INCR", "a"))):
-            self.follow("import", "--mirror").ended(6, "another client writes")
+            self.follow("import", "--mirror").ended(6, "another client is writing")
         self.assertEqual(self.node.get(self.namespace, "order").body, b"new")
 
     def test_a_side_that_cannot_report_changes(self) -> None:

@@ -133,7 +133,7 @@ class Move(MoveCase):
         self.client(port).set("k", b"v" * MIB)
         self.client(port).execute_command("ACL", "SETUSER", "reader", "on", ">s3cr-2", "~*", "+@read", "+info")
         verb = ("redis", "import", "--namespace", self.namespace)
-        self.assertIn("needs a password", self.ctl(5, *verb, f"redis://127.0.0.1:{port}").stderr)
+        self.assertIn("requires a password", self.ctl(5, *verb, f"redis://127.0.0.1:{port}").stderr)
         self.ctl(5, *verb, f"redis://:s3cr-wrong@127.0.0.1:{port}")
         self.ctl(2, *verb, f"redis://{LOGIN}127.0.0.1:{port}/first")
         self.ctl(2, *verb, f"redis://{LOGIN}127.0.0.1:{port}", f"redis://{LOGIN}127.0.0.1:{port}")
@@ -141,7 +141,7 @@ class Move(MoveCase):
         done = self.ctl(0, *verb, f"rediss://reader:s3cr-2@127.0.0.1:{tls_port}", "--redis-ca", ca, "--redis-cert", certificate,
                         "--redis-key", key)
         self.assertIn("1 copied", done.stdout)
-        self.assertIn("1 there already", self.ctl(0, *verb, f"redis://127.0.0.1:{port}", REDISCLI_AUTH=SECRET).stdout)
+        self.assertIn("1 already present", self.ctl(0, *verb, f"redis://127.0.0.1:{port}", REDISCLI_AUTH=SECRET).stdout)
 
     def test_state_verbs_show_collections(self) -> None:
         self.source.rpush("list", *range(1500))
@@ -153,7 +153,7 @@ class Move(MoveCase):
         self.assertEqual(whole["elements"], [{"value": str(number)} for number in range(1500)])
         exported = self.ctl(0, "state", "export", self.namespace, "-")
         self.assertEqual([one["key"] for one in json.loads(exported.stdout)["items"]], ["text"])
-        self.assertIn("Redis collections: 1", exported.stderr)
+        self.assertIn("skipped 1 Redis collection", exported.stderr)
 
     def test_bitmaps_and_counts_go_on_after_an_import(self) -> None:
         self.source.pfadd("visitors", *range(5000))
@@ -173,7 +173,7 @@ class Move(MoveCase):
         self.assertTrue(self.ctl(0, "state", "get", self.namespace, "huge").stdout == "\0" * 20_000_000 + "end")
         exported = self.ctl(0, "state", "export", self.namespace, "-")
         self.assertEqual(json.loads(exported.stdout)["items"][0]["value"], "b" + "\0" * 9999 + "@")
-        self.assertIn("or changed meanwhile: 1", exported.stderr)
+        self.assertIn("skipped 1 Redis string that exceeded 1.5 MiB or changed during the export", exported.stderr)
 
 
 class Interruptions(MoveCase):
@@ -236,7 +236,7 @@ class Mirror(MoveCase):
             differences = self.move(code, "import", "--replace", *options)["differences"]
             self.assertEqual([(one["database"], one["key"], one["kind"]) for one in differences], extra)
         self.assertIn("differences: 2", self.ctl(0, "redis", "import", self.url(), "--namespace", self.namespace).stdout)
-        self.assertIn("will delete 2 keys that the source lacks: 'session', 'jobs' in database 2",
+        self.assertIn("will delete 2 keys not present in the source: 'session', 'jobs' in database 2",
                       self.check(0, "import", "--mirror")["warning", "extra"])
         self.assertIn("session", self.node.list_all(self.namespace))
         report = self.move(0, "import", "--mirror")
@@ -274,12 +274,12 @@ class Mirror(MoveCase):
         self.source.set("k", "v")
         self.assertNotIn("warning", self.ctl(0, "redis", "import", self.url(), "--app", self.namespace).stderr)
         self.assertEqual(set(self.node.list_all(self.namespace)), {"k"})
-        for options, text in (((), "the namespace redis doesn't exist"), (("--namespace", "shpo"), "the namespace shpo doesn't exist"),
-                              (("--namespace", f"{self.namespace}.etcd"), f"read the namespace {self.namespace}, not")):
+        for options, text in (((), "namespace redis does not exist"), (("--namespace", "shpo"), "namespace shpo does not exist"),
+                              (("--namespace", f"{self.namespace}.etcd"), f"use namespace {self.namespace}, not")):
             self.assertIn(text, self.ctl(0, "redis", "export", self.url(), *options).stderr)
         self.assert_status(self.node.put("only-etcd", "/registry", b"1"), 201)
         self.assertIn("belongs to", self.ctl(1, "redis", "import", self.url(), "--namespace", "only-etcd", "--mirror").stderr)
-        for options, text in ((("shpo",), "no application 'shpo'"), (("only-etcd",), "has no Redis clients"),
+        for options, text in ((("shpo",), "application 'shpo' not found"), (("only-etcd",), "Redis is not enabled"),
                               ((self.namespace, "--namespace", "other"), "not other")):
             self.assertIn(text, self.ctl(1, "redis", "import", self.url(), "--app", *options).stderr)
 

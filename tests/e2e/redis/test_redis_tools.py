@@ -138,7 +138,7 @@ class Tools(Ctl):
         hangs = next(node for node in self.cluster.followers() if node is not self.cluster.nodes[0])
         hangs.pause()
         self.assertIn(b"patronus_missing_nodes:1", self.wires[0].ask(b"info", b"stats").value)
-        self.assertIn(f"missing: {hangs.name}", self.ctl("top").stderr)
+        self.assertIn(f"did not respond: {hangs.name}", self.ctl("top").stderr)
         hangs.resume()
         wait_for("its report", lambda: b"patronus_missing_nodes:0" in self.wires[0].ask(b"info", b"stats").value)
 

@@ -199,7 +199,7 @@ def check(cluster: Cluster, served: Served, seen: dict[str, dict[str, int]], too
     guesses = seen["Guesses"].get("refused", 0)
     assert 0 < guesses <= GUESSES + took / GUESS_SECONDS, f"{guesses} guesses were answered in {took:.0f} s"
     assert memory < MEMORY_BYTES_MAX, f"a node takes {memory} bytes"
-    assert any("connections for clients are in use" in reason for reason in served.reasons), served.reasons
+    assert any("client connections are in use" in reason for reason in served.reasons), served.reasons
     assert len(audit(cluster, "user.create")) == 3, "what administrators did is still in the audit log"
     # Whoever logs in again ends his former session, and no other request of his leaves a record.
     ended = len(audit(cluster, "session.end"))

@@ -137,7 +137,7 @@ class Https(TlsCase):
             with Raw(port) as raw:
                 raw.send(words)
                 self.assertNotIn(b"HTTP/", raw.read_to_end(10))
-        wait_for("a line that says so", lambda: any("speaks plain HTTP" in line for line in node.log_lines()))
+        wait_for("a line that says so", lambda: any("sent a plain HTTP request" in line for line in node.log_lines()))
         self.assert_goes_on()
         self.saw("closed without an answer, and the node goes on")
 
@@ -228,18 +228,18 @@ class PeerPort(TlsCase):
         self.saw(f"{len(answer)} bytes of hello")
 
     def test_no_certificate(self) -> None:
-        self.refused(self.authority.client_context(), "n2", "shows no certificate")
+        self.refused(self.authority.client_context(), "n2", "did not present a certificate")
 
     def test_another_authority(self) -> None:
         other = Authority(self.cluster.directory / "other-authority")
         other.issue("n2")
         context = self.authority.client_context()
         context.load_cert_chain(str(other.certificate_of("n2")), str(other.key_of("n2")))
-        self.refused(context, "n2", "of another authority")
+        self.refused(context, "n2", "from an unknown CA")
 
     def test_the_name_of_another_node(self) -> None:
         self.authority.issue("n7")
-        self.refused(self.authority.client_context("n7"), "n2", "shows a certificate of node n7 and says it is n2")
+        self.refused(self.authority.client_context("n7"), "n2", "presented the certificate of node n7 but claims to be n2")
 
     def test_an_expired_one(self) -> None:
         self.authority.issue("expired", "--not-after", "2024-01-01T00:00:00Z")
@@ -292,12 +292,12 @@ class WholeNodes(Case):
                     wait_for("another certificate", lambda: serial_seen(port, authority) != before[port])
                 old_stream.sendall(b"GET /health/live HTTP/1.1\r\nHost: a\r\n\r\n")
                 self.assertIn(b"200", old_stream.recv(4096))
-            wait_for("both doors to have it", lambda: sum("has changed" in line for line in node.log_lines()) == 2)
+            wait_for("both doors to have it", lambda: sum("was reloaded" in line for line in node.log_lines()) == 2)
             self.assertEqual(cluster.leader(), node)
             # What is bad is complained of and not used.
             good = authority.key_of(node.name).read_text()
             authority.key_of(node.name).write_text("nonsense")
-            wait_for("a complaint", lambda: any("stays in use" in line for line in node.log_lines()))
+            wait_for("a complaint", lambda: any("keeping the previous certificate" in line for line in node.log_lines()))
             self.assert_status(node.ask("GET", "/health/live"), 200)
             authority.key_of(node.name).write_text(good)
             self.saw("new connections see the new one, old ones go on, a bad one is not used")
@@ -310,19 +310,19 @@ class WholeNodes(Case):
             self.assert_status(node.put("tls", "key", b"before"), 201)
             cluster.authority.revoke(node.name)
             # Those that talked to it end the links that are open.
-            words = f"shows the certificate of node {node.name} that was revoked on"
+            words = f"presented a certificate for node {node.name} that was revoked on"
             for one in rest:
                 wait_for(f"{one} to say why", lambda: any(words in line for line in one.log_lines()))
             cluster.leader(rest)
             self.assert_status(wait_for("a write", lambda: self._written(rest[0], b"without it")), 200)
-            wait_for("the node to know itself", lambda: any("own certificate in PATRONUS_TLS_CERT was revoked" in line
+            wait_for("the node to know itself", lambda: any("this node's certificate in PATRONUS_TLS_CERT was revoked" in line
                                                             for line in node.log_lines()))
             wait_for("the node to be unready", lambda: not node.is_ready())
             # Nor does it get in when it comes anew.
             node.terminate()
             node.start()
             wait_for("the node to answer", node.is_live)
-            told = "does not take this node's certificate: it was revoked"
+            told = "rejected this node's certificate as revoked"
             wait_for("the node to be told", lambda: any(told in line for line in node.log_lines()))
             self.assertFalse(node.is_ready())
             self.assert_status(rest[0].put("tls", "key", b"still without it"), 200)
@@ -347,7 +347,7 @@ class WholeNodes(Case):
             node.start()
             self.assertEqual(node.wait_ended(), 1, "the file may be right a moment later, so systemd tries again")
             line = node.log_lines()[-1]
-            self.assertIn(f"PATRONUS_TLS_CRL='{other.revoked}' holds a list that none of the authorities signed", line)
+            self.assertIn(f"PATRONUS_TLS_CRL='{other.revoked}' contains a CRL that is not signed by a trusted CA", line)
             node.environment["PATRONUS_TLS_CRL"] = str(cluster.authority.revoked)
             cluster.start()
             self.saw(line)

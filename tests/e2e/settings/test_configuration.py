@@ -250,7 +250,7 @@ class GoodSettings(ConfigurationCase):
 
     def test_check_before_the_start(self) -> None:
         said = self.validate({**self.good(), "PATRONUS_PORT": "tcp://10.0.0.1:1"})
-        self.assertEqual((said.returncode, said.stdout.splitlines()[-1]), (0, "the settings of node n1 are valid"))
+        self.assertEqual((said.returncode, said.stdout.splitlines()[-1]), (0, "the settings for node n1 are valid"))
         self.assertRegex(said.stdout, r"(?m)^PATRONUS_NODE_ID +n1$")
         self.assertIn("PATRONUS_PORT is not used by this version", said.stderr)
         file = self.directory / "config"

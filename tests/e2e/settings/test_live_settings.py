@@ -45,7 +45,7 @@ class LiveSettings(Ctl):
                 down.start()
                 for node in cluster.nodes:
                     for name, value in SETTINGS.items():
-                        node.wait_logged("this node works with", f"{name}={value}")
+                        node.wait_logged("applied settings:", f"{name}={value}")
             self.assertEqual(keyed.faults + bare.faults, [])
             cluster.wait_ready()
             wait_for("the quota", lambda: down.status()["state_quota_bytes"] == 64 << 20)
@@ -71,13 +71,13 @@ class LiveSettings(Ctl):
             wait_for(f"the finding {code}", lambda: code in codes(node))
 
         with cluster.start():
-            self.assertIn("wins there", self.ctl(cluster, "config", "set", "log_level", "debug").stderr)
+            self.assertIn("takes precedence", self.ctl(cluster, "config", "set", "log_level", "debug").stderr)
             self.assertIn("setting_overridden", codes(node))
             reload("PATRONUS_SESSION_IDLE=5m\nPATRONUS_LOG_LEVEL=loud\n", "reload_failed")
-            line = node.wait_logged("patronusd.conf", "loud", "no setting was changed")
-            self.assertFalse([one for one in node.log_lines() if "this node works with" in one])
+            line = node.wait_logged("patronusd.conf", "loud", "no settings were changed")
+            self.assertFalse([one for one in node.log_lines() if "applied settings:" in one])
             reload("PATRONUS_SESSION_IDLE=5m\nPATRONUS_ZONE=east\n", "restart_pending")
-            node.wait_logged("this node works with", "log_level=debug", "session_idle=5m")
+            node.wait_logged("applied settings:", "log_level=debug", "session_idle=5m")
             self.assertFalse(codes(node) & {"reload_failed", "setting_overridden"})
             self.saw(f"{line}\n{self.ctl(cluster, 'doctor').stdout}")
 
@@ -95,7 +95,7 @@ class LiveSettings(Ctl):
             file.write_text(old + self.ok(self.operator(cluster).run("secret", "new")))
             for one in cluster.nodes:
                 one.signal(signal.SIGHUP)
-                one.wait_logged("the fingerprints of this node's cluster secrets")
+                one.wait_logged("cluster secret fingerprints on this node")
             self.ok(self.ctl(cluster, "secret", "switch"))
             node.kill()
             file.write_text(old)
@@ -120,11 +120,11 @@ class LiveSettings(Ctl):
                 self.ok(self.ctl(cluster, "secret", "switch"), CONFLICT)
                 file.write_text(new)
                 first.signal(signal.SIGHUP)
-                first.wait_logged("lack the cluster secret that is in use")
+                first.wait_logged("is missing the active cluster secret")
                 file.write_text(old + new)
                 for node in cluster.nodes:
                     node.signal(signal.SIGHUP)
-                    node.wait_logged("the fingerprints of this node's cluster secrets")
+                    node.wait_logged("cluster secret fingerprints on this node")
                 said += self.ok(self.ctl(cluster, "secret", "switch"))
                 self.assert_status(active.post("/api/v1/auth/refresh"), 200)
                 self.assertIn("secret_not_retired", codes(cluster.leader()))

@@ -48,7 +48,7 @@ class PortsForClients(Case):
             with socket.create_server(("127.0.0.1", etcd_port)):
                 self.assert_status(self.configure(node, redis_listener=str(redis_port), etcd_listener=str(etcd_port)), 200)
                 points = self.access_points(node)
-                self.assertIn(f"doesn't listen on port {etcd_port}", points["etcd"]["how_to_turn_on"])
+                self.assertIn(f"is not listening on port {etcd_port}", points["etcd"]["how_to_turn_on"])
                 node.wait_logged("etcd_listener", "address already in use")
             client = redis.Redis.from_url(points["redis"]["url"], password=token)
             self.assertTrue(client.set("greeting", "hello"))
