@@ -137,7 +137,7 @@ def command_faults(text: str) -> Iterator[str]:
     for code in CODE.findall(FENCE.sub("", text)):
         # In a sentence, options that the command needs may be missing.
         call = shlex.split(code)[1:] if code.startswith("patronusctl ") else []
-        if call and (why := refusal(call)) and "required" not in why and "needs" not in why:
+        if call and (why := refusal(call)) and "required" not in why and "requires a command" not in why:
             yield f"names the command {code}: {why}"
 
 

@@ -102,7 +102,7 @@ class Dependencies(unittest.TestCase):
         process = self.start("needed")
         with (self.root / "pause").open("w"):
             os.killpg(process.pid, signal.SIGINT)
-        self.assertIn("Stopping as soon as", process.communicate()[0])
+        self.assertIn("Waiting for dpkg to finish before stopping", process.communicate()[0])
         self.assertEqual(process.returncode, 130)
         self.assert_installed_without_a_service()
 
@@ -126,13 +126,13 @@ class Dependencies(unittest.TestCase):
         self.assertRegex(self.deps("needed", INSTALL="0"), "(?s)libold server.*INSTALL=0")
         self.assertEqual(self.calls.read_text(), "")
         self.write("refuses")
-        self.assertRegex(self.deps("needed"), "(?s)libold server.*has refused")
+        self.assertRegex(self.deps("needed"), "(?s)libold server.*denied access")
         (self.root / "bin/apt-get").unlink()
-        self.assertRegex(self.deps("needed"), "(?s)libold server.*has no apt")
+        self.assertRegex(self.deps("needed"), "(?s)libold server.*apt is not available")
         self.assertEqual(self.calls.read_text(), "sudo\n")
 
     def test_an_optional_package_stops_nothing_and_is_tried_once(self):
-        self.assertIn("apt has no package exotic", self.deps("unknown"))
+        self.assertIn("apt cannot find package exotic", self.deps("unknown"))
         self.write("offline")
         self.assertIn("faster", self.deps("optional"))
         self.assertEqual(self.deps("optional", "unknown"), "")

@@ -58,7 +58,7 @@ check_service() {
   local pid
   systemctl enable --now patronusd 2>/dev/null || fail "it does not start"
   wait_for "the node to be ready" is_ready
-  wait_for "the status" has_status 'ready, leads'
+  wait_for "the status" has_status 'ready, leader'
   say "started: $(value StatusText)"
   pid=$(value MainPID)
   [ "$(stat -c %U "/proc/$pid")" = patronus ] || fail "it does not run as patronus"
@@ -75,7 +75,7 @@ check_service() {
   pid=$(value MainPID)
   systemctl restart patronusd
   wait_for "the node to be ready after a restart" is_ready
-  logged '"event":"stop".*good order' || fail "a restart does not drain the node"
+  logged '"event":"stop".*graceful shutdown complete' || fail "a restart does not drain the node"
 }
 
 check_renewal() {

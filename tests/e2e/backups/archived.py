@@ -83,7 +83,7 @@ class Archived(Case):
         with Cluster().start() as cluster:
             lost = cluster_id(cluster)
             told = self.ctl(cluster, "backup", "set", target, **keys).stdout
-            self.assertIn("all nodes see the archive", told)
+            self.assertIn("all nodes can access the archive", told)
             self.assertIn(lost, told)
             with Writers(cluster) as writers:
                 writers.wait_for_more(200)

@@ -53,7 +53,7 @@ class FullRecovery(Recovering):
         lost = sum(revision > restored["revision"] for revision in revisions)
         self.assertLessEqual(requests["LIST"], LISTS_MAX)
         self.assertLessEqual(lost, 4 * LOSS_SECONDS_MAX)
-        self.assertIn("per month", told)
+        self.assertIn("monthly estimate", told)
         self.saw(f"in two minutes {requests}; {lost} writes were lost\n{told}")
 
     def test_an_emptied_bucket_is_reported_although_it_heals(self) -> None:
@@ -68,7 +68,7 @@ class FullRecovery(Recovering):
             wait_archived(leader, leader.applied_index())
             wait_for("an event", lambda: "has lost data" in self.ctl(cluster, "event", "list").stdout)
             told = self.ctl(cluster, "doctor", code=3).stdout + self.ctl(cluster, "backup", "status", code=3).stdout
-            self.assertNotIn("solve this on its machine", told)
+            self.assertNotIn("fix the problem on the node's host", told)
             self.ctl(cluster, "backup", "resume")
             wait_for("the alarm to end", lambda: not any(archive_of(node).get("alarm") for node in cluster.nodes))
             self.saw(told)

@@ -239,14 +239,14 @@ class LostCluster(Case):
                     env=clean_environment({"PATRONUS_LITESTREAM": str(litestream()), "PATRONUS_DATA_DIR": str(node.data), **secrets}),
                     capture_output=True, text=True, check=False)
 
-            self.assertIn("there is no copy of the keys", here("verify").stdout)
+            self.assertIn("the keys have no backup", here("verify").stdout)
             stored = here("put-state", "--from-revision", str(revision))
             self.assertEqual([(put["fault"], put["copied"]) for put in json.loads(stored.stdout)["puts"]], [("", True)])
             self.start_beside(cluster, target, secrets)
             self.wait_shipped(revision)
             verified = here("verify")
             self.assertEqual(verified.returncode, 0, verified.stdout + verified.stderr)
-            self.assertRegex(verified.stdout, r"the copy of the keys is of revision \d+ and \w+ old")
+            self.assertRegex(verified.stdout, r"the key backup is at revision \d+ and is \w+ old")
             self.lose_everything(cluster)
             found = restore(secrets, "--from", source, "--data-dir", str(node.data), "--node-id", node.name)
             self.assertEqual(found.returncode, 0, found.stdout + found.stderr)
@@ -271,7 +271,7 @@ class LostCluster(Case):
         self.wait_shipped()
         self.lose_everything(cluster)
         several = restore(secrets, "--from", target, "--data-dir", str(self.home / "x"))
-        self.assertIn("several clusters", several.stderr)
+        self.assertIn("multiple clusters", several.stderr)
         self.assertIn(lost, several.stderr)
 
     def restore_by_themselves(self, cluster: Cluster, target: str, secrets: Mapping[str, str], lost: str, what: str) -> Node:

@@ -124,7 +124,7 @@ class Recovering(Archived):
         self.assertIn("no recovery kit", self.checklist(first))
         story = [first.run("backup", "kit", self.kit).stdout]
         self.assertEqual(self.kit.stat().st_mode & 0o777, 0o600)
-        self.assertIn("no drill", self.checklist(first))
+        self.assertIn("not been tested in a drill", self.checklist(first))
         story.append(first.run("backup", "drill", self.kit).stdout)
         self.assertIn("restored the cluster", self.checklist(first))
 
@@ -136,7 +136,7 @@ class Recovering(Archived):
         story.append(first.run("backup", "kit", self.kit).stdout)
         self.assertIn("api POST", Machine(self).run("backup", "drill", self.kit).stderr)
         second = Machine(self)
-        self.assertIn("answers at", second.setup("--restore", self.kit, code=6).stderr)
+        self.assertIn("is responding at", second.setup("--restore", self.kit, code=6).stderr)
         authority = (first.tls / "ca.crt").read_text()
         for machine in cluster:
             machine.lose()
@@ -154,7 +154,7 @@ class Recovering(Archived):
         third.run("backup", "kit", self.kit, "--unpack", third.root / "kit")
         earlier = third.run("backup", "restore", "--from", target, "--cluster", lost, "--data-dir", third.root / "earlier",
                             "--cluster-secret-file", third.root / "kit" / "all-secrets", **keys)
-        self.assertIn("LATER cluster", earlier.stderr)
+        self.assertIn("NEWER cluster", earlier.stderr)
         story += [earlier.stderr, third.restore(self.kit)]
         self.assertEqual(third.keys(), ["first", "restored", "switched"])
         self.saw("\n".join(story))

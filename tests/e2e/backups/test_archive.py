@@ -64,16 +64,17 @@ class Archive(Archived):
         one, other = [path for path in objects if "log" in path.parts][-3:-1]
         restore = ("backup", "restore", "--from", self.files, "--snapshot", str(self.home / "state.snapshot"))
         self.assertIn("--cluster-secret-file", self.ctl(None, *restore, code=2).stderr)
-        self.assertIn("encrypted with another cluster secret", self.ctl(None, *restore, code=1, PATRONUS_CLUSTER_SECRET=NEW_SECRET).stderr)
+        self.assertIn("encrypted with a different cluster secret",
+                      self.ctl(None, *restore, code=1, PATRONUS_CLUSTER_SECRET=NEW_SECRET).stderr)
         first, second = one.read_bytes(), other.read_bytes()
-        for name, damage in {"is damaged": lambda: one.write_bytes(first[:-20] + bytes([first[-20] ^ 1]) + first[-19:]),
+        for name, damage in {"is corrupt": lambda: one.write_bytes(first[:-20] + bytes([first[-20] ^ 1]) + first[-19:]),
                              "was swapped": lambda: (one.write_bytes(second), other.write_bytes(first)),
                              "are missing": one.unlink}.items():
             damage()
             refusal = self.ctl(None, *restore, code=1, **SECRET).stderr
             self.assertIn(name, refusal)
             self.assertIn(name, self.ctl(None, "backup", "verify", "--from", self.files, code=1, **SECRET).stdout)
-            time, revision = re.findall(r"can be restored before that is (\S+) \(revision (\d+)\)", refusal)[0]
+            time, revision = re.findall(r"last restorable point before that is (\S+) \(revision (\d+)\)", refusal)[0]
             self.assertEqual(int(revision) + 1, int(one.name.split("-")[0]))
             self.assertEqual(json.loads(self.ctl(None, *restore, "--at", time, "-o", "json", **SECRET).stdout)["revision"], int(revision))
             one.write_bytes(first)
@@ -96,7 +97,7 @@ class Archive(Archived):
             self.ctl(cluster, "secret", "switch", "--yes")
             wait_for("a base with the new secret", lambda: len(archive_of(node)["secrets"]) == 2)
             told = self.ctl(cluster, "secret", "retire", "--yes").stdout
-            self.assertRegex(told, rf"keep the secret {old} to restore the archive at file from \S+Z until \S+Z")
+            self.assertRegex(told, rf"keep secret {old} to restore the archive at file from \S+Z until \S+Z")
             cluster.log_in()
             wait_archived(node, node.put("demo", "after", b"2").json()["mod_revision"])
             destroy(cluster)

@@ -71,11 +71,11 @@ class InAzure(LostCluster):
     def refuse_what_is_wrong(self) -> None:
         other = base64.b64encode(b"another key").decode()
         for secrets, target, reason in (
-                ({}, self.target, "needs LITESTREAM_AZURE_ACCOUNT_KEY"),
-                ({"LITESTREAM_AZURE_ACCOUNT_KEY": "no key"}, self.target, "is no key"),
+                ({}, self.target, "requires LITESTREAM_AZURE_ACCOUNT_KEY"),
+                ({"LITESTREAM_AZURE_ACCOUNT_KEY": "no key"}, self.target, "invalid account key"),
                 ({"LITESTREAM_AZURE_ACCOUNT_KEY": other}, self.target, "403, AuthorizationFailure"),
                 (SECRETS, self.target.replace("@backups/", "@elsewhere/"), "404, ContainerNotFound"),
-                (SECRETS, self.target.replace("/patronus?", "/nothing?"), "no cluster has a backup")):
+                (SECRETS, self.target.replace("/patronus?", "/nothing?"), "no backups found")):
             refused = restore(secrets, "--from", target, "--data-dir", str(self.home / "refused"))
             self.assertEqual(refused.returncode, 1, refused.stderr)
             self.assertIn(reason, refused.stderr)

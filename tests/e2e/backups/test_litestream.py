@@ -50,7 +50,8 @@ class Litestream(LostCluster):
                               env={**os.environ, "PATRONUS_CLUSTER_ID": "0" * 31 + "1", "PATRONUS_NODE_ID": "n1"})
         self.assertEqual(seen.returncode, 0, seen.stderr)
         self.assertIn("file", seen.stdout)
-        for wrong, reason in ((["--targets", "ftp://x"], "is no target"), (["--targets", "file:///x", "--cluster-id", "7"], "no cluster's id")):
+        for wrong, reason in ((["--targets", "ftp://x"], "is not a valid backup target"),
+                              (["--targets", "file:///x", "--cluster-id", "7"], "invalid --cluster-id")):
             refused = subprocess.run([str(patronusctl()), "render", "litestream", *wrong], capture_output=True, text=True, check=False,
                                      env=clean_environment({}))
             self.assertEqual(refused.returncode, 2)

@@ -90,10 +90,10 @@ class Export(ExportCase):
                       "ADD provider text DEFAULT 'mine'")
         user = {"email": "new@example.org", "name": "New", "role": "viewer", "password": "a password for this test"}
         self.assert_status(self.node.post("/api/v1/users", user), 201)
-        self.assertIn("rename your own column", self.export().stderr)
+        self.assertIn("rename the existing column", self.export().stderr)
         self.assertEqual(self.copy.sql("SELECT provider FROM users"), [("mine",), ("mine",)])
         self.copy.sql("ALTER TABLE users DROP provider, OWNER TO postgres; GRANT ALL ON users TO exporter")
-        self.assertIn("as the table's owner", self.export().stderr)
+        self.assertIn("as the table owner", self.export().stderr)
         self.copy.sql("ALTER TABLE users OWNER TO exporter")
         self.assertEqual(self.changes_of_export(), {"users": (2, 0)})
         self.assert_equal_tables(self.copy, self.node)
@@ -146,7 +146,7 @@ class Export(ExportCase):
             self.node.put(namespace, "changes", b"2")
             self.node.delete(namespace, "goes")
         done = self.export("--namespace", "cache,shop", "-o", "json")
-        self.assertRegex(done.stderr, r"\Apatronusctl: the history of the namespace cache doesn't reach back.*\n\Z")
+        self.assertRegex(done.stderr, r"\Apatronusctl: the history of namespace cache does not go back.*\n\Z")
         self.assertEqual(json.loads(done.stdout)["tables"]["keys"], {"written": 2, "deleted": 2})
         self.assert_equal_tables(self.copy, self.node, "cache", "shop")
 
@@ -163,7 +163,7 @@ class Export(ExportCase):
         first = self.follow("--namespace", "shop")
         first.wait_printed("following changes")
         self.copy.record_writes()
-        self.assertIn("has the lock", self.export(code=CONFLICT).stderr)
+        self.assertIn("holds the lock", self.export(code=CONFLICT).stderr)
         second = self.follow("--namespace", "shop")
         second.wait_printed("waiting to take over")
         self.assertEqual(second.metric("active"), 0)
@@ -182,9 +182,9 @@ class Export(ExportCase):
         follower = self.follow()
         follower.wait_printed("following changes")
         revision = self.copy.value("UPDATE export_state SET fencing_token = 2 * fencing_token, exporter = 'other' RETURNING revision")
-        follower.wait_printed("the exporter on other has taken over")
+        follower.wait_printed("the exporter on other took over")
         self.assertEqual(follower.terminate(), OK)
-        self.assertIn("has taken over", self.export(code=CONFLICT).stderr)
+        self.assertIn("took over", self.export(code=CONFLICT).stderr)
         self.assertEqual(self.copy.revision(), revision)
 
     def test_the_copy_of_another_cluster_is_only_replaced_on_request(self) -> None:
@@ -209,7 +209,7 @@ class Export(ExportCase):
                 (NOT_ALLOWED, "set PGPASSWORD", [f"postgres://exporter@{place}/postgres"], {}),
                 (NOT_ALLOWED, "--role admin", [url, "--follow"], {"PATRONUS_TOKEN": viewer}),
                 (NOT_ALLOWED, "permission denied for schema closed", [url, "--schema", "closed"], {}),
-                (CONFLICT, "tables that no export has made (users)", [url, "--schema", "shop"], {}),
+                (CONFLICT, "tables that were not created by an export (users)", [url, "--schema", "shop"], {}),
                 (ERROR, "Connection refused", [f"postgres://exporter:hunter2@127.0.0.1:{self.ports.take()}/postgres"], {}),
                 (ERROR, '"absent" does not exist', [self.postgres.url(database="absent")], {}),
                 (ERROR, "encoding LATIN1", [self.postgres.url(database="latin")], {}),
@@ -218,12 +218,12 @@ class Export(ExportCase):
                 (USAGE, "%25", [self.postgres.url("hunter2%")], {}),
                 (USAGE, "not expected", [url, url], {}),
                 (USAGE, "the system's own", [url, "--namespace", "_tokens"], {}),
-                (USAGE, "--schema takes", [url, "--schema", 'a"b'], {})):
+                (USAGE, "--schema must consist of", [url, "--schema", 'a"b'], {})):
             with self.subTest(words):
                 done = self.run_ctl(self.node, code, "export", "postgres", *arguments, **settings)
                 self.assertRegex(done.stderr, r"\Apatronusctl: .+\n\Z")
                 self.assertIn(words, done.stderr)
-        self.assertIn("has no verb", self.run_ctl(self.node, USAGE, "export", url).stderr)
+        self.assertIn("unknown command", self.run_ctl(self.node, USAGE, "export", url).stderr)
         self.assertEqual(self.postgres.sql("SELECT id FROM shop.users"), [(1,)])
         # As the service starts it.
         self.run_ctl(self.node, OK, "export", "postgres", PATRONUS_EXPORT_NAMESPACES="a, b", PGPASSWORD=PASSWORD,

@@ -165,7 +165,7 @@ class Failures(ExportCase):
         session = copy.value("SELECT pid FROM pg_stat_activity WHERE usename = 'exporter'")
         os.kill(session, signal.SIGSTOP)
         try:
-            follower.wait_printed("does not answer in time")
+            follower.wait_printed("timed out waiting for PostgreSQL")
         finally:
             os.kill(session, signal.SIGCONT)
         self.add_site(node, "Bern")
@@ -204,7 +204,7 @@ class Failures(ExportCase):
         node.start()
         cluster.wait_ready()
         refused = run_at([node], self.home, "export", "postgres", *arguments)
-        self.assertEqual((refused.returncode, "were set back" in refused.stderr), (CONFLICT, True), refused.stderr)
+        self.assertEqual((refused.returncode, "must have been rolled back" in refused.stderr), (CONFLICT, True), refused.stderr)
         replaced = run_at([node], self.home, "export", "postgres", *arguments, "--replace", node.status()["cluster_id"])
         self.assertEqual(replaced.returncode, OK, replaced.stderr)
         self.assert_equal_tables(copy, node, "shop")

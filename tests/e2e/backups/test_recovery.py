@@ -87,7 +87,8 @@ class Recovery(Recovering):
         first.run("site", "remove", "oslo", "--yes")
         first.run("state", "put", "shop", "late", "1")
         first.run("backup", "now")
-        self.assertIn("probe keys work again: oslo", first.run("backup", "restore", "--into-cluster", "--at", at, "--dry-run").stderr)
+        self.assertIn("probe keys will be valid again: oslo",
+                      first.run("backup", "restore", "--into-cluster", "--at", at, "--dry-run").stderr)
         secret = shutil.copy(first.tls / "cluster-secret", self.home / "secret")
         lost = first.json("status")["cluster_id"]
         first.lose()
@@ -97,7 +98,7 @@ class Recovery(Recovering):
                             "--cluster-secret-file", secret, **keys_of("READ")).stderr
         told = second.restore(self.kit, "--at", at)
         for words in ("removed@", "disabled@", "changed@", "token report", "node invitation", "site invitation", "site oslo",
-                      "agent of site bergen", "load balancer front"):
+                      "agent for site bergen", "load balancer front"):
             self.assertIn(words, told)
             self.assertIn(words, listed)
         self.assertEqual((second.keys(), working(second)), (["early"], set()))
@@ -123,7 +124,7 @@ class Recovery(Recovering):
             refusal = pool.submit(second.setup, "--restore", self.target, "--cluster-secret-file", first.tls / "cluster-secret",
                                   code=6, **keys_of("READ"))
             wait_for("a refusal", lambda: first.run("state", "put", "shop", "alive", "1") and refusal.done())
-        self.assertIn("still uploads", refusal.result().stderr)
+        self.assertIn("is still uploading", refusal.result().stderr)
         self.assertFalse((second.root / "etc" / "patronusd.conf").exists())
 
     def test_after_a_break_in_no_old_credential_works(self) -> None:

@@ -142,7 +142,7 @@ class Restore(Case):
             off = leader.ask("PUT", path, json.dumps({"disabled": True}).encode(), {"Content-Type": "application/json"})
             self.assert_status(off, 200)
             said = self.ctl([follower], "snapshot", "restore", str(file), "--into-cluster", "--dry-run").stdout
-            self.assertIn(f"the {len(wanted[BULK]) + 40} of revision", said)
+            self.assertIn(f"restore {len(wanted[BULK]) + 40} keys from revision", said)
             self.assertIn("--yes", self.ctl([follower], "snapshot", "restore", str(file), "--into-cluster", code=USAGE).stderr)
             self.assertNotEqual(everything(third), wanted)
             watched = [("small", f"k{number}") for number in range(6)]
@@ -179,7 +179,7 @@ class Restore(Case):
             # Once more, and nobody is logged out.
             kept = self.token_of(third, "new@example.org")
             again = self.ctl([third], "snapshot", "restore", str(file), "--into-cluster", "--yes", "--keep-sessions")
-            self.assertIn("0 sessions ended", again.stdout)
+            self.assertIn("sessions revoked: 0", again.stdout)
             self.assertIn("after: leader", again.stdout)
             self.assertEqual(self.me(third, kept), 200)
             self.assertEqual(third.list_all(NAMESPACE), {})
@@ -225,9 +225,9 @@ class Restore(Case):
             self.assert_status(leader.post("/api/v1/policies", {"name": "data", "source_site": late, "destination_site": north}), 201)
             audited = [one["action"] for one in leader.ask("GET", "/api/v1/audit?limit=100").json()["items"]]
             said = self.ctl([leader], "snapshot", "restore", str(file), "--into-cluster", "--dry-run").stdout
-            self.assertIn("3 sites and 1 policies take the place of 3 and 2", said)
+            self.assertIn("sites: 3 now, 3 after the restore; policies: 2 now, 1 after the restore", said)
             elsewhere = self.ctl(cluster.followers(), "snapshot", "restore", str(file), "--into-cluster", "--dry-run").stdout
-            self.assertIn("its sites and policies the 3 and 1 of then", elsewhere)
+            self.assertIn("(sites: 3, policies: 1)", elsewhere)
             self.ctl(cluster.followers(), "snapshot", "restore", str(file), "--into-cluster", "--yes")
             cluster.wait_caught_up()
             for node in cluster.nodes:
@@ -303,7 +303,7 @@ class Restore(Case):
 
             wait_for("the first restore to be given up", begun)
             waited = time.monotonic() - began
-            self.assertTrue(any("is under way since" in refusal for refusal in refusals), str(refusals[:2]))
+            self.assertTrue(any("has been in progress since" in refusal for refusal in refusals), str(refusals[:2]))
             leader = cluster.leader()
             wait_for("a part to be staged", lambda: 0 < self.look(second)["rows_done"] < self.look(second)["rows_total"])
             leader.kill()
@@ -341,12 +341,12 @@ class Restore(Case):
                 damaged = bytearray(content)
                 damaged[place] ^= 1
                 kept.write_bytes(damaged)
-                self.assertIn("is not sound", self.assert_problem(self.post(node, snapshot), 422)["detail"])
+                self.assertIn("is not valid", self.assert_problem(self.post(node, snapshot), 422)["detail"])
                 kept.unlink()
                 self.assertEqual(self.bring(node, snapshot, bytes(damaged)).status, 422)
                 self.assertEqual(list(kept.parent.iterdir()), [], "what is damaged is thrown away")
             name = snapshot[:-1] + ("0" if snapshot[-1] != "0" else "1")
-            self.assertIn("does not fit its name", self.assert_problem(self.bring(node, name, content), 422)["detail"])
+            self.assertIn("do not match its ID", self.assert_problem(self.bring(node, name, content), 422)["detail"])
             self.assert_problem(self.bring(node, "nonsense", content), 422)
             self.assert_problem(node.ask("PUT", f"/api/v1/snapshots/{snapshot}", b""), 422)
             self.assert_problem(node.ask("PUT", f"/api/v1/snapshots/{snapshot}", b"x" * (PART + 1)), 413)
@@ -358,7 +358,7 @@ class Restore(Case):
                 other = others.nodes[0]
                 self.bring_all(other, snapshot, content)
                 other.put("small", "own", b"own")
-                self.assertIn("is of cluster", self.assert_problem(self.post(other, snapshot), 409)["detail"])
+                self.assertIn("is from cluster", self.assert_problem(self.post(other, snapshot), 409)["detail"])
                 self.assertEqual(other.get("small", "own").status, 200)
                 self.assert_status(self.post(other, snapshot, other_cluster=True), 202)
                 wait_for("the restore", lambda: self.look(other)["state"] == "done")

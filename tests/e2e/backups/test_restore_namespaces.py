@@ -62,8 +62,8 @@ class RestoreNamespaces(Case):
                 self.assertEqual(run_at(cluster.nodes, Path(home), "snapshot", "save", file).returncode, 0)
                 shop.ask(b"FLUSHALL")
                 shop.ask(b"SET", b"later", b"x")
-                self.assertIn("has no keys to restore", restore("--app", "shpo", "--yes", succeeds=False))
-                self.assertIn("more open", restore("--app", "shop", "--as", "blog", "--yes", succeeds=False))
+                self.assertIn("contains no keys to restore", restore("--app", "shpo", "--yes", succeeds=False))
+                self.assertIn("broader access than the original", restore("--app", "shop", "--as", "blog", "--yes", succeeds=False))
                 plan = json.loads(restore("--app", "shop", "--dry-run", "-o", "json"))
                 self.assertEqual([(one["as"], one["keys_now"], one["keys"]) for one in plan["namespaces"] if one["keys"]],
                                  [("shop", 1, 2), ("shop-7", 0, 1)])

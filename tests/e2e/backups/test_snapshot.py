@@ -42,7 +42,7 @@ class Snapshot(Case):
             saved = json.loads(self.ok(self.ctl(cluster, "snapshot", "save", str(file), "-o", "json")))
             self.assertEqual((saved["keys"], saved["users"]), (len(written) + len(writes) + 1, 1))
             self.assertGreater(saved["sessions"], 0)
-            self.assertIn("is there already", self.ok(self.ctl(cluster, "snapshot", "save", str(file)), USAGE))
+            self.assertIn("already exists", self.ok(self.ctl(cluster, "snapshot", "save", str(file)), USAGE))
             self.ok(self.ctl(cluster, "snapshot", "list", token=False), NOT_ALLOWED)
             # What came after the snapshot is not in it.
             fill(cluster.nodes[0], 900, 2)
@@ -107,7 +107,7 @@ class Snapshot(Case):
                 damaged[place] ^= 1
                 file.write_bytes(damaged)
                 said = self.ok(self.ctl(cluster, "snapshot", "status", str(file)), ERROR)
-                self.assertIn("is no sound snapshot", said)
+                self.assertIn("is not a valid snapshot", said)
                 target = self.home / f"data{place}"
                 self.ok(self.ctl(cluster, "snapshot", "restore", str(file), "--data-dir", str(target)), ERROR)
                 self.assertFalse(target.exists(), "nothing is made of a damaged snapshot")

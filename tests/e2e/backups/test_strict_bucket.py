@@ -56,12 +56,12 @@ class StrictBucket(Archived):
 
     def test_retention_and_keys_stay_unless_they_are_given(self) -> None:
         self.set("&retention=30d")
-        self.assertIn("keeps 30d", self.set(key="SECOND"))
-        self.assertIn("keeps 30d", self.set(key=None))
+        self.assertIn("retention of 30d", self.set(key="SECOND"))
+        self.assertIn("retention of 30d", self.set(key=None))
         self.bucket.keys_used.clear()
         self.write("a")
         self.assertEqual(self.bucket.keys_used, {"SECOND"})
-        self.assertIn("in an hour", self.set("&retention=24h", key=None))
+        self.assertIn("in one hour", self.set("&retention=24h", key=None))
         self.assertEqual(self.stored()["retention_seconds"], 86_400)
         self.bucket.is_full = True
         told = self.set("&retention=90", "--yes", key=None)
@@ -125,7 +125,7 @@ class StrictBucket(Archived):
             self.assert_status(self.node.put("shop", f"copy-{number}", b"value"), 201)
         wait_for("an alarm", lambda: archive_of(self.node).get("alarm"))
         told = self.ctl(self.cluster, "backup", "status", code=3).stdout
-        self.assertIn("is a copy", told)
+        self.assertIn("may be a clone", told)
         self.assertEqual(self.bucket.names(), archived)
         # The same happens after a rollback of the disk. Then the operator wants this history.
         self.ctl(self.cluster, "backup", "resume")

@@ -271,7 +271,7 @@ FAULTS = [
     Situation("VRRP is dropped on its way from a standby", drop("third", "ip protocol 112", "output"), "vrrp_blocked",
               ("balancer {third} and",), alerts=finding("vrrp_blocked"), open_items="balancers"),
     Situation("an upgrade brings rules that HAProxy refuses", rules_with("no-such-keyword"), "balancer_impaired",
-              ("{holder}", "old rules"), alerts=finding("balancer_impaired")),
+              ("{holder}", "previous one remains active"), alerts=finding("balancer_impaired")),
     Situation("no load balancer holds the address",
               together(*(stop(role, "patronus-keepalived") for role in ("leader", "third", "holder"))),
               "virtual_address_unheld", (VIRTUAL_ADDRESS,), also={"balancer_impaired"},

@@ -84,7 +84,7 @@ class BalancerVerbs(Case):
         return {one["code"] for one in found}
 
     def test_invitations_and_the_life_of_a_load_balancer(self):
-        self.assertIn("no duration from 1s to 7d", self.ctl("node", "invite", "--expires", "8d", codes=(USAGE,)).stderr)
+        self.assertIn("expected a duration from 1s to 7d", self.ctl("node", "invite", "--expires", "8d", codes=(USAGE,)).stderr)
         self.ctl("balancer", "set", "--host", f"https://{HOST.upper()}/", "--name", "a.example.org", "--virtual-address", "10.0.0.100/24")
         self.ctl("balancer", "set", "--name", "b.example.org")
         self.ctl("balancer", "unset", "--name", "a.example.org", "--yes")
@@ -112,15 +112,15 @@ class BalancerVerbs(Case):
         self.ctl("balancer", "set", "--host", HOST)
         chain, key = self.make_certificate(HOST)
         other_chain, other_key = self.make_certificate("other.example.org")
-        self.assertIn("belongs to no certificate", self.ctl("balancer", "certificate", "set", chain, other_key, codes=(ERROR,)).stderr)
-        self.assertIn(f"not for {HOST}", self.ctl("balancer", "certificate", "set", other_chain, other_key, codes=(ERROR,)).stderr)
+        self.assertIn("does not match any certificate", self.ctl("balancer", "certificate", "set", chain, other_key, codes=(ERROR,)).stderr)
+        self.assertIn(f"does not cover {HOST}", self.ctl("balancer", "certificate", "set", other_chain, other_key, codes=(ERROR,)).stderr)
         self.report()
         swapped = self.ctl("balancer", "certificate", "set", key, chain, "--wait", "1ms", codes=(DEGRADED,))
         self.assertIn("waiting for front", swapped.stderr)
         fingerprint = hashlib.sha256(ssl.PEM_cert_to_DER_cert(Path(chain).read_text())).hexdigest()
         self.assertEqual(self.report(fingerprint)["shared_certificate"], fingerprint)
         self.assertEqual(self.post("balancer/shared-certificate")["key"], Path(key).read_text())
-        self.assertRegex(self.ctl("balancer", "certificate", "show").stdout, r"shown by +front")
+        self.assertRegex(self.ctl("balancer", "certificate", "show").stdout, r"served by +front")
         self.ctl("balancer", "certificate", "unset", "--yes")
         self.assertNotIn("shared_certificate", self.report())
 
@@ -147,7 +147,7 @@ class BalancerVerbs(Case):
             succeeding = pool.submit(self.ctl, "balancer", "certificate", "acme", "--renew")
             finish(chain=Path(chain).read_text(), key=Path(key).read_text())
             self.report(self.report()["shared_certificate"])
-            self.assertRegex(succeeding.result().stdout, r"shown by +front")
+            self.assertRegex(succeeding.result().stdout, r"served by +front")
 
         # RFC 7638. The last 64 bytes of the public key are its two coordinates.
         point = self.openssl("pkey -pubout -outform DER", task["account_key"].encode())[-64:]

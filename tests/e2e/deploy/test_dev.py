@@ -38,7 +38,7 @@ class Dev(Case):
 
     def test_everything_that_it_prints_works(self) -> None:
         with DevNode(self.user) as node:
-            self.assertIn("not for production", node.text().splitlines()[0])
+            self.assertIn("Do not use it in production", node.text().splitlines()[0])
             self.assertRegex(node.printed("dashboard"), r"^http://127\.0\.0\.1:\d+$")
             client = node.client()
             self.assertIn("text/html", self.assert_status(client.ask("GET", "/"), 200).headers["content-type"])
@@ -69,7 +69,7 @@ class Dev(Case):
         with DevNode(self.user) as node:
             os.kill(node.child(), signal.SIGKILL)
             self.assertEqual(node.process.wait(DEADLINE_SECONDS), 1)
-            self.assertIn("ended by signal 9", node.text())
+            self.assertIn("terminated by signal 9", node.text())
             self.assertEqual(list(self.user.temporary.iterdir()), [])
 
     def test_a_data_directory_keeps_values_password_and_token(self) -> None:
@@ -91,7 +91,7 @@ class Dev(Case):
             change = {"current_password": login["password"], "new_password": PASSWORD}
             self.assert_status(client.post("/api/v1/auth/change-password", change), 200, 204)
         with DevNode(self.user, arguments) as fourth:
-            self.assertEqual(fourth.printed("password"), "(you have changed it)")
+            self.assertEqual(fourth.printed("password"), "(changed)")
             self.assertEqual(self.user.ctl("state", "get", "demo", "greeting"), "hello")
 
     def test_nodes_that_start_together_take_the_next_free_ports(self) -> None:
@@ -148,7 +148,7 @@ class Dev(Case):
         self.assertIn("not a loopback address", self.refusal(2, "--dev", "--listen-plain", "0.0.0.0:8080"))
         self.assertIn("not a loopback address", self.refusal(2, "--dev", "--redis-addr", "0.0.0.0:6379"))
         self.assertIn("--data-dir is empty", self.refusal(1, "--dev", "--data-dir", ""))
-        self.assertIn("has files that patronusd --dev did not make", self.refusal(1, "--dev", "--data-dir", "."))
+        self.assertIn("contains files not created by patronusd --dev", self.refusal(1, "--dev", "--data-dir", "."))
         with socket.create_server(("127.0.0.1", 0)) as other:
             self.assertIn("can't listen", self.refusal(1, "--dev", "--listen-plain", f"127.0.0.1:{other.getsockname()[1]}"))
         self.assertEqual(list(self.user.temporary.iterdir()), [])

@@ -71,11 +71,12 @@ class Enrolment(Case):
         setup = f"patronusctl setup --yes --balancer --host {HOST}"
         self.refused(NODE, setup, "apt-get install haproxy keepalived nftables")
         self.sh(NODE, PROGRAMS)
-        for address, reason in (("10.77.0.1", "belongs to this machine"), ("10.78.0.1", "in no network"), (HOST, "no IP address")):
+        for address, reason in (("10.77.0.1", "already assigned to this machine"), ("10.78.0.1", "not on a local subnet"),
+                                (HOST, "not a valid IP address")):
             self.refused(NODE, f"{setup} --virtual-address {address}", reason)
         for port in (443, 8443):
             self.sh(NODE, f"systemd-run --quiet --unit=other{port} --socket-property=ListenStream=0.0.0.0:{port} true")
-            self.refused(NODE, setup, f"{port}, which is in use")
+            self.refused(NODE, setup, f"{port}, which is already in use")
             self.sh(NODE, f"systemctl stop other{port}.socket")
         self.sh(NODE, "[ ! -e /etc/patronus/patronusd.conf -a ! -e patronus-authority -a ! -e /etc/haproxy/patronus ]")
 

@@ -111,29 +111,29 @@ class Local(Case):
             return text in output.read_text() or None
 
         try:
-            wait_for("the cluster to be ready", lambda: told_of("Ctrl-C ends"), START_SECONDS)
-            self.assertTrue(told_of("The first administrator is me@example.org."), output.read_text())
+            wait_for("the cluster to be ready", lambda: told_of("Press Ctrl-C to stop"), START_SECONDS)
+            self.assertTrue(told_of("Created the first administrator, me@example.org."), output.read_text())
             for name in ("dashboard1", "dashboard2", "dashboard3", "haproxy"):
                 environment = Path(f"/proc/{self._pid(name)}/environ").read_bytes()
                 self.assertNotIn(b"ADMIN_PASSWORD", environment, f"{name} inherits the password")
             client = self._logged_in()
             self.assert_status(client.put("app", "key", b"value"), 201)
-            wait_for("a leader to be told of", lambda: told_of(" leads\n"))
+            wait_for("a leader to be told of", lambda: told_of(" is the leader\n"))
             node = client.server
             pid = self._pid(node)
             os.kill(pid, signal.SIGKILL)
             self.assert_status(client.get("app", "key"), 200)
-            wait_for("its death to be told of", lambda: told_of(f"{node} has died; it is started again in 1 s"))
+            wait_for("its death to be told of", lambda: told_of(f"{node} exited unexpectedly; restarting in 1 s"))
             wait_for("it to be back", lambda: told_of(f"{node} is ready"), START_SECONDS)
             self.assertNotIn(self._pid(node), (0, pid))
             balancer = self._pid("haproxy")
             os.kill(balancer, signal.SIGKILL)
             wait_for("HAProxy to be back", lambda: self._pid("haproxy") != balancer and self._is_served())
             # A node that starts itself again is the same process, which Ctrl-C ends below.
-            pid, deaths = self._pid("dashboard2"), output.read_text().count(" has died")
+            pid, deaths = self._pid("dashboard2"), output.read_text().count(" exited unexpectedly")
             self._start_itself_again("dashboard2")
             self.assertEqual(self._pid("dashboard2"), pid)
-            self.assertEqual(output.read_text().count(" has died"), deaths)
+            self.assertEqual(output.read_text().count(" exited unexpectedly"), deaths)
             # One that is restarted on purpose has not died, and is told of even if nobody looked meanwhile.
             told = len(output.read_text())
             watcher = int(subprocess.check_output(["pgrep", "-P", str(run.pid)]))
@@ -142,12 +142,12 @@ class Local(Case):
             os.kill(watcher, signal.SIGCONT)
             wait_for("its restart to be told of", lambda: "dashboard3 is down" in output.read_text()[told:])
             wait_for("its return to be told of", lambda: "dashboard3 is ready" in output.read_text()[told:])
-            self.assertNotIn("dashboard3 has died", output.read_text()[told:])
+            self.assertNotIn("dashboard3 exited unexpectedly", output.read_text()[told:])
             self.assertNotIn("Killed", output.read_text())
             os.kill(run.pid, signal.SIGINT)
             self.assertEqual(run.wait(DEADLINE_SECONDS), 0, output.read_text())
             self._check_all_gone()
-            self.assertIn("ready after", self._do("run", DETACH="1"))
+            self.assertIn("ready behind HAProxy", self._do("run", DETACH="1"))
             self.assertEqual(self.assert_status(self._logged_in().get("app", "key"), 200).body, b"value")
         except BaseException:
             print(output.read_text(), file=sys.stderr)
@@ -166,7 +166,7 @@ class Local(Case):
         cat.chmod(0o755)
         done = self._local("run", PATH=f"{cat.parent}:{os.environ['PATH']}")
         self.assertEqual(done.returncode, 0, done.stdout)
-        self.assertIn("Stopping; the data stays", done.stdout)
+        self.assertIn("Stopping; data is kept", done.stdout)
         self.assertNotIn("unexpected EOF", done.stdout)
         self._check_all_gone()
         self.saw("it ended with 0, and left nothing running")
@@ -215,7 +215,7 @@ class Local(Case):
     def test_litestream_on_request(self) -> None:
         told = self._do("run", DETACH="1", PATRONUS_LITESTREAM=str(litestream()), ADMIN_EMAIL=ADMIN["email"],
                         ADMIN_PASSWORD=ADMIN["password"])
-        self.assertIn("by Litestream", told)
+        self.assertIn("Litestream backs up", told)
         wait_for("a copy of each node", lambda: len(list((self.run_directory / "backup").glob("*/*/generations"))) == 3)
         self._do("stop")
         self.assertIn("dashboard1.backup dashboard2.backup dashboard3.backup", self._do("start"))
@@ -225,7 +225,7 @@ class Local(Case):
         client = self._logged_in()
         self._check_archived(client)
         self.assertEqual(client.ask("GET", "/api/v1/backup/status").json()["targets"], [])
-        self.assertIn("keeps its backup targets until", self._do("run", DETACH="1", PATRONUS_BACKUP_TARGETS="off"))
+        self.assertIn("to apply the new backup targets, run", self._do("run", DETACH="1", PATRONUS_BACKUP_TARGETS="off"))
         self.saw("copies beside the archive, and no warning about them in a run without Litestream")
 
     def _check_dead_haproxy_is_found(self, client: Client) -> None:
@@ -249,9 +249,9 @@ class Local(Case):
         for port in (8081, 8082, 8083):
             self.assert_status(Client(port).ask("GET", "/health/ready"), 200)
         made = self._do("run", DETACH="1", ADMIN_EMAIL=ADMIN["email"], ADMIN_PASSWORD=ADMIN["password"])
-        self.assertIn("The first administrator is me@example.org.", made)
+        self.assertIn("Created the first administrator, me@example.org.", made)
         again = self._do("run", DETACH="1", ADMIN_EMAIL=ADMIN["email"], ADMIN_PASSWORD=ADMIN["password"])
-        self.assertIn("was made before", again)
+        self.assertIn("An administrator already exists", again)
         client = self._logged_in()
         self.assert_status(client.put("app", "key", b"value"), 201)
         os.kill(self._pid("dashboard2"), signal.SIGKILL)
@@ -261,7 +261,7 @@ class Local(Case):
         self._check_archived(client)
         self.assertIn("  archive      file:///", told)
         self.assertEqual((self._pid("dashboard1.backup"), list(self.run_directory.glob("litestream*"))), (0, []))
-        self.assertEqual(self._do("start"), "everything runs already\n")
+        self.assertEqual(self._do("start"), "everything is already running\n")
         self._check_dead_haproxy_is_found(client)
         for name in ("dashboard1", "dashboard3"):
             os.kill(self._pid(name), signal.SIGKILL)
@@ -271,7 +271,7 @@ class Local(Case):
         self.assertEqual(self._do("start"), "started dashboard1 dashboard2 dashboard3 haproxy\n")
         self.assert_status(client.get("app", "key"), 200)
         self._check_archived(client)
-        self.assertIn("ready after", self._do("run", DETACH="1", FRESH="1", PATRONUS_BACKUP_TARGETS="off"))
+        self.assertIn("ready behind HAProxy", self._do("run", DETACH="1", FRESH="1", PATRONUS_BACKUP_TARGETS="off"))
         self.assertNotIn(b"PATRONUS_BACKUP_TARGETS", Path(f"/proc/{self._pid('dashboard1')}/environ").read_bytes())
         self.assert_status(self._client().post("/api/v1/auth/login", ADMIN), 401)
         self.assertTrue((self.run_directory / "setup-token").exists())
@@ -297,7 +297,7 @@ class Local(Case):
         responders = [int(file.read_text()) for file in self.run_directory.glob("demo-*.pid")]
         self.assertEqual(len(responders), 16)
         # A second run finds all of it.
-        self.assertNotIn("without the demo", self._do("run", DETACH="1", DEMO="1", PATRONUS_BACKUP_TARGETS="off"))
+        self.assertNotIn("without demo data", self._do("run", DETACH="1", DEMO="1", PATRONUS_BACKUP_TARGETS="off"))
         self.assertEqual(len(items("sites")), 12, told)
         responders += [int(file.read_text()) for file in self.run_directory.glob("demo-*.pid")]
         self.assertEqual(self._do("stop"), "stopped\n")
@@ -310,10 +310,10 @@ class Local(Case):
         with socket.create_server(("127.0.0.1", FRONT)):
             done = self._local("run", DETACH="1")
             self.assertEqual(done.returncode, 1)
-            self.assertIn("port 8440, which haproxy needs, is in use by another program", done.stdout)
-        for arguments, reason in [(("start", "dashboard9"), "use dashboard1, dashboard2 or dashboard3"),
+            self.assertIn("cannot start haproxy: port 8440 is already in use", done.stdout)
+        for arguments, reason in [(("start", "dashboard9"), "expected dashboard1, dashboard2 or dashboard3"),
                                   (("restart",), "make restart NODE=dashboard2"), (("fly",), "usage:"),
-                                  (("start", "dashboard1"), "begin with make run"), (("start",), "begin with make run")]:
+                                  (("start", "dashboard1"), "create one with make run"), (("start",), "create one with make run")]:
             done = self._local(*arguments)
             self.assertEqual(done.returncode, 1, done.stdout)
             self.assertIn(reason, done.stdout)

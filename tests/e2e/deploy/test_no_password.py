@@ -82,7 +82,7 @@ class NoPassword(Case):
                             {"Content-Type": "text/plain; application/json"}, {"Content-Type": "application/x-www-form-urlencoded"}):
                 refusal = etcd.ask("POST", "/v3/kv/put", PUT, headers)
                 self.assertEqual(refusal.status, 403, headers)
-                self.assertIn("a web page could have sent", refusal.text())
+                self.assertIn("could have come from a web page", refusal.text())
             self.assertEqual(etcdctl(node, "get", "page").stdout, "")
             self.assert_status(etcd.ask("POST", "/v3/kv/put", PUT, {**JSON, "Host": "localhost"}), 200)
             self.assertEqual(etcdctl(node, "get", "page").stdout, "page\n1\n")

@@ -178,7 +178,7 @@ class Procedures(Case):
         others = [self.machines[name].address for name in ("dashboard1", "dashboard2")]
         self.site.make_leader("dashboard1")
         self.manual.sh("dashboard3", "\n".join(f"ip route add blackhole {address}" for address in others))
-        self.manual.check(check, "no leader", "unreached", codes=(OK, OK))
+        self.manual.check(check, "no contact with a leader", "unreached", codes=(OK, OK))
         self.manual.wait("admin", SERVED)
         self.manual.sh("dashboard3", "\n".join(f"ip route del blackhole {address}" for address in others))
         self.manual.wait("dashboard3", READY)
@@ -194,7 +194,7 @@ class Procedures(Case):
             cp right.conf /etc/patronus/patronusd.conf""")
         self.manual.wait("dashboard2", "curl -sfk https://localhost:8443/health/leader")
         # doctor has the exit code of a lost majority for every critical finding.
-        self.manual.check(check, "different clusters: .*dashboard2 of cluster", codes=(NO_QUORUM,))
+        self.manual.check(check, "different clusters: .*dashboard2 in cluster", codes=(NO_QUORUM,))
         self.manual.run(remedy)
         self.manual.wait("dashboard2", READY)
         self.wait_until_healthy()
@@ -209,7 +209,7 @@ class Procedures(Case):
         check, remedy = self.manual.runbook("Nobody can write")
         for name in ("dashboard2", "dashboard3"):
             self.manual.sh(name, CRASH)
-        self.manual.check(check, "nobody can write", codes=(NO_QUORUM,))
+        self.manual.check(check, "writes are unavailable", codes=(NO_QUORUM,))
         for name in ("dashboard2", "dashboard3"):
             self.manual.run(remedy, name)
         self.wait_until_healthy()

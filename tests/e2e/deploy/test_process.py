@@ -49,7 +49,7 @@ class ProcessState(Case):
             node.start()
             cluster.wait_ready()
             cluster.log_in()
-            self.assertFalse(any("damaged" in line for line in node.log_lines()), node.log_lines())
+            self.assertFalse(any("damaged" in line or "corrupt" in line for line in node.log_lines()), node.log_lines())
             self.saw("descriptors 0 to 2 are /dev/null")
 
     def test_a_log_that_nobody_reads(self) -> None:

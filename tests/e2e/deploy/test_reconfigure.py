@@ -41,8 +41,8 @@ class Reconfigure(Case):
     def a_copy_is_refused(self) -> None:
         self.sh(TWO, f"cp -a /network/{THREE}/etc/patronus copy; sed -i 's|/etc/patronus|/root/copy|' copy/patronusd.conf")
         self.refused(TWO, f"patronusctl setup --reconfigure --config-dir copy --address {self.machines[TWO].address}", CONFLICT,
-                     f"node {THREE} still answers at {self.machines[THREE].address}")
-        self.refused(TWO, "patronusctl setup --remove --yes --config-dir copy", CONFLICT, "runs on another machine")
+                     f"node {THREE} is still responding at {self.machines[THREE].address}")
+        self.refused(TWO, "patronusctl setup --remove --yes --config-dir copy", CONFLICT, "is running on another machine")
         self.refused(TWO, "patronusctl setup --reconfigure --address 10.77.0.99", USAGE, "doesn't have the address")
 
     def one_machine_moves(self) -> None:

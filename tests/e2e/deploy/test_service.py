@@ -14,7 +14,7 @@ WATCHDOG_US = 400_000
 
 
 def complaints(node: Node) -> list[str]:
-    return [line for line in node.log_lines() if "stays in use" in line]
+    return [line for line in node.log_lines() if "keeping the previous certificate" in line]
 
 
 class Service(Case):
@@ -28,7 +28,7 @@ class Service(Case):
             first.start()
             manager.wait_for(READY="1")
             waits = manager.wait_for(READY="1", STATUS="not ready: ").values["STATUS"]
-            self.assertIn("needs all 3 nodes", waits)
+            self.assertIn("requires all 3 nodes", waits)
             for _ in range(3):
                 manager.wait_for(WATCHDOG="1")
             for node in others:
@@ -47,7 +47,7 @@ class Service(Case):
             assert authority is not None
             node.environment |= manager.environment(WATCHDOG_US)
             node.start()
-            manager.wait_for(READY="1", STATUS="ready, leads")
+            manager.wait_for(READY="1", STATUS="ready, leader")
 
             certificate = authority.certificate_of(node.name)
             intact = certificate.read_bytes()
@@ -80,12 +80,12 @@ class Service(Case):
             self.assertEqual(node.terminate(), 0)
             node.environment |= manager.environment(WATCHDOG_US)
             node.start()
-            before = manager.wait_for(READY="1", STATUS="ready, follows")
+            before = manager.wait_for(READY="1", STATUS="ready, following")
             self.assert_status(cluster.leader().post(f"/api/v1/admin/reinit/{node.name}"), 202)
-            manager.wait_for(WATCHDOG_USEC="0", STATUS="starts again with an empty data directory")
+            manager.wait_for(WATCHDOG_USEC="0", STATUS="restarting with an empty data directory")
             manager.wait_for(STATUS="starting")
             manager.wait_for(READY="1", WATCHDOG_USEC=str(WATCHDOG_US))
-            after = manager.wait_for(READY="1", STATUS="ready, follows")
+            after = manager.wait_for(READY="1", STATUS="ready, following")
             manager.wait_for(WATCHDOG="1")
             self.assertEqual(before.pid, after.pid)
             self.saw(f"process {after.pid} before and after")

@@ -148,7 +148,7 @@ class SetUp(Case):
             (line.strip() for line in self.ctl("doctor", codes=(OK, DEGRADED)).splitlines() if "node renew --now --endpoint" in line), ""))
         done = run_ctl(*shlex.split(command)[1:], "--config", str(second.config))
         self.assertEqual(done.returncode, OK, done.stderr)
-        wait_for("all to be well", lambda: "nothing is wrong" in self.ctl("doctor", codes=(OK, DEGRADED)))
+        wait_for("all to be well", lambda: "no problems found" in self.ctl("doctor", codes=(OK, DEGRADED)))
         self.let_all_certificates_expire()
 
         # The first node loses its disk: it must join the others, and found no second cluster.
@@ -179,7 +179,7 @@ class SetUp(Case):
         for machine in self.machines:
             wait_for(f"{machine.name} to renew its certificate",
                      lambda machine=machine: run_ctl("node", "renew", "--now", "--config", str(machine.config)).returncode == OK)
-        wait_for("all to be well", lambda: "nothing is wrong" in self.ctl("doctor", codes=(OK, DEGRADED, NO_QUORUM)))
+        wait_for("all to be well", lambda: "no problems found" in self.ctl("doctor", codes=(OK, DEGRADED, NO_QUORUM)))
 
     def test_a_token_is_for_one_machine_of_this_cluster(self) -> None:
         self.found()
@@ -192,13 +192,13 @@ class SetUp(Case):
         self.assertFalse(third.config.exists())
         twice = second.setup("--join", self.token())
         self.assertEqual(twice.returncode, USAGE)
-        self.assertIn("set up already", twice.stderr)
+        self.assertIn("already set up", twice.stderr)
         # Somebody who answers in the cluster's place can't have its certificate.
         secret, rest = self.token().split(".", 1)
         pin, endpoint = rest.split("@")
         forged = third.setup("--join", f"{secret}.{'B' if pin[0] == 'A' else 'A'}{pin[1:]}@{endpoint}")
         self.assertEqual(forged.returncode, NOT_ALLOWED)
-        self.assertIn("is not of the cluster that the token is for", forged.stderr)
+        self.assertIn("does not belong to the token's cluster", forged.stderr)
         self.assertFalse(third.config.exists())
         third.name = "a"
         taken = third.setup("--join", self.token())
@@ -245,7 +245,7 @@ class SetUp(Case):
         (third.root / "data" / "raft" / "identity").touch()
         refused = third.setup("--join", self.token())
         self.assertEqual(refused.returncode, ERROR)
-        self.assertIn("move the directory away first", refused.stderr)
+        self.assertIn("move the directory aside first", refused.stderr)
         self.saw(refused.stderr.strip())
 
     @unittest.skipUnless(os.geteuid() == 0, "to replace the system's authorities needs root")

@@ -125,14 +125,14 @@ class ThreeMachines(Case):
                 traffic.wait_until_all_work()
                 self.assertEqual(traffic.failures("HTTPS"), [], f"while {name} was restarted")
             if had_address:
-                self.assertRegex(self.machines[name].log(1_000), "new connections passed on to it: [1-9]")
+                self.assertRegex(self.machines[name].log(1_000), "new connections handed over: [1-9]")
 
     def drain_is_slow(self) -> None:
         """The machine takes no new connection at the address, even after the longest wait for HAProxy's reload."""
         name, ask = self.site.holder(), f"curl -sf --connect-timeout 1 https://{HOST}/health/ready"
         done = self.machines[name].sh(f"kill -STOP $(cat /run/haproxy.pid); patronusctl balancer drain || {ask}")
         self.manual.sh(name, "kill -CONT $(cat /run/haproxy.pid)")
-        self.assertIn("HAProxy doesn't reload", done.stderr)
+        self.assertIn("HAProxy failed to reload", done.stderr)
         self.assertEqual(done.returncode, CURL_TIMEOUT, done.stdout)
         self.manual.wait(name, ask)
 

@@ -35,7 +35,7 @@ class Helm4(HelmCase):
                 self.assertEqual(self.image_tags(), dict.fromkeys(PODS, LATER_TAG))
                 self.assertEqual(self.exec("dashboard-1", "printenv", "PATRONUS_LEADER_PRIORITY"), "1\n")
                 self._break_and_roll_back()
-                self.assertIn("no such Secret", self.refused_upgrade("backup.secret=missing"))
+                self.assertIn("that Secret does not exist", self.refused_upgrade("backup.secret=missing"))
                 self.assertIn("Set likeManifests=false", self.refused_upgrade("likeManifests=true"))
                 self._enlarge_volumes()
 
@@ -72,7 +72,7 @@ class Helm4(HelmCase):
                 self.upgrade("replicas=5")
                 self.wait_for_tolerance(2)
                 self.plane.kubectl("wait", "--for=jsonpath={.status.readyReplicas}=5", "statefulset/dashboard", "--timeout=2m")
-                self.assertIn("still count for the majority", self.helm.refusal("rollback", "dashboard", "1"))
+                self.assertIn("still count towards quorum", self.helm.refusal("rollback", "dashboard", "1"))
                 refusal = self.refused_upgrade()
                 self.assertEqual(len(self.uids()), 5)
                 self.assertEqual(len(self.follow(refusal, "node remove")), 2)
@@ -113,9 +113,9 @@ class Neighbours(HelmCase):
     def test_two_releases_in_one_namespace_and_their_keys(self) -> None:
         self.add_machines(*MACHINES[:4])
         with self.explained():
-            self.assertIn("that the namespace exists", self.make_keys("dashboard", self.keys, "-n", "missing", exit_code=1))
+            self.assertIn("create the namespace if needed", self.make_keys("dashboard", self.keys, "-n", "missing", exit_code=1))
             self.make_keys("dashboard", self.keys)
-            self.assertIn("keys of another release", self.make_keys("other", self.keys, exit_code=1))
+            self.assertIn("keys for another release", self.make_keys("other", self.keys, exit_code=1))
             self.make_keys("other", self.directory / "other keys")
             self.helm.run("install", *of_release("other", QUICK, "redis.enabled=true", "etcd.enabled=true", "readReplicas.enabled=true",
                                                  "resources.requests.cpu=100m", "backup.targets={file:///data/archive}"))
@@ -136,16 +136,16 @@ class Neighbours(HelmCase):
         for options in ([], ["--production"]):
             told = self.plane.try_kubectl("exec", "dashboard-0", "--", "patronusctl", "doctor", *options)
             self.assertNotIn("patronusctl balancer", told.stdout)
-        self.assertIn("a Service leads to the nodes", told.stdout)
+        self.assertIn("a Service routes traffic to the nodes", told.stdout)
 
     def _refuse_other_keys(self) -> None:
         secrets = self.secrets()
         self.assertIn("new keys would lock its nodes out", self.make_keys("dashboard", self.directory / "typo", exit_code=1))
-        self.assertIn("another cluster secret", self.make_keys("dashboard", self.directory / "other keys", exit_code=1))
+        self.assertIn("does not match Secret dashboard-keys", self.make_keys("dashboard", self.directory / "other keys", exit_code=1))
         mixed = shutil.copytree(self.directory / "other keys", self.directory / "mixed")
         shutil.copy(self.keys / "authority/cluster-secret", mixed / "authority")
-        self.assertIn("another authority", self.make_keys("dashboard", mixed, exit_code=1))
-        self.assertIn("made no certificates", self.make_keys("dashboard", self.keys, "--name", "two..dots", exit_code=1))
+        self.assertIn("does not match Secret dashboard-authority", self.make_keys("dashboard", mixed, exit_code=1))
+        self.assertIn("could not create the certificates", self.make_keys("dashboard", self.keys, "--name", "two..dots", exit_code=1))
         self.assertEqual(self.make_keys("dashboard", self.keys).count("is up to date"), 3)
         self.assertEqual(self.secrets(), secrets)
 
@@ -162,7 +162,7 @@ class Neighbours(HelmCase):
         """Only what is stored: the kubelets here don't update the Secrets of a running pod."""
         revoked = run_ctl("tls", "revoke", "--dir", str(self.keys / "authority"), str(self.keys / "tls/dashboard-6.crt"))
         self.assertEqual(revoked.returncode, 0, revoked.stderr)
-        self.assertEqual(re.findall(r"Stored the Secret (\S+)\.", self.make_keys("dashboard", self.keys)), ["dashboard-authority"])
+        self.assertEqual(re.findall(r"Stored Secret (\S+)\.", self.make_keys("dashboard", self.keys)), ["dashboard-authority"])
         file, added = self.keys / "authority/cluster-secret", run_ctl("secret", "new").stdout
         for lines in (file.read_text() + added, added):
             file.write_text(lines)

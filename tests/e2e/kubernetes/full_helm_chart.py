@@ -183,22 +183,26 @@ class Chart(Case):
 
     def test_nonsense_is_refused_with_its_cause(self) -> None:
         cases = [(["replica=5"], "replica"), (["storage.clas=fast"], "clas"), (["redis.enabled=yes"], "boolean"),
-                 (["enabled=false"], "condition"), ([r"podLabels.app\.kubernetes\.io/name=x"], "selects its pods"),
+                 (["enabled=false"], "condition"), ([r"podLabels.app\.kubernetes\.io/name=x"], "in its pod selectors"),
                  (["replicas=three"], "integer"), (["zones.spread=always"], "required"),
                  *(([f"replicas={number}"], "must be 3, 5 or 7") for number in (0, 1, 4, 9)),
-                 (["image.repository="], "Set image.repository"), (["image.repository=registry:5000/patronus:1.0"], "into image.tag"),
+                 (["image.repository="], "Set image.repository"),
+                 (["image.repository=registry:5000/patronus:1.0"], "Use image.tag instead"),
                  (["storage.size=10GB"], "such as 10Gi"), (["zones.spread=required", "zones.names={a,b}"], "three zones"),
-                 ([*INGRESS, "ingress.host=https://example.org/"], "must be a host name"), (INGRESS[:2], "Set ingress.trustedProxies"),
-                 ([*INGRESS, "service.loadBalancerSourceRanges={10.0.0.0/8}"], "needs service.type=LoadBalancer"),
-                 (["backup.litestream.enabled=true"], "needs backup.targets"), (["backup.restore.enabled=true"], "Set backup.restore.from"),
-                 (["backup.restore.from=s3://one/ID"], "would begin an empty cluster"), (["readReplicas.min=9"], "above readReplicas.max"),
+                 ([*INGRESS, "ingress.host=https://example.org/"], "must be a lowercase host name"),
+                 (INGRESS[:2], "Set ingress.trustedProxies"),
+                 ([*INGRESS, "service.loadBalancerSourceRanges={10.0.0.0/8}"], "requires service.type=LoadBalancer"),
+                 (["backup.litestream.enabled=true"], "requires backup.targets"),
+                 (["backup.restore.enabled=true"], "Set backup.restore.from"),
+                 (["backup.restore.from=s3://one/ID"], "would start an empty cluster"),
+                 (["readReplicas.min=9"], "must not exceed readReplicas.max"),
                  (["readReplicas.min=0"], "external metric"), (["settings.log_level=debug"], "such as PATRONUS_LOG_LEVEL"),
-                 (["settings.PATRONUS_DATA_DIR=/tmp"], "the chart decides it"), (["settings.PATRONUS_REDIS_LISTENER=on"], "redis.enabled")]
+                 (["settings.PATRONUS_DATA_DIR=/tmp"], "managed by the chart"), (["settings.PATRONUS_REDIS_LISTENER=on"], "redis.enabled")]
         for helm in self.helms:
             for values, cause in cases:
                 self.assertIn(cause, helm.refusal("template", *of_release("dashboard", *values), "--kube-version=1.29.0"), values)
             for release in ("1st", "my.cluster", "x" * 41, "no"):
-                self.assertIn("can't be called", helm.refusal("template", *of_release(release), "--kube-version=1.29.0"))
+                self.assertIn("Invalid release name", helm.refusal("template", *of_release(release), "--kube-version=1.29.0"))
         self.saw(f"{len(cases)} mistakes")
 
     def test_the_chart_has_the_projects_version_and_describes_each_value(self) -> None:

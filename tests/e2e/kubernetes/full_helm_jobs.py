@@ -110,7 +110,7 @@ class Helm4(JobsCase):
         self.assertEqual(self.stored_keys(), set(written))
         self.uninstall()
         self.plane.kubectl("delete", "secret", *secrets)
-        self.assertIn("directory that has its keys", self.helm.refusal("install", *of_release("dashboard")))
+        self.assertIn("directory that contains its keys", self.helm.refusal("install", *of_release("dashboard")))
         # As Argo CD does, for which the chart can't look at the cluster.
         hooks = self.directory / "hooks.yaml"
         hooks.write_text(self.helm.run("template", *of_release("dashboard"), "--show-only=templates/keys-job.yaml"))
@@ -144,7 +144,7 @@ class EarlierChart(JobsCase):
                 self.assertLessEqual(before.items(), self.uids().items())
                 self.release("upgrade", "jobs.replacePods=always")
                 self.assertEqual(self.image_tags(), dict.fromkeys(PODS, TAG))
-                self.assertIn("made outside the chart", self.renew("without"))
+                self.assertIn("created outside the chart", self.renew("without"))
             self.assertEqual(self.secrets(), secrets)
             self.make_keys("dashboard", self.keys, "--store-ca")
             self.assertEqual(self.renew("with-ca"), "The certificates expire in 364 days\n")

@@ -80,16 +80,16 @@ class Manifests(Case):
     def test_the_update_script_explains_its_usage(self) -> None:
         self._assert_usage("update.sh", [
             (["--help"], 0, "Exit codes:"), (["--all"], 2, "unknown argument '--all'"), (["--timeout"], 2, "number of seconds"),
-            (["--timeout=5m"], 2, "number of seconds"), (["--namespace", "--canary"], 2, "--namespace needs a name"),
-            (["--release"], 2, "--release needs a name"),
-            (["--canary", "--timeout=5", "-n", "patronus", "--release=other"], 1, "kubectl is missing")])
+            (["--timeout=5m"], 2, "number of seconds"), (["--namespace", "--canary"], 2, "--namespace requires a name"),
+            (["--release"], 2, "--release requires a name"),
+            (["--canary", "--timeout=5", "-n", "patronus", "--release=other"], 1, "kubectl is required but not installed")])
 
     def test_the_script_for_keys_explains_its_usage(self) -> None:
         self._assert_usage("keys.sh", [
-            (["--help"], 0, "Exit codes:"), (["--all"], 2, "unknown argument '--all'"), (["dashboard"], 2, "the release and a directory"),
-            (["dashboard", ""], 2, "the release and a directory"), (["./keys", "dashboard"], 2, "can't name a release"),
-            (["dashboard", "keys", "--name", "https://example.org"], 2, "--name needs a host name"),
-            (["dashboard", "keys", "--name=example.org", "-n", "patronus"], 1, "kubectl is missing")])
+            (["--help"], 0, "Exit codes:"), (["--all"], 2, "unknown argument '--all'"), (["dashboard"], 2, "a release and a directory"),
+            (["dashboard", ""], 2, "a release and a directory"), (["./keys", "dashboard"], 2, "invalid release name"),
+            (["dashboard", "keys", "--name", "https://example.org"], 2, "--name requires a host name"),
+            (["dashboard", "keys", "--name=example.org", "-n", "patronus"], 1, "kubectl is required but not installed")])
 
     def _assert_usage(self, script: str, cases: list[tuple[list[str], int, str]]) -> None:
         """Its PATH has no kubectl, so it reaches no cluster."""

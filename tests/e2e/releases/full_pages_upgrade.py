@@ -16,7 +16,7 @@ from releases import programs_of
 from waiting import wait_for
 
 RELEASE = "20a673b"
-UPGRADE = "This needs cluster version 2: finish the upgrade of all nodes."
+UPGRADE = "This feature requires cluster version 2. Finish upgrading all nodes."
 LOAD_PAGES = """import(document.querySelector('script').src.replace('start.js', 'on_demand.js')).then(({ on_demand }) =>
     ['keys', 'locks', 'access', 'backups', 'settings', 'nodes', 'history', 'notifications']
     .every(name => on_demand(name, '').title() !== ''))"""
@@ -42,14 +42,16 @@ class Data(Case):
             self.assert_status(node.post("/api/v1/locks/locks/nightly", {"ttl_seconds": 600}), 200)
             self.assert_status(node.post("/api/v1/tokens", {"name": "old", "role": "viewer"}), 201)
             log_in(page).wait_text("demo", "251")
-            go(page, "state/demo", "big/", "z\ty")
+            go(page, "state/demo", "big/0\tstring")
+            page.click("main button:text-is('Next')")
+            page.wait_text("z\tstring\t\t–\ty", selector="main")
             go(page, "locks", "locks/nightly", "upgraded nodes")
             go(page, "access", "old\tviewer\tall\tunknown")
             go(page, "backups", "No snapshots")
-            go(page, "settings", "No shared settings yet")
-            go(page, "history", "The cluster records events once the upgrade", "n1 became leader", "created a token")
-            go(page, "notifications", "No notifications yet")
-            go(page, "nodes", "They appear when the nodes are upgraded.")
+            go(page, "settings", "Cluster settings are not available yet")
+            go(page, "history", "Events will be recorded once all nodes are upgraded", "n1 became leader", "created a token")
+            go(page, "notifications", "Notifications are not available yet")
+            go(page, "nodes", "Load balancers will be listed here after the nodes are upgraded.")
             go(page, "nodes/n1", "Components")
             self.assertIn("cluster version 2", why_not(page, "Weight"))
             # A page that the browser doesn't have yet comes with the whole dashboard of the node's release.
@@ -91,9 +93,9 @@ class Network(NetworkCase):
         page.click("dialog button.main")
         page.wait_text("Porto", selector="h1")
         go(page, "map", "Zurich", "Porto")
-        go(page, f"policies/{self.policy}", "The nodes record this once their upgrade is finished.", "The chart library didn't load")
+        go(page, f"policies/{self.policy}", "This data will be recorded once all nodes are upgraded.", "Failed to load the chart library")
         self.cut_line("dsl")
-        self.assertNotIn("Nothing.", go(page, "overview", "1 site has a line that is down"))
+        self.assertNotIn("No action needed.", go(page, "overview", "1 site has an uplink down"))
 
 
 if __name__ == "__main__":

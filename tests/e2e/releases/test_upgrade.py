@@ -33,7 +33,7 @@ class Upgrade(Ctl):
                 for node in sorted(cluster.nodes, key=lambda one: one.is_leader()):
                     refused = run_at(cluster.nodes, home, "upgrade", "finish")
                     self.ok(refused, CONFLICT)
-                    self.assertIn(f"node {node} speaks only version 1", refused.stderr)
+                    self.assertIn(f"node {node} only supports version 1", refused.stderr)
                     self.restart(cluster, node, "4")
                     writers.wait_for_more(100)
                 wait_for("all to be upgraded", lambda: upgrade("status") == (1, True, "held"))
@@ -73,7 +73,7 @@ class Upgrade(Ctl):
                 self.assertEqual(cluster.leader().status()["cluster_version"], 1)
                 self.restart(cluster, node, "2")
             for node in cluster.nodes:
-                node.wait_logged("the cluster is at version 2")
+                node.wait_logged("the cluster is now at version 2")
 
 
 if __name__ == "__main__":

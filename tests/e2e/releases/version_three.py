@@ -68,7 +68,8 @@ def check_refused(node: Node, token: str, earlier: Optional[Replies] = None) -> 
     """The present program says what helps, or gives the reply of the earlier release, which is in `earlier`."""
     for name, reply in replies_of(node, token).items():
         is_as_earlier = name in REFUSED_IN_THE_LOG and (earlier is None or reply == earlier[name])
-        assert is_as_earlier or b"upgrade" in reply.value, f"{node} doesn't name the upgrade for '{name}': {reply}"
+        names_upgrade = b"upgrade" in reply.value or b"finish upgrading" in reply.value
+        assert is_as_earlier or names_upgrade, f"{node} doesn't name the upgrade for '{name}': {reply}"
 
 
 def check_served(node: Node, token: str) -> None:
