@@ -44,7 +44,7 @@ endif
 TARGETS := $(sort $(shell sed -n 's/^\([a-z][a-z0-9-]*\):.*/\1/p' Makefile))
 .PHONY: $(TARGETS)
 
-FIRST := run stop test unit e2e sim format lint test-full clean
+FIRST := demo run stop test unit e2e sim format lint test-full clean
 describe = for target in $(1); do sed -n "s/^$$target:.*\#\# /$$(printf '  make %-18s ' $$target)/p" Makefile; done
 help:
 	@$(call describe,$(FIRST))
@@ -379,6 +379,11 @@ run: ## start three nodes and HAProxy on this machine; options DETACH=1, FRESH=1
 	@deploy/deps.sh build dev run
 	@$(call provide,dev,$(NODES),Development binaries are in build/. Use make package or make dist for production.)
 	@deploy/local.sh run
+
+demo: ## watch a temporary cluster survive four failures without losing a write
+	@deploy/deps.sh build dev run
+	@$(call provide,dev,$(NODES),build/ has the programs of the development build.)
+	@deploy/failure_demo.sh build
 
 example: ## start the application in deploy/example on three ports, alongside `make run REDIS=1`
 	@deploy/example/run.sh
