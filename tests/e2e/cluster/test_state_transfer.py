@@ -97,7 +97,7 @@ class StateTransfer(Case):
                 self._wait_cut(others, held)
                 away.start()
                 # Each time a little later on the way: while it fetches, while it installs, after that.
-                wait_for("it to fetch", lambda: said(away, "fetching the snapshot") > installed or said(away, "begins again"))
+                wait_for("it to fetch", lambda: said(away, "fetching the snapshot") > installed or said(away, "restarting from"))
                 time.sleep(0.03 * turn)
                 away.kill()
                 away.start()
@@ -106,7 +106,7 @@ class StateTransfer(Case):
             cluster.wait_caught_up()
             check_bulk(away, written)
             self.saw(f"killed eight times on the way; the state was fetched {said(away, 'fetching the snapshot')} times and "
-                     f"begun from {said(away, 'begins again')} times")
+                     f"begun from {said(away, 'restarting from')} times")
 
     def test_the_next_leader_gives_what_the_last_could_not(self) -> None:
         with Cluster(size=5, settings=SETTINGS).start() as cluster:

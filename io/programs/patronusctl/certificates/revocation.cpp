@@ -70,7 +70,7 @@ Target target_in(const std::string& path, const Authorities& authorities) {
   const tls::CertificateInfo info = tls::describe(certificate);
   if (info.is_authority) {
     throw Stop{kError, "'" + path + "' is a CA certificate and cannot be revoked; create a new CA with " +
-                           "patronusctl tls init and reissue all node certificates"};
+                           "patronusctl tls init --dir DIR and reissue all node certificates"};
   }
   return Target{info.serial, (info.node.empty() ? info.subject : tls::owner_of(info.node)) + ", valid from " +
                                  rfc3339_seconds(info.not_before) + " to " + rfc3339_seconds(info.not_after)};
@@ -117,7 +117,7 @@ int sign_and_write(const Authorities& authorities, const tls::RevocationInfo& in
   if (request.next_update <= now()) {
     throw Stop{kError, "the CA in '" + options.directory + "' expired on " +
                            rfc3339_seconds(request.next_update) +
-                           "; create a new CA with patronusctl tls init and reissue all node certificates"};
+                           "; create a new CA with patronusctl tls init --dir DIR and reissue all node certificates"};
   }
   request.revoked = info.revoked;
   std::string pem;

@@ -182,7 +182,7 @@ void check_move(OwnNode& node, const ReconfigureWish& wish, const MovePlan& plan
     throw Stop{kConflict,
                std::string("node ").append(id).append(" is still responding at ").append(address) +
                    " from another machine, so nothing was changed. Stop it there first. If this machine is a "
-                   "copy, turn it into a separate cluster with patronusctl node fork"};
+                   "copy, turn it into a separate cluster with patronusctl node fork --data-dir DIR"};
   }
   if (wish.is_forced) return;
   if (parse_ip(plan.api.host) && plan.api.text() != node.config().advertised_api &&

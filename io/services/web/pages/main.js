@@ -65,6 +65,7 @@ async function ask_status() {
   await fetch_one({ name: "status", path: "cluster/status", load: fetch_status, every: 1 });
   // After a reload during an outage, the session continues when there is a leader again.
   if (!session.token && may_have_session() && app.data.status.value?.healthy) await refresh().catch(() => {});
+  check_age();
   notice_leader();
   notice_node();
 }

@@ -137,7 +137,7 @@ TEST_F(NamespacesApi, ADeletedUserIsLeftOutAndBlocksNoChange) {
   EXPECT_EQ(set("shop", settings).status, 200);
   EXPECT_EQ(api_.ask("PUT /api/v1/groups/team", users).status, 200);
   EXPECT_EQ(error_of(api_.ask("PUT /api/v1/groups/other", users)),
-            "users contains 'ada', which is not a known user id");
+            "users contains 'ada', which is not a known user ID");
 }
 
 TEST_F(NamespacesApi, ListsWhatTheCallerMayReadAndShowsGrantsOnlyToAdministrators) {

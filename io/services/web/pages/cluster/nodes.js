@@ -108,7 +108,7 @@ function add_button(status) {
   const why_not = installed({
     usual: status.signs_certificates
       ? ""
-      : "Invitations are unavailable because this cluster doesn't sign certificates. Create the new node's certificate with patronusctl tls issue.",
+      : "Invitations are unavailable because this cluster doesn't sign certificates. Create the new node's certificate with patronusctl tls issue --dir DIR --node ID.",
     local: "A cluster started with make run always has three nodes.",
     dev: "Nodes can't be added in development mode.",
   });

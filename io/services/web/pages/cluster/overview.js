@@ -93,7 +93,8 @@ function network_trouble() {
   const { outside, is_per_policy } = pair_counts();
   const [pair, pairs] = is_per_policy ? ["policy", "policies"] : ["site pair", "site pairs"];
   return [
-    [sites.inactive + sites.degraded, "site has an uplink down", "sites have an uplink down", "sites"],
+    [sites.never_seen, "site has never responded", "sites have never responded", "sites?state=never_seen"],
+    [sites.inactive + sites.degraded - (sites.never_seen ?? 0), "site has an uplink down", "sites have an uplink down", "sites"],
     [outside, `${pair} has no usable path`, `${pairs} have no usable path`, "policies"],
     [paths.down + paths.degraded, "path is down or degraded", "paths are down or degraded", "paths"],
   ]

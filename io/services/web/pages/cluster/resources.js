@@ -1,4 +1,4 @@
-// What each node's machine has left: memory against the node's budget, and disk space. Also uptime and version.
+// What each node's machine has left: memory against the node's budget, and disk space. Also its uptime.
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { read } from "./api.js";
@@ -51,8 +51,7 @@ const COLUMNS = [
   },
   { name: "Free disk space", class: "middle", value: row => row.report?.disk_free_bytes, view: row => disk_of(row.report) ?? "–" },
   { name: "Uptime", class: "middle end", width: "12%", value: row => row.report?.uptime_seconds, view: row => uptime_of(row.report) ?? "–" },
-  { name: "Version", class: "middle end", width: "14%", value: row => row.version || "–" },
-];
+  ];
 
 /** @type {(status: { nodes: Node[] }) => unknown} */
 export function resource_card({ nodes }) {

@@ -70,6 +70,7 @@ export function timeline(changes, window_ms, measured, marks = []) {
       style: { left: at(from), width: `${((until - Math.max(from, begin)) / window_ms) * 100}%` },
     });
   const gaps = unmeasured(measured ?? new Map());
+  if (app.is_stale) gaps.push([now - app.age_ms, now]);
   let end = app.leaderless_since ? lost_at(now, measured) : now;
   if (app.leaderless_since) terms.push(period("none", end, now, `No leader for ${duration(now - end)}`));
   for (const change of changes) {
@@ -106,7 +107,7 @@ export function timeline(changes, window_ms, measured, marks = []) {
       "div",
       { class: "axis", role: "img", "aria-label": `Leaders in the last ${duration(window_ms)}: ${list(names)}` },
       terms.reverse(),
-      gaps.map(([from, until]) => period("gap unmeasured", from, until, `No data for ${duration(until - from)}: no node was recording`)),
+      gaps.map(([from, until]) => period("gap unmeasured", from, until, `No data for ${duration(until - from)}`)),
       marks
         .filter(mark => Date.parse(mark.at) > begin)
         .map(mark =>
