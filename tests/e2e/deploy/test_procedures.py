@@ -45,7 +45,7 @@ class Procedures(Case):
 
     def deploy(self) -> None:
         self.site.deploy()
-        self.manual.follow("start/three-machines.md", "Keep the authority safe")
+        self.manual.follow("start/three-machines.md", "Keep the CA safe")
         checklist, = self.manual.section("start/three-machines.md", "Check the result")
         self.manual.check(checklist, codes=(DEGRADED,))
         left = [one["item"] for one in self.site.ctl("doctor --production")["items"] if not one["done"]]
@@ -146,7 +146,7 @@ class Procedures(Case):
         self.manual.sh("dashboard1", write)
 
     def program_is_refused(self) -> None:
-        check, remedy = self.manual.runbook("A program may not use its keys")
+        check, remedy = self.manual.runbook("An application is denied access")
         token = self.manual.sh("dashboard1", "patronusctl token add deploy-bot --role operator").strip()
         self.manual.sh("dashboard1", "patronusctl namespace set shop --private")
         write = (f"curl -sk -o /dev/null -w '%{{http_code}}' -H 'Authorization: Bearer {token}' -X PUT -d 2 "
@@ -174,7 +174,7 @@ class Procedures(Case):
         self.manual.wait("dashboard2", READY)
 
     def network_is_cut(self) -> None:
-        check, = self.manual.runbook("The network is cut")
+        check, = self.manual.runbook("The network is partitioned")
         others = [self.machines[name].address for name in ("dashboard1", "dashboard2")]
         self.site.make_leader("dashboard1")
         self.manual.sh("dashboard3", "\n".join(f"ip route add blackhole {address}" for address in others))
@@ -184,7 +184,7 @@ class Procedures(Case):
         self.manual.wait("dashboard3", READY)
 
     def two_nodes_lead(self) -> None:
-        check, remedy = self.manual.runbook("Two nodes lead")
+        check, remedy = self.manual.runbook("Two leaders")
         # dashboard2 loses its data, and starts once with settings that make it found a cluster of its own.
         self.manual.sh("dashboard2", f"""{CRASH}
             rm -r /var/lib/patronus/raft
@@ -206,7 +206,7 @@ class Procedures(Case):
         self.wait_until_healthy()
 
     def majority_is_down(self) -> None:
-        check, remedy = self.manual.runbook("Nobody can write")
+        check, remedy = self.manual.runbook("Writes are unavailable")
         for name in ("dashboard2", "dashboard3"):
             self.manual.sh(name, CRASH)
         self.manual.check(check, "writes are unavailable", codes=(NO_QUORUM,))
@@ -215,7 +215,7 @@ class Procedures(Case):
         self.wait_until_healthy()
 
     def majority_is_lost(self) -> None:
-        check, remedy = self.manual.runbook("A majority is lost for good")
+        check, remedy = self.manual.runbook("A majority is permanently lost")
         for name in ("dashboard2", "dashboard3"):
             self.machines[name].switch_off()
         self.manual.check(check, "dashboard1", "--yes")

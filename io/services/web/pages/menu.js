@@ -14,7 +14,7 @@ const GROUPS = /** @type {[string, {letter: string, id: string, name: string, mo
     "Cluster",
     [
       { letter: "o", id: "overview", name: "Overview", manual: "reference/dashboard" },
-      { letter: "n", id: "nodes", name: "Nodes", manual: "reference/operating#changes-of-membership" },
+      { letter: "n", id: "nodes", name: "Nodes", manual: "reference/operating#membership-changes" },
       { letter: "h", id: "history", name: "History", manual: "reference/dashboard#find-out-what-happened" },
     ],
   ],
@@ -41,8 +41,8 @@ const GROUPS = /** @type {[string, {letter: string, id: string, name: string, mo
       { letter: "b", id: "backups", name: "Backups", manual: "reference/backups" },
       { letter: "a", id: "access", name: "Access", manual: "reference/accounts" },
       { letter: "t", id: "notifications", name: "Notifications", manual: "reference/notifications" },
-      { letter: "c", id: "settings", name: "Settings", manual: "reference/configuration#settings-of-the-cluster" },
-      { letter: "r", id: "checklist", name: "Checklist", manual: "reference/operating#the-checklist-for-production" },
+      { letter: "c", id: "settings", name: "Settings", manual: "reference/configuration#cluster-settings" },
+      { letter: "r", id: "checklist", name: "Checklist", manual: "reference/operating#production-checklist" },
     ],
   ],
 ]);
