@@ -12,8 +12,8 @@ import tempfile
 import time
 from pathlib import Path
 
-# Found within a few seeds each, in different parts of the program.
-MUTANTS = {"leader-counts-undurable": 20, "no-deduplication": 100}  # and how many decisions may be left
+# Found within a few seeds each, in different parts of the program. Neither needs a particular frame to be lost or doubled.
+MUTANTS = {"leader-counts-undurable": 20, "expire-early": 100}  # and how many decisions may be left
 
 SEEDS = 60
 RUNS = 1000
