@@ -48,7 +48,7 @@ RELEASE = re.compile(r"(?<![\d.])\d+\.\d+\.\d+(?!\.?\d)")
 COMMIT = re.compile(r"(?<![\w.-])(?=[a-f]*\d)(?=\d*[a-f])(?:[0-9a-f]{7}|[0-9a-f]{40})(?![\w-])")
 # Not the versions of other things: "version 2 of the PROXY protocol", "version 1.35".
 CLUSTER_VERSION = re.compile(r"\bversions?\s+\d\b(?!\.\d|\s+of\b)", re.IGNORECASE)
-# The README's tour ends a node of make run, which starts it again.
+# The tour of the local cluster kills a node, which make run starts again.
 KILLS_LOCAL_NODE = re.compile(r'kill -9 "\$\(cat \.run/\w+\.pid\)"')
 PATRONUSCTL = Path(os.environ.get("PATRONUSCTL") or ROOT / "build" / "patronusctl")
 
@@ -198,9 +198,17 @@ def manual_faults() -> Iterator[str]:
                 yield f"{page.relative_to(ROOT)} has the command {command}, which causes a failure"
 
 
+def dashboard_link_faults() -> Iterator[str]:
+    for script in sorted((ROOT / "io/services/web/pages").rglob("*.js")):
+        for name, heading in re.findall(r'"((?:start|guides|concepts|reference)/[\w-]+)(?:#([\w-]+))?"', script.read_text()):
+            page = MANUAL / f"{name}.md"
+            if not page.exists() or heading and heading not in anchors(page.read_text()):
+                yield f"{script.relative_to(ROOT)} links to {name}#{heading}, which the manual doesn't have"
+
+
 def main() -> int:
     pages = [*ROOT.glob("*.md"), *(page for folder in FOLDERS for page in (ROOT / folder).rglob("*.md"))]
-    faults = [*size_faults(), *missing_descriptions(), *comment_faults(), *manual_faults(), *history_faults()]
+    faults = [*size_faults(), *missing_descriptions(), *comment_faults(), *manual_faults(), *history_faults(), *dashboard_link_faults()]
     for page in sorted(pages):
         text = FENCE.sub("", page.read_text())
         faults += [f"{page.relative_to(ROOT)} {fault}" for fault in (*link_faults(page, text), *name_faults(page, text))]

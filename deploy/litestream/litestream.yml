@@ -2,7 +2,7 @@
 # PATRONUS_CLUSTER_ID and PATRONUS_NODE_ID are set in the environment, and nobody puts state artefacts beside it. Made by
 #   patronusctl render litestream --db /data/dashboard.db --targets 'file:///backup,s3://patronus-backups/patronus?region=us-east-1&retention=720h'
 
-# Litestream 0.3.14 (litestream/litestream:0.3.14), made by patronusctl render litestream.
+# Litestream 0.3.13 (litestream/litestream:0.3.13), made by patronusctl render litestream.
 # Secrets are not in here: LITESTREAM_ACCESS_KEY_ID and LITESTREAM_SECRET_ACCESS_KEY (S3),
 # LITESTREAM_AZURE_ACCOUNT_KEY (Azure), GOOGLE_APPLICATION_CREDENTIALS (GCS).
 addr: "127.0.0.1:9190"

@@ -1,4 +1,4 @@
-// The configuration of Litestream for one node's database, for version 0.3.14. Later versions (0.5) support
+// The configuration of Litestream for one node's database, for version 0.3.13. Later versions (0.5) support
 // only one replica for each database.
 #pragma once
 
@@ -9,7 +9,7 @@
 
 namespace patronus::backup {
 
-inline constexpr std::string_view kLitestreamVersion = "0.3.14";
+inline constexpr std::string_view kLitestreamVersion = "0.3.13";
 
 struct LitestreamConfig {
   std::string database;  // path of the database

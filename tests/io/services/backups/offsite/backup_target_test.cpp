@@ -110,7 +110,7 @@ TEST(LitestreamConfig, IsWhatLitestreamReads) {
       "file:///backups s3://bucket/p?endpoint=http://h:1&region=r&force-path-style=true abs://acc@box "
       "gcs://g/x");
   const std::string text = render(config);
-  EXPECT_NE(text.find("Litestream 0.3.14"), std::string::npos);
+  EXPECT_NE(text.find("Litestream 0.3.13"), std::string::npos);
   EXPECT_NE(text.find("addr: \"127.0.0.1:9190\"\n"
                       "dbs:\n"
                       "  - path: \"/data/a \\\"b\\\".db\"\n"

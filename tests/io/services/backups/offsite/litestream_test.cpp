@@ -29,7 +29,7 @@ TEST(LitestreamProgram, IsOfTheVersionThatIsKnown) {
   for (const char* other : {"v0.5.10", "0.4.0", "v1.3.0", "v0.30.1"}) {
     const std::string fault = judged(other);
     EXPECT_NE(fault.find(other), std::string::npos) << fault;
-    EXPECT_NE(fault.find("install Litestream 0.3.14"), std::string::npos) << fault;
+    EXPECT_NE(fault.find("install Litestream 0.3.13"), std::string::npos) << fault;
   }
   EXPECT_NE(judged("", 1), "");
   EXPECT_NE(check_litestream("/no/such/litestream").message().find("command not found"), std::string::npos);
