@@ -100,7 +100,8 @@ void SocketTrials::history_is_what_happened() {
       lost.crash(false);
     }
     requests.push_back(tape_.choose(5));
-    for (int i = 0; i < requests.back(); ++i) (void)ask(get(first.id(), "/health/live"));
+    for (int i = 0; i < requests.back(); ++i) (void)ask(get(first.id(), "/api/v1/auth/methods"));
+    (void)ask(get(first.id(), "/health/live"));  // which doesn't count
     pass(start + static_cast<int64_t>(second) * 1s - events_.now());
     first.record_history();
   }

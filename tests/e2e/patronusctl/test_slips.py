@@ -29,13 +29,17 @@ class Slips(SharedClusterCase):
             self.assertEqual(done.returncode, OK, f"{line}: {done.stderr}")
         return done.stdout + done.stderr
 
-    def assert_asks(self, line: str, words: str) -> None:
-        """At a terminal it asks, and does nothing after a no. In a script it warns, and goes on."""
+    def run_at_terminal(self, line: str) -> subprocess.CompletedProcess[str]:
+        """The answer to any question is no."""
         keyboard, terminal = pty.openpty()
         self.addCleanup(os.close, keyboard)
         self.addCleanup(os.close, terminal)
         os.write(keyboard, b"no\n")
-        done = self.run_ctl(line, stdin=terminal)
+        return self.run_ctl(line, stdin=terminal)
+
+    def assert_asks(self, line: str, words: str) -> None:
+        """At a terminal it asks, and does nothing after a no. In a script it warns, and goes on."""
+        done = self.run_at_terminal(line)
         self.assertEqual(done.returncode, USAGE, done.stdout + done.stderr)
         self.assertIn(words, done.stdout)
         self.assertIn("warning: this will " + done.stdout.removesuffix("? type yes: "), self.said(line))
@@ -71,7 +75,9 @@ class Slips(SharedClusterCase):
         self.assertIn("token app", self.said("namespace show team-2"))
         self.assertIn("keeps the permissions of its operator role", self.said("namespace grant team-2 --token app"))
         self.assert_asks("namespace remove team-2", "readable by all viewers")
-        self.assertIn("warning: this will revoke token app", self.said("token revoke -- " + made.split()[-1]))
+        revoked = self.run_at_terminal("token revoke -- " + made.split()[-1])
+        self.assertEqual(revoked.returncode, OK, revoked.stdout)
+        self.assertIn("warning: this will revoke token app", revoked.stderr)
         self.said("sso set --issuer https://a.example --client-id c --no-client-secret --admit-all")
         self.assert_asks("sso set --issuer https://b.example --no-client-secret", "admit-all")
         for line in ("sso set --copy-group b", "sso unset copy-group"):
@@ -79,6 +85,16 @@ class Slips(SharedClusterCase):
             self.assert_asks(line, "from these groups: a")
         self.said("config set second_factor_roles member,viewer")
         self.assert_asks("config set second_factor_roles member", "stop requiring a second factor for users with the role viewer")
+
+    def test_commands_typed_by_habit(self) -> None:
+        self.assertEqual(self.said("version"), self.said("--version"))
+        self.assertEqual(self.said("site create Bern --uplink 192.0.2.1,fiber", "site ls --json"), self.said("site list -o json"))
+        self.assertIn("192.0.2.1:7700", self.said("site show Bern"))
+        self.assertNotIn("192.0.2.1", self.said("site set Bern --uplink 192.0.2.2,lte --remove-uplink 192.0.2.1", "site show Bern"))
+        self.assertNotIn("Bern", self.said("site delete Bern", "site ls"))
+        self.assertEqual(self.said("state put habit rm ls", "state get habit rm"), "ls")
+        self.said("state rm habit rm")
+        self.assert_status(self.cluster.nodes[0].get("habit", "rm"), 404)
 
     def test_a_watch_ends_with_its_output(self) -> None:
         revision = self.cluster.nodes[0].put("watched", "k", b"v").json()["mod_revision"]

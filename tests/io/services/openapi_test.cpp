@@ -16,7 +16,7 @@ class OpenApi : public ::testing::Test {
  protected:
   OpenApi()
       : parsed(json::parse(openapi_document(endpoints(), "1.2"),
-                           {.bytes_max = 1 << 20, .depth_max = 40, .members_max = 20'000})) {
+                           {.bytes_max = 1 << 20, .depth_max = 40, .members_max = 30'000})) {
     EXPECT_TRUE(std::holds_alternative<picojson::value>(parsed));
   }
   const picojson::value& document() const { return std::get<picojson::value>(parsed); }

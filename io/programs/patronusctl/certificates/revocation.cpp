@@ -115,9 +115,9 @@ int sign_and_write(const Authorities& authorities, const tls::RevocationInfo& in
   request.next_update = tls::not_after(authorities.root.certificate.get());
   if (options.days > 0) request.next_update = std::min(request.next_update, now() + options.days * kDay);
   if (request.next_update <= now()) {
-    throw Stop{kError, "the CA in '" + options.directory + "' expired on " +
-                           rfc3339_seconds(request.next_update) +
-                           "; create a new CA with patronusctl tls init --dir DIR and reissue all node certificates"};
+    throw Stop{kError,
+               "the CA in '" + options.directory + "' expired on " + rfc3339_seconds(request.next_update) +
+                   "; create a new CA with patronusctl tls init --dir DIR and reissue all node certificates"};
   }
   request.revoked = info.revoked;
   std::string pem;
@@ -164,7 +164,7 @@ int revoke_certificate(const ListOptions& options, Format format) {
   }
   if (info.revoked.size() >= limits::kTlsRevokedMax) {
     throw Stop{kError, "the revocation list is full (" + std::to_string(limits::kTlsRevokedMax) +
-                           " certificates); create a new CA with patronusctl tls init"};
+                           " certificates); create a new CA with patronusctl tls init --dir DIR"};
   }
   info.revoked.push_back({target.serial, now()});
   return sign_and_write(authorities, info, options, "revokes " + target.text, format);

@@ -76,7 +76,7 @@ TEST_F(Connections, AnApplicationsOwnLimitIsForRedisAndGrpcTogether) {
   EXPECT_NE(connect("leaky", kGrpc), 0U);
   flood("leaky");
   EXPECT_EQ(count("leaky"), 3);
-  EXPECT_TRUE(shortage().ends_with("--connections-max): leaky"));
+  EXPECT_TRUE(shortage().ends_with("--connections-max N): leaky"));
   EXPECT_NE(connect("leaky", kHttp), 0U);
   EXPECT_NE(connect("other"), 0U);
 }

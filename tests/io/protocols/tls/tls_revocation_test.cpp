@@ -277,7 +277,8 @@ class RevokedPeer : public ::testing::Test {
 };
 
 constexpr const char* kToldSo =
-    "rejected this node's certificate as revoked; issue a new one with patronusctl tls renew";
+    "rejected this node's certificate as revoked; issue a new one with patronusctl tls renew --dir DIR "
+    "--node ID";
 
 TEST_F(RevokedPeer, IsRefusedByTheAcceptor) {
   Session dialler(*peer(a_), Side::kDialler);

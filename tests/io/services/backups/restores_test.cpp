@@ -37,7 +37,7 @@ struct Fault {
 std::vector<Fault> faults() {
   std::vector<Fault> all{{intact(), "503 snapshot_failed", "a disk error"},
                          {intact(), "422 damaged_snapshot", "a wrong row"},
-                         {intact(), "404 no_such_snapshot", "gone"}};
+                         {intact(), "404 no_such_snapshot", "no longer exists"}};
   all[0].file.failure = "a disk error";
   all[1].file.damage = "a wrong row";
   all[2].file.found.clear();
