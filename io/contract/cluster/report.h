@@ -75,13 +75,13 @@ struct UploadReport {
   int64_t verified_lease_ms = 0;
 
   Object table() {
-    return {
-        {"target", target, "A hash of the target's location."},
-        {"through", through},
-        {"first_base", first_base},
-        {"last_base", last_base},
-        {"verified_at", verified_at, kOptional, "When the archive last passed verification."},
-        {"verified_lease_ms", verified_lease_ms, kOptional, "The same moment in the cluster's lease time."}};
+    return {{"target", target, "A hash of the target's location."},
+            {"through", through},
+            {"first_base", first_base},
+            {"last_base", last_base},
+            {"verified_at", verified_at, kOptional, "Time of the archive's last verification, if it passed."},
+            {"verified_lease_ms", verified_lease_ms, kOptional,
+             "Lease time of the last verification, whatever its result."}};
   }
 };
 

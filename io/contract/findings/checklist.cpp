@@ -171,6 +171,8 @@ ChecklistItem backups_item(const Installation& all) {
     }
     if (node.archives.empty()) std::ranges::for_each(node.targets, note);
   }
+  if (latest.empty() && all.has_any_backups)
+    return {"", std::nullopt, "backups run on other nodes", "patronusctl doctor --production"};
   if (latest.empty())
     return open_item("no backups are configured", "patronusctl backup set s3://BUCKET/PREFIX");
   std::vector<std::string> urls;

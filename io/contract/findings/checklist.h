@@ -29,6 +29,7 @@ struct Installation {
   contract::ClusterStatus status = {};
   contract::BalancerList balancers = {};
   std::vector<contract::BackupStatus> backups = {};  // of the nodes that answer
+  bool has_any_backups = false;                      // also on nodes that are not among those
   contract::Notifications notifications = {};
   std::vector<contract::User> users = {};
   std::string factor_roles = {};

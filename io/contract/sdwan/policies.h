@@ -141,7 +141,7 @@ struct Switches {
 
   Object table() {
     return {{"items", items, at_most(limits::kPathSwitchesKept), "Newest first."},
-            {"total", total, "Total number of failovers, including those no longer retained."},
+            {"total", total, "Total number of path changes, including those no longer retained."},
             {"within_limits_pct", within_limits_pct,
              "Percentage of the measured time within the limits, or null if nothing was measured."},
             {"measured_since", measured_since, kOrNull}};

@@ -52,8 +52,7 @@ std::optional<contract::UploadReport> TargetArchiver::upload_report() const {
 
 void TargetArchiver::hear(const contract::UploadReport& report) {
   reported_ = report;
-  // The uploading node knows of every failure since, so its word replaces an earlier one.
-  if (!verified_ || verified_lease_ms_ < report.verified_lease_ms) {
+  if (report.verified_lease_ms > passed_.lease_ms) {
     passed_.wall_ms = report.verified_at.unix_ms;
     passed_.lease_ms = report.verified_lease_ms;
   }

@@ -207,8 +207,7 @@ class TargetArchiver {
   std::optional<Instant> verified_at_;
   int64_t verified_lease_ms_ = 0;
   std::optional<contract::TestRestore> verified_;
-  // The latest verification that passed, here or on a node that uploaded. So it outlives a restart of one
-  // node.
+  // The latest verification, here or on a node that uploaded. Its wall time is 0 if it failed.
   Stamp passed_;
   std::string progress_;
   uint64_t verify_wanted_ = 0;

@@ -31,9 +31,8 @@ std::optional<archive::Task> TargetArchiver::next_of_bulk(const ArchivedNode& no
     return archive::Verify{2, limits::kArchiveOwnVerifyBytes};
   }
   if (!uploads(node) || ahead_since_) return std::nullopt;
-  // After a restart of all nodes, none knows whether the archive can be restored.
-  if (!verified_at_ && passed_.lease_ms == 0 && !bases_.empty())
-    verify_at_ = std::min(verify_at_, node.now + pace_.list_delay_max);
+  // What another node has found may be outdated, and after a restart of all nodes nothing is known.
+  if (!verified_at_ && !bases_.empty()) verify_at_ = std::min(verify_at_, node.now + pace_.list_delay_max);
   std::optional<archive::Task> task = next_base(node);
   // The target may refuse uploads for lack of space, so pruning goes on.
   return task ? std::move(task) : next_upkeep(node);
@@ -131,7 +130,8 @@ void TargetArchiver::take_verification(const archive::Verification& found, const
   if (found.was_unreachable && verify_running_ == verify_done_) return;
   verified_ = {found.ok, {node.cluster_time.wall_ms}, found.revision.value, found.objects, found.detail};
   verified_at_ = node.now;
-  passed_ = found.ok ? node.cluster_time : Stamp{};
+  passed_ = node.cluster_time;
+  if (!found.ok) passed_.wall_ms = 0;
   verified_lease_ms_ = node.cluster_time.lease_ms;
   verify_done_ = verify_running_;
   is_damaged_ = found.needs_base;

@@ -25,6 +25,7 @@ void gather_backups(findings::Installation& all, const ClusterService& node, con
   const contract::BackupStatus own = backup_status(node.backup, node.self, now.wall.unix_ms);
   all.backups.push_back(own);
   for (const auto& [id, report] : reports) {
+    all.has_any_backups = all.has_any_backups || report.has_backups == true;
     if (id == node.self || report.backup_problem.empty()) continue;
     contract::BackupStatus& other = all.backups.emplace_back(own);
     other.node = id;

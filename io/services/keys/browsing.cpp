@@ -90,10 +90,10 @@ class KeyBrowser {
       page_.cursor = json::base64url_encode(last_);
       return false;
     }
-    // As a cursor, an expired key with the name of its folder would hide the folder's other keys.
-    if (!exists && is_folder(one.key)) return true;
     has_advanced_ = true;
     last_ = one.key;
+    // As a cursor, an expired key with the name of its folder would hide the folder's other keys.
+    if (!exists && is_folder(last_)) last_ += '\0';
     if (!exists) return true;
     ++examined_;
     keys_.meter().add(pattern_.work_for(one.key));

@@ -124,7 +124,7 @@ class Applications(Case):
         wire = self.connect("reports", reports, "nightly")
 
         self.assertEqual(wire.ask(b"EVAL", SLOW_SCRIPT, b"0").value, b"1")
-        self.assert_blamed("slow command", "eval local sum = 0", "from 127.0.0.1")
+        self.assert_blamed("slow or large command", "eval local sum = 0", "from 127.0.0.1")
         for _ in range(20):
             wire.ask(b"RPUSH", b"exports:<b>all</b>", *[b"x" * 2000] * 100)
         self.assert_blamed("large key (", "list exports:<b>all</b> with 2,000 elements")

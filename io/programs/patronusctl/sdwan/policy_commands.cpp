@@ -212,7 +212,7 @@ void add_policy_commands(const Verb& top) {
       "Manage policies, which select the path from a site, or from all sites with a tag, to another site.");
   policy.add("list", "List all policies, sorted by name.", list_policies);
   policy.add(
-      "show", "Show a policy's limits, why each path is or is not used, and its recent failovers.",
+      "show", "Show a policy's limits, why each path is or is not used, and its recent path changes.",
       {show_policy, given},
       {id, {"--site", given.site, "for a tag-based policy, show only the pair with this source site"}});
   policy.add("pairs",

@@ -135,7 +135,7 @@ int print_pair_report(Cluster& cluster, const contract::PolicyView& policy, cons
     rows.push_back({shown(change.at), path_title(pair, change.from), path_title(pair, change.to),
                     switch_reason(change)});
   }
-  print_section({"FAILOVER", "FROM PATH", "TO PATH", "REASON"}, rows);
+  print_section({"CHANGED", "FROM PATH", "TO PATH", "REASON"}, rows);
   return kOk;
 }
 

@@ -32,8 +32,8 @@ export const past_of_paths = paths =>
     return { ...found[0], paths: found.map(({ samples }, at) => ({ path: paths[at], samples })) };
   });
 
-// What null means, where it isn't "no answer". A node that has written nothing has no slow disk.
-const IDLE = { disk_ms: 0, request_ms: undefined };
+// What null means, where it isn't "no answer". A write that hangs has no duration yet.
+const IDLE = { disk_ms: undefined, request_ms: undefined };
 // Other charts show the worst of each step, since a mean hides short trouble.
 const MEANS = ["requests_per_second", "request_ms", "reachable_pct"];
 const PERCENT_SCALES = ["score", "reachable_pct"];

@@ -62,6 +62,13 @@ export function zone_outlook(status) {
 const NO_LEADER = ["silent", "not_ready", "no_spare", "no_quorum"];
 
 function no_writes(status, voters, down) {
+  // The status says the same if a majority can't take entries because it lags.
+  if (status.writes === "disks_full" && status.nodes?.every(node => node.log_room !== "none"))
+    return {
+      kind: "critical",
+      text: "Writes are unavailable. Nodes are catching up.",
+      more: "Writes resume when a majority of the nodes has caught up with the leader.",
+    };
   if (status.writes === "disks_full")
     return {
       kind: "critical",
@@ -77,6 +84,14 @@ function no_writes(status, voters, down) {
       command: "patronusctl doctor",
     };
   const missing = status.quorum - (voters.length - down.length);
+  const strangers = voters.filter(node => node.healthy && node.role === "nonmember").map(node => node.id);
+  if (missing <= 0 && missing + strangers.length > 0)
+    return {
+      kind: "critical",
+      text: `Writes are unavailable. ${list(strangers)} can't vote.`,
+      more: "A node without its original disk doesn't count towards the quorum. For the remedy, run:",
+      command: "patronusctl doctor",
+    };
   if (missing <= 0)
     return {
       kind: "critical",
@@ -196,7 +211,8 @@ export function condition(status, node) {
 }
 
 export function behind(status, node) {
-  if (!node.healthy || node.id === status.leader) return "–";
+  // Only a leader knows how far the others are.
+  if (!node.healthy || !status.leader || node.id === status.leader || (node.role === "replica" && !node.applied_index)) return "–";
   return node.lag_entries ? count(node.lag_entries, "entry", "entries") : "up to date";
 }
 

@@ -48,6 +48,15 @@ TEST_F(WatchedArchive, AnEmptiedBucketIsAnAlarmAlthoughItHeals) {
   EXPECT_EQ(alarm(), "");
 }
 
+TEST_F(WatchedArchive, AllNodesKnowOfAVerificationAlsoAfterAllWereRestarted) {
+  for (int start = 0; start < 2; ++start) {
+    run(2min, true);
+    for (TestNode& node : nodes_)
+      EXPECT_NE(node.archiver->status().last_verified_at.unix_ms, 0) << node.id << start;
+    for (TestNode& node : nodes_) node.archiver.reset();
+  }
+}
+
 TEST_F(WatchedArchive, ADeletedPartOfTheBaseIsAnAlarmAndANewBaseFollows) {
   run(2min, true);
   remove_all("/parts/");

@@ -267,7 +267,7 @@ const rotate = () =>
   });
 
 const browser = one =>
-  /(Edg|Firefox|Chrome|Safari|patronusctl|curl)/.exec(one.user_agent)?.[1]?.replace("Edg", "Edge") ||
+  ["Edg", "Firefox", "Chrome", "Safari", "patronusctl", "curl"].find(name => one.user_agent?.includes(name))?.replace("Edg", "Edge") ||
   one.user_agent ||
   "unknown client";
 /** @type {(token: any, unlimited: string) => string} */

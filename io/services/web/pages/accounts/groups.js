@@ -77,7 +77,7 @@ const remove_group = group =>
     label: "Delete group",
     confirm: group.name,
     text: "Its members lose the access that they have through this group. Grants and rules that refer to the group are kept.",
-    command: `patronusctl group remove ${quoted(group.name)}`,
+    command: `patronusctl group delete ${quoted(group.name)}`,
     run: async () => {
       await write("DELETE", group_path(group), undefined, if_unchanged(group));
       expire("groups", "users");

@@ -95,7 +95,7 @@ export function signs_of(one, { requests, requests_per_second = 0, errors, slow,
   return [
     is_nearly_full(one) && ["full", "critical", `${Math.round((100 * one.usage.counted_bytes) / one.usage.limit_bytes)} % of quota used`],
     errors >= ERRORS_MIN && errors >= ERROR_SHARE * requests && ["errors", "critical", `${count(errors, "request")} failed`],
-    slow > 0 && ["slow", "warning", count(slow, "slow command")],
+    slow > 0 && ["slow", "warning", count(slow, "slow or large command")],
     key_bytes >= HUGE_KEY_BYTES
       ? ["key", "warning", `large key (${bytes(key_bytes)})`]
       : largest_bytes >= HUGE_MESSAGE_BYTES && ["message", "warning", `large request or response (${bytes(largest_bytes)})`],
@@ -155,7 +155,7 @@ export const COLUMNS = [
     view: (/** @type {Row} */ row) => [application_link(row.name), badges_of(row), h("div", { class: "signs small" }, signs_view(row))],
   },
   figure_column("Requests", "requests_per_second", value => `${number(value)} /s`, { class: "end tight", width: "10%" }),
-  figure_column("Load", "work_percent", value => `${Math.round(value)} %`, { class: "end middle", width: "9%" }),
+  figure_column("Load share", "work_percent", value => `${Math.round(value)} %`, { class: "end middle", width: "9%" }),
   figure_column("Errors", "errors", number, { class: "end middle", width: "9%" }),
   figure_column("Latency p99", "latency_p99_ms", latency, { class: "end wide", width: "11%" }),
   figure_column("Connections", "connections", number, { class: "end middle", width: "116px" }),

@@ -149,7 +149,7 @@ const SLOW_COLUMNS = [
   { name: "Client", class: "wide", width: "20%", value: row => `${row.address} ${row.client_name}` },
   { name: "When", class: "middle", width: "112px", value: row => row.time, view: row => ago(row.time) },
   figure("Size", "bytes", bytes, "middle"),
-  figure("CPU time", "work_ms", latency, "wide"),
+  figure("CPU (est.)", "work_ms", latency, "wide"),
   figure("Duration", "duration_ms", latency),
 ];
 export const slow_card = () => table_card("Slow commands", "slow", "items", SLOW_COLUMNS, { none: "No slow commands recorded." });

@@ -221,9 +221,9 @@ function node_view(status, node) {
     ),
     range_buttons(),
     charts(({ others }) => [
-      chart("Disk write latency", "disk_ms", "ms"),
+      chart("Disk write latency", "disk_ms", "ms", undefined, { gap: "no completed writes" }),
       chart("Time without a leader", "pause_ms", "ms"),
-      others.map(other => chart(`Connectivity to ${other.node}`, "reachable_pct", "%", other.samples)),
+      others.map(other => chart(`Availability of ${other.node}`, "reachable_pct", "%", other.samples)),
       chart("Requests", "requests_per_second", "/s"),
       chart("CPU", "cpu_pct", "%"),
     ]),

@@ -11,7 +11,7 @@ import { chart_of, charts, past, range_buttons } from "./past.js";
 import { latest } from "./live.js";
 import { answer, disks, finding_text, help_for, node_table, places, verdict, why_no_transfer } from "./status.js";
 import { pauses_need, timeline, window_of } from "./timeline.js";
-import { ago, button, card, command, count, duration, line, since, state } from "./ui.js";
+import { ago, button, card, command, count, duration, line, list, since, state } from "./ui.js";
 
 export const overview = {
   title: () => "Overview",
@@ -65,9 +65,16 @@ const request_charts = () => [
   range_buttons(),
   charts(({ nodes }) => [
     chart_of("Request rate", "requests_per_second", "/s", nodes),
-    chart_of("Request latency", "request_ms", "ms", nodes, { gap: "no requests" }),
+    chart_of("Request latency", "request_ms", "ms", nodes, { gap: "no requests recorded" }),
   ]),
+  missing_note(),
 ];
+
+function missing_note() {
+  const charted = app.data.past.value.nodes.map(({ name }) => name);
+  const missing = (app.data.status?.value?.nodes ?? []).filter(node => node.standing !== "expected" && !charted.includes(node.id));
+  return missing.length > 0 && h("p", { class: "soft small", key: "missing" }, `Not in these charts: ${list(missing.map(node => node.id))}.`);
+}
 
 // Findings have the alarms too, but without links. They stand in while the alarms can't be loaded.
 const current_alarms = () =>
@@ -159,7 +166,7 @@ function tiles() {
           ? state("critical", `${outside} of ${pairs(within + outside)} without a usable path`)
           : state("ok", `${pairs(within)} with a path`),
       ),
-    worst?.id && tile("Worst path", `paths/${encodeURIComponent(worst.id)}`, worst_state(worst)),
+    worst?.id && tile("Path issue", `paths/${encodeURIComponent(worst.id)}`, worst_state(worst)),
     backup && tile("Backups", "backups", backup_state(backup)),
     last &&
       tile(
@@ -207,7 +214,9 @@ function backup_state(backup) {
   // An archive with advice is replaced by Litestream's copies at the same target.
   const all = places(backup).filter(one => !one.advice);
   if (all.length === 0) return state("warning", "no off-site backup");
-  if (backup.problem) return state("critical", backup.problem);
+  // The finding may be about another node than the one that has responded.
+  const problem = backup.problem || app.data.findings?.value?.findings.find(({ code }) => code === "backup")?.text;
+  if (problem) return state("critical", problem);
   if (backup.warning) return state("warning", backup.warning);
   const lag = Math.max(...all.map(target => target.lag_ms ?? Infinity));
   const verified = all.filter(one => one.uploads !== false || verification_of(one)).map(verification_of);
@@ -266,7 +275,7 @@ function to_do() {
   if (!all) return null;
   const { kind, covers = [] } = verdict(app.data.status?.value);
   // The first steps include backups.
-  const findings = all.filter(({ code, alarm }) => !alarm && !covers.includes(code) && !(code === "no_backup" && (is_new() || kind !== "ok")));
+  const findings = all.filter(({ code, alarm }) => (!alarm || code === "probes_off") && !covers.includes(code) && !(code === "no_backup" && (is_new() || kind !== "ok")));
   const has_alarms = current_alarms().length > 0;
   const trouble = has_alarms ? [] : network_trouble();
   // "Nothing" is said only when the network is known to be well too.

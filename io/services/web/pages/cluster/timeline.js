@@ -4,7 +4,7 @@ import { app } from "./state.js";
 import { ask_nodes, who_answers } from "./api.js";
 import { duration, list, ticks, time_of } from "./ui.js";
 
-const SAMPLE_SLACK_MS = 2000; // a node's timer may skip a second
+const SAMPLE_SLACK_MS = 60_000; // older samples are a minute apart
 
 // What a time axis shows: at most a day, or `most` ms, and less for a young cluster.
 export function window_of(changes, most = 86_400_000) {

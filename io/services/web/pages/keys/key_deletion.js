@@ -86,7 +86,7 @@ export function delete_matching(search) {
       h("bdi", {}, search.namespace),
       " that match ",
       h("code", {}, h("bdi", {}, pattern_of(search))),
-      ". Keys that are created after this preview starts are kept.",
+      ". Keys that first appear after this preview starts are kept.",
     ],
     fields,
     check: () => survey(search, preview, () => app.dialog?.fields === fields),

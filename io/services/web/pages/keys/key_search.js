@@ -1,5 +1,5 @@
 // Finds the keys of a namespace: the contents of a folder, or all keys that match a pattern.
-import { read } from "./api.js";
+import { Problem, read } from "./api.js";
 
 /** @typedef {{ namespace: string, folder: string, filter: string }} Search The filter applies to what follows the folder's name. */
 /** @typedef {{ items: any[], cursor?: string, examined?: number, matches?: number, revision: number }} KeyPage */
@@ -29,7 +29,9 @@ function read_page(namespace, query) {
 export async function* matching_pages(search, query) {
   let { cursor } = query;
   do {
-    const page = await read_page(search.namespace, { ...query, match: pattern_of(search), cursor });
+    const page = await read_page(search.namespace, { ...query, match: pattern_of(search), cursor }).catch(problem => {
+      throw problem.code === "unknown_parameter" ? new Problem(409, { detail: "patterns are available once all nodes are upgraded" }) : problem;
+    });
     yield page;
     ({ cursor } = page);
   } while (cursor);

@@ -118,7 +118,7 @@ const LEASES = [
     value: lease => lease.expires_at,
     view: lease => [time_left(lease), h("span", { class: "soft" }, ` · TTL ${duration(lease.ttl_seconds * 1000)}`)],
   },
-  { name: "Keys and locks", class: "middle", value: lease => lease.holds.map(full_name).join(" "), view: holdings },
+  { name: "Held or awaited", class: "middle", value: lease => lease.holds.map(full_name).join(" "), view: holdings },
   action("Revoke", end, lease => ({ name: `Revoke lease ${lease.lease}` })),
 ];
 

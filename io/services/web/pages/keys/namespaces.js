@@ -243,7 +243,7 @@ function grant_row(one, grant, names) {
   const name = names.get(who) ?? who;
   const revoke = () =>
     ask({
-      title: `Revoke access for ${name}`,
+      title: `Revoke the grant for ${name}`,
       danger: true,
       label: "Revoke",
       command: line(one, "revoke", `--${who} `),

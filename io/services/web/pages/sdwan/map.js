@@ -44,7 +44,7 @@ function problems_of(sites) {
   const policies = app.data.policies.value.filter(
     (/** @type {Policy} */ one) => inside.has(one.source_site) || inside.has(one.destination_site) || tags.has(one.source_tag),
   );
-  const silent = new Set(app.data.sites.value.flatMap((/** @type {Site} */ site) => (site.status === "inactive" ? site.id : [])));
+  const silent = new Set(app.data.sites.value.flatMap((/** @type {Site} */ site) => (site_condition(site)[1] === "offline" ? site.id : [])));
   return [
     ...sites.map(entity => ({ page: "sites", entity, condition: site_condition(entity) })),
     // A site that doesn't answer explains its policies.
@@ -136,7 +136,7 @@ const problem_list = problems =>
     h(
       "ul",
       { class: "body stack", role: "list" },
-      problems.length === 0 && h("li", { class: "soft" }, "No site failures or policies without a path."),
+      problems.length === 0 && h("li", { class: "soft" }, "No known site failures or policies without a path."),
       problems
         .slice(0, PROBLEMS_SHOWN)
         .map(({ page, entity, condition: [kind, text] }) => h("li", { key: entity.id, class: "problem" }, link(page, entity), state(kind, text))),

@@ -1,5 +1,5 @@
 // What the map shows: places, which are sites or groups of sites, and the links between them.
-import { grouped, is_silenced, policies_of, policy_condition, rank, route_key, site_condition, site_of } from "./network.js";
+import { grouped, is_outdated, is_silenced, policies_of, policy_condition, rank, route_key, site_condition, site_of } from "./network.js";
 import { fault_of } from "./reasons.js";
 
 /**
@@ -36,7 +36,7 @@ export function group_place(id, name, members) {
 
 /** Critical if nothing gets through; a warning if a path is not up, or a policy has none. @param {Path[]} paths of one route */
 function route_kind(paths) {
-  if (paths.every(path => !path.status)) return "unknown";
+  if (paths.every(path => !path.status) || is_outdated(paths[0])) return "unknown";
   // The condition of a policy from a tag is that of its worst pair, so this pair is judged by its own paths.
   const has_limits_broken = policies_of(paths[0]).some(policy =>
     policy.source_tag ? policy.enabled && paths.every(path => fault_of(policy, path)) : policy_condition(policy)[0] === "warning",

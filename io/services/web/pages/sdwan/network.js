@@ -156,8 +156,12 @@ export function site_condition(site) {
   if (site.status === "inactive" && !site.last_seen) return ["unknown", "never seen"];
   return is_measured(site) ? [KINDS[site.status] ?? "unknown", status] : ["unknown", "no recent data"];
 }
+/** The last results stay in the state while nobody measures. @param {Route} route */
+export const is_outdated = route =>
+  [route.source_site, route.destination_site].map(id => site_of(id)).some(site => site && !is_measured(site));
 /** @type {(path: Path) => Condition} */
-export const path_condition = path => [KINDS[path.status ?? ""] ?? "unknown", path.status ?? "not measured yet"];
+export const path_condition = path =>
+  path.status && is_outdated(path) ? ["unknown", "no recent data"] : [KINDS[path.status ?? ""] ?? "unknown", path.status ?? "not measured yet"];
 
 /** @param {Policy} policy */
 export const is_broken = policy => policy.enabled && !policy.selected_path && policy.compliance !== "unmeasured";
@@ -173,7 +177,7 @@ function pairs_condition({ total, within, outside }) {
 export function policy_condition(policy, paths = paths_of(policy)) {
   if (!policy.enabled) return ["unknown", "disabled"];
   if (policy.pairs) return pairs_condition(policy.pairs);
-  if (policy.selected_path) return ["ok", "path selected"];
+  if (policy.selected_path) return is_outdated(policy) ? ["unknown", "no recent data"] : ["ok", "path selected"];
   if (!is_broken(policy) || (paths.length > 0 && paths.every(path => !path.status))) return ["unknown", "not measured yet"];
   if (is_silenced(policy)) return ["advice", "no path, maintenance"];
   if (paths.length === 0) return ["critical", "no path"];

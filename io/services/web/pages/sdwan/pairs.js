@@ -4,7 +4,7 @@ import { app } from "./state.js";
 import { read } from "./api.js";
 import { needs_version_3 } from "./forms.js";
 import { excerpt_interval, read_excerpt } from "./list_parts.js";
-import { arrow, is_silenced, line_name, link, named, pair_link, rank } from "./network.js";
+import { arrow, is_outdated, is_silenced, line_name, link, named, pair_link, rank } from "./network.js";
 import { fault_of } from "./reasons.js";
 import { filter_of, icon, isolated, matches, sentence, state, table, under } from "./ui.js";
 
@@ -114,9 +114,10 @@ export const routing_note = what =>
 
 /** @type {(pair: Pair) => Condition} */
 function pair_condition({ selected_path, compliance, source, destination }) {
-  if (selected_path) return ["ok", "path selected"];
+  const route = { source_site: source.site, destination_site: destination.site };
+  if (selected_path) return is_outdated(route) ? ["unknown", "no recent data"] : ["ok", "path selected"];
   if (compliance !== "outside") return ["unknown", "not measured"];
-  return is_silenced({ source_site: source.site, destination_site: destination.site }) ? ["advice", "no path, maintenance"] : ["critical", "no path"];
+  return is_silenced(route) ? ["advice", "no path, maintenance"] : ["critical", "no path"];
 }
 
 /** Pairs without a path come first, then those whose traffic may take another path. @param {Pair} pair */

@@ -169,7 +169,7 @@ function shares() {
         return h("div", {}, h("dt", { class: "soft" }, name), h("dd", {}, share == null ? "–" : `${Math.floor(share * 100 + 1e-6) / 100} %`));
       }),
     ),
-    h("p", { class: "soft small" }, known.measured_since ? `Based on measurements since ${time_of(known.measured_since)}.` : "No measurements yet."),
+    h("p", { class: "soft small" }, known.measured_since ? `Based on measurements since ${time_of(known.measured_since)}. Periods without measurements count as the last known state.` : "No measurements yet."),
   );
 }
 
@@ -209,12 +209,12 @@ function state_card(policy, condition) {
 /** @param {Switch[]} switches */
 function switch_card(switches) {
   const total = app.data.switches?.value?.total;
-  if (total === undefined) return card("Failovers", no_switches());
-  if (switches.length === 0) return card("Failovers", h("p", { class: "body soft" }, "No failovers recorded for this policy."));
+  if (total === undefined) return card("Path changes", no_switches());
+  if (switches.length === 0) return card("Path changes", h("p", { class: "body soft" }, "No path changes recorded for this policy."));
   return card(
-    "Failovers",
+    "Path changes",
     table("switches", switches, SWITCH_COLUMNS, (/** @type {Switch} */ one) => one.number),
-    h("span", { class: "soft small" }, total > switches.length && `Showing the latest ${switches.length} of ${total}. `, "Failovers appear as numbered markers in the charts."),
+    h("span", { class: "soft small" }, total > switches.length && `Showing the latest ${switches.length} of ${total}. `, "Path changes appear as numbered markers in the charts."),
   );
 }
 

@@ -77,8 +77,11 @@ const ENDPOINT_COLUMNS = [
   {
     name: "State",
     value: one => String(one.reachable),
-    view: one =>
-      one.reachable == null ? state("unknown", "not probed yet") : one.reachable ? state("ok", "reachable") : state("critical", "down"),
+    view(one) {
+      if (one.reachable == null) return state("unknown", "not probed yet");
+      if (!is_measured(app.data.site.value)) return state("unknown", "no recent data");
+      return one.reachable ? state("ok", "reachable") : state("critical", "down");
+    },
   },
   { name: "Address", class: "middle", value: one => one.address, view: one => h("code", { title: one.address }, one.address), width: "26%" },
   { name: "Gateway and interface", class: "middle", value: one => next_hop(one) || null, width: "26%" },

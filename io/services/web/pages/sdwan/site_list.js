@@ -6,7 +6,7 @@ import { Choice } from "./choice.js";
 import { needs_version_3 } from "./forms.js";
 import { memoized } from "./lists.js";
 import { end_maintenance, plan_maintenance, recurrence_text } from "./maintenance.js";
-import { grouped, is_in_maintenance, link, maintenance_of, rank, site_condition, tag_badges } from "./network.js";
+import { grouped, is_in_maintenance, is_measured, link, maintenance_of, rank, site_condition, tag_badges } from "./network.js";
 import { last_answer } from "./site.js";
 import { agent_condition, agents_by_site, has_joined } from "./site_agents.js";
 import { change_tags } from "./site_forms.js";
@@ -65,7 +65,11 @@ const COLUMNS = [
     width: "13%",
     value: site => site.endpoints.map(one => one.interface_type).join(", "),
     words: site => [...site.endpoints.flatMap(one => [one.interface_type, one.address]), ...(site.networks ?? [])].join(" "),
-    view: ({ endpoints }) => (endpoints.length ? `${endpoints.filter(one => one.reachable).length} of ${endpoints.length} reachable` : "none"),
+    view(site) {
+      const { endpoints } = site;
+      if (endpoints.length === 0) return "none";
+      return is_measured(site) ? `${endpoints.filter(one => one.reachable).length} of ${endpoints.length} reachable` : "–";
+    },
   },
   { name: "Agent", class: "middle", width: "12%", value: site => agent_of(site)?.state, words: () => "", view: agent_state },
   { name: "Tags", class: "middle", value: site => site.tags?.join(" ") || null, view: tag_badges },
