@@ -55,6 +55,7 @@ POST auth/init-admin refused; POST auth/recover refused; POST auth/login-codes r
 DELETE auth/totp refused; POST auth/recovery-codes refused; POST auth/passkeys refused; POST auth/passkeys/login refused
 DELETE auth/passkeys/{id} refused; PATCH auth/sso refused; GET auth/sso/callback; POST auth/sso/begin refused
 POST auth/sso/login refused; POST auth/sso/logout refused; POST auth/sso/test refused
+GET cluster/checklist
 GET cluster/status; GET cluster/findings; GET cluster/history; GET cluster/nodes; GET cluster/nodes/{id}; GET cluster/secret
 GET cluster/events?limit=1000; GET cluster/events/{id} refused; POST cluster/events/{id}/acknowledge refused
 GET cluster/upgrade; POST cluster/upgrade/hold; POST cluster/upgrade/finish; PUT cluster/nodes/{id}/weight weight

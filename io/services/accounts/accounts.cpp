@@ -132,8 +132,8 @@ Problem account_problem(const WriteResult& result) {
                  "a concurrent request already refreshed this session; use the cookie it returned")
           .with_retry();
     case Outcome::kPreconditionFailed:
-      return Problem::precondition_failed("precondition_failed",
-                                          "the resource was modified concurrently; fetch it again");
+      return Problem::precondition_failed(
+          "precondition_failed", "the resource was changed by someone else; reload it and try again");
     default:
       return write_problem(result);
   }

@@ -59,7 +59,7 @@ class Tls(Case):
         self.assertIs(self.shown("ca.crt")["is_authority"], True)
         before = {path.name: path.read_bytes() for path in self.directory.iterdir()}
         line = self.tls("init", code=ERROR).stderr
-        self.assertIn("refusing to overwrite", line)
+        self.assertIn("already exists; choose another directory", line)
         self.assertEqual({path.name: path.read_bytes() for path in self.directory.iterdir()}, before)
         self.saw(line.strip()[-60:])
 
@@ -211,7 +211,7 @@ class Tls(Case):
         both = json.loads(self.ctl("tls", "show", *files, "-o", "json", code=DEGRADED).stdout)
         self.assertEqual(both["certificates"][0]["status"], "revoked")
         table = self.ctl("tls", "show", *files, code=DEGRADED).stdout
-        self.assertEqual(table.count("issuer"), 2, table)
+        self.assertEqual(table.count("\nissuer "), 2, table)
         for word in ("number", "next update", str(both["certificates"][0]["serial"])):
             self.assertIn(word, table)
         self.saw("a certificate beside its list is shown as revoked, exit code 3")

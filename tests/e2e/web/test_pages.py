@@ -193,7 +193,7 @@ class Pages(PagesCase):
             self.assertCountEqual(page.run(shown), [*groups, *names])
         page.call("setViewportSize", {"width": 390, "height": 800})
         page.click("text=Menu")
-        page.wait_text("Policies", selector="nav")
+        page.wait_text("Policies", selector="nav.open")
         self.assertEqual(page.run(shown), [name for group, names in groups.items() for name in [group, *names]])
         page.click("nav a:text-is('Locks')")
         page.wait_text("Locks", selector="h1")

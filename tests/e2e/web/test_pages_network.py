@@ -74,7 +74,7 @@ class Network(NetworkCase):
             page.call("selectOption", f"select[aria-label='Field for column {heading}']", meaning)
         page.wait_text("1 new site, 0 changed", "Bern\tnew", selector="dialog")
         self.choose_file("name;address;interface_type;cost_per_gb;colour\nGenève;127.0.0.1:9;lte;0,5;red\n".encode("cp1252"))
-        page.wait_text("1 new site, 0 changed", "Genève\tnew", "ignored unknown column 'colour'", selector="dialog")
+        page.wait_text("1 new site, 0 changed", "Genève\tnew", "Ignored unknown column 'colour'", selector="dialog")
         self.assertIsNone(self.site_named("Genève"))
         page.click("dialog button.main")
         page.wait_text("Import complete: 1 new site", selector="dialog")

@@ -39,7 +39,12 @@ std::string find_program(const std::string& name) {
 
 void run_program(const std::vector<std::string>& command, const std::string& failure) {
   const Ended done = or_stop(run_child(command, kProgramPatience), failure);
-  if (done.code != 0) throw Stop{kError, failure + std::string(trimmed(done.output))};
+  if (done.code == 0) return;
+  // HAProxy begins with its version and path, which would push the cause out of a shortened message.
+  std::string_view output = done.output;
+  while (output.starts_with("[NOTICE]") && output.find('\n') != std::string_view::npos)
+    output.remove_prefix(output.find('\n') + 1);
+  throw Stop{kError, failure + std::string(trimmed(output))};
 }
 
 bool has_systemd() { return is_there("/run/systemd/system"); }
