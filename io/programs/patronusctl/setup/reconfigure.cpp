@@ -53,6 +53,8 @@ struct MovePlan {
 };
 
 // A node that has a leader, and the status that it gives.
+constexpr std::chrono::seconds kReconnectPatience{60};
+
 struct Majority {
   std::string address;
   contract::ClusterStatus status;
@@ -161,6 +163,24 @@ MovePlan plan_move(const Config& config, const ReconfigureWish& wish, const std:
   return plan;
 }
 
+bool restart_stops_writes(const Majority& majority, const NodeId& id) {
+  const contract::NodeView* member = majority.status.node(id);
+  return member != nullptr && member->healthy && member->if_lost == contract::IfLost::kStops &&
+         contract::count_voters(majority.status.nodes) > 2;
+}
+
+// After all machines have moved, the last one may not have found the others yet.
+void await_spare_node(OwnNode& node, Majority& majority) {
+  const NodeId& id = node.config().node_id;
+  if (!restart_stops_writes(majority, id)) return;
+  print_error("waiting for the other nodes to reconnect");
+  (void)happens_within(kReconnectPatience, [&] {
+    if (auto status = node.status_at(majority.address); status && status->healthy)
+      majority.status = std::move(*status);
+    return !restart_stops_writes(majority, id);
+  });
+}
+
 // Changes nothing.
 void check_move(OwnNode& node, const ReconfigureWish& wish, const MovePlan& plan, const PeerAddresses& typed,
                 const std::optional<Majority>& majority,
@@ -190,8 +210,7 @@ void check_move(OwnNode& node, const ReconfigureWish& wish, const MovePlan& plan
     throw Stop{kUsage, "this machine doesn't have the address " + plan.api.host +
                            "; if NAT forwards it here, add --force"};
   }
-  if (majority && plan.needs_settings && member != nullptr && member->healthy &&
-      member->if_lost == contract::IfLost::kStops && contract::count_voters(majority->status.nodes) > 2)
+  if (majority && plan.needs_settings && restart_stops_writes(*majority, id))
     throw Stop{kDegraded,
                "writes would stop while this node restarts because another node is down; see patronusctl "
                "doctor, or add --force"};
@@ -305,7 +324,8 @@ int reconfigure(const Connection& connection, const ReconfigureWish& wish) {
   const Config& config = node.config();
   const PeerAddresses typed = typed_peers(wish, config);
   const std::optional<contract::ClusterStatus> own = node.status_at(OwnNode::kHere);
-  const std::optional<Majority> majority = find_majority(node, typed, own);
+  std::optional<Majority> majority = find_majority(node, typed, own);
+  if (majority && !typed.empty() && !wish.is_forced) await_spare_node(node, *majority);
   const MovePlan plan = plan_move(config, wish, new_host(node, wish, typed, majority), typed);
   check_move(node, wish, plan, typed, majority, majority ? majority->status : own);
 
