@@ -86,7 +86,7 @@ int list_sites(Cluster& cluster, const SiteListGiven& given) {
                     line_addresses(site.endpoints), shown(site.last_seen), shown(site.tags)});
     items.push_back(std::move(item));
   }
-  return print_items(cluster, items, {"SITE", "NAME", "STATUS", "ENDPOINTS", "LAST SEEN", "TAGS"}, rows);
+  return print_items(cluster, items, {"SITE", "NAME", "STATUS", "UPLINKS", "LAST SEEN", "TAGS"}, rows);
 }
 
 void add_maintenance_rows(const contract::SiteView& site, Rows& facts) {
@@ -132,7 +132,7 @@ int show_site(Cluster& cluster, const SiteGiven& given) {
   }
   if (rows.empty()) return kOk;
   print_line("");
-  print_table({"ENDPOINT", "TYPE", "COST PER GB", "REACHABLE", "GATEWAY", "INTERFACE"}, rows);
+  print_table({"UPLINK", "TYPE", "COST PER GB", "REACHABLE", "GATEWAY", "INTERFACE"}, rows);
   return kOk;
 }
 

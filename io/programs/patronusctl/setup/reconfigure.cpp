@@ -52,9 +52,9 @@ struct MovePlan {
   bool needs_settings = false;
 };
 
-// A node that has a leader, and the status that it gives.
 constexpr std::chrono::seconds kReconnectPatience{60};
 
+// A node that has a leader, and the status that it gives.
 struct Majority {
   std::string address;
   contract::ClusterStatus status;
