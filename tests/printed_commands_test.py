@@ -24,7 +24,8 @@ STRING = r'"(?:[^"\\\n]|\\.)*"'
 TOKENS = re.compile(rf"""//[^\n]*|/\*.*?\*/|R"(\w*)\((?P<raw>.*?)\)\1"|(?P<strings>{STRING}(?:\s*{STRING})*)|`(?P<template>[^`]*)`|"""
                     r"(?<!\w)'(?:[^'\\\n]|\\.)+'", re.DOTALL)
 # A command ends with the clause, or where the sentence goes on.
-END = re.compile(r"""[,;.:]?(?:\n|`|$)|[,;.:)]\s|\)|\s[(<>|&#\[]|\s\s|\s(?:and|or|to|for|on|in|if|with|as|at|after|before|when|first|again|instead|"""
+END = re.compile(r"""[,;.:]?(?:\n|`|$)|[,;.:)]\s|\)|\s[(<>|&#\[]|\s\s|"""
+                 r"\s(?:and|or|to|for|on|in|if|with|as|at|after|before|when|first|again|instead|"
                  r"there|until|once|from|can|does|is|has|shows|lists|prints|creates|writes|uses|reports|runs)\b(?!-)")
 
 

@@ -20,6 +20,7 @@ SCREENSHOTS = ROOT / "build" / "screenshots"
 UNITS = {"KiB": 2**10, "MiB": 2**20, "GiB": 2**30}
 OUTAGE_SECONDS = 8
 REQUESTS = 1500
+GAPS = "[...document.querySelectorAll('.axis .gap:not(.unmeasured)')].map(one => one.title)"
 
 
 def sizes_in(text: str) -> list[float]:
@@ -103,7 +104,7 @@ class Figures(Case):
         self.cluster.wait_ready()
         for address in ("overview", "history"):
             go(page, address, "Leader")
-            titles = wait_for("a gap in the timeline", lambda: page.run("[...document.querySelectorAll('.axis .gap')].map(one => one.title)"))
+            titles = wait_for("a gap in the timeline", lambda: page.run(GAPS))
             pause = next(re.findall(r"up to (\d+) (s|min)", title) for title in titles if "No leader" in title)[0]
             self.assertGreaterEqual(int(pause[0]) * {"s": 1, "min": 60}[pause[1]], OUTAGE_SECONDS)
             self.look(page, f"outage-{address}")

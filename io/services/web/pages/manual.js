@@ -3,6 +3,7 @@ import { h } from "./view.js";
 import { app } from "./state.js";
 import { Problem } from "./api.js";
 import { manual_address } from "./manual_links.js";
+// @ts-expect-error embed.cmake writes this module.
 import { Lexer } from "./marked.js";
 import { empty, pending } from "./ui.js";
 

@@ -7,7 +7,7 @@ import { invalid } from "./forms.js";
 import { expire } from "./poll.js";
 import { card, pending, table } from "./ui.js";
 
-/** @typedef {string | number | null | Reply[]} Reply */
+/** @typedef {string | number | null | unknown[]} Reply */
 
 /** @type {Record<string, number>} */
 const UNIT_SECONDS = { "": 1, s: 1, m: 60, min: 60, h: 3600, d: 86_400 };
