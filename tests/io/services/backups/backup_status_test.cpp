@@ -6,6 +6,7 @@
 #include "io/base/json/json.h"
 #include "io/base/json/members.h"
 #include "io/base/time_text.h"
+#include "io/contract/codec.h"
 #include "io/services/backups/backups.h"
 #include "io/services/backups/offsite/limits.h"
 
