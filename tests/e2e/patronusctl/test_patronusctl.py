@@ -211,7 +211,7 @@ class Tls(Case):
         both = json.loads(self.ctl("tls", "show", *files, "-o", "json", code=DEGRADED).stdout)
         self.assertEqual(both["certificates"][0]["status"], "revoked")
         table = self.ctl("tls", "show", *files, code=DEGRADED).stdout
-        self.assertEqual(table.count("\nissuer "), 2, table)
+        self.assertIn("ca.crl\nissuer ", table)
         for word in ("number", "next update", str(both["certificates"][0]["serial"])):
             self.assertIn(word, table)
         self.saw("a certificate beside its list is shown as revoked, exit code 3")

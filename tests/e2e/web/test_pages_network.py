@@ -110,7 +110,8 @@ class Network(NetworkCase):
         source, target = (self.remove_later("sites", self.add("sites", name=name, endpoints=[])) for name in (HEBREW, ARABIC))
         policy = self.remove_later("policies", self.add("policies", name="Backup", source_site=source, destination_site=target))
         for address in ("policies", f"policies/{policy}"):
-            go(page, address, f"{HEBREW} → {ARABIC}")
+            go(page, address)
+            page.wait_text(f"{HEBREW} → {ARABIC}", selector=f"[data-page='{address}']")
             lefts = page.run(f"{[HEBREW, ARABIC]}.map(name => [...document.querySelectorAll('bdi')]"
                              ".find(one => one.textContent === name && one.checkVisibility()).getBoundingClientRect().left)")
             self.assertLess(lefts[0], lefts[1], "the source is left of the arrow")
