@@ -66,12 +66,6 @@ Checked<history::Query> history_query(const http::Request& request, int64_t now_
   query.from = *from;
   query.to = *to;
   query.step = history::step_for(*from, *to, *points);
-  // Older points are further apart, and shorter steps would show gaps between them.
-  for (size_t level = 1; level < history::kLevels.size(); ++level) {
-    const history::Level& finer = history::kLevels.at(level - 1);
-    const int64_t step = history::kLevels.at(level).step;
-    if (now_ms / 1'000 - *from > finer.kept + step) query.step = std::max(query.step, step);
-  }
   return query;
 }
 

@@ -9,19 +9,27 @@ import { card, duration, pending } from "./ui.js";
 export { range_buttons } from "./range.js";
 
 const POINTS = 400;
+// From which age on samples are how far apart, in ms (io/storage/history/thinning.h).
+const THINNED = [
+  [49 * 3_600_000, 900_000],
+  [65 * 60_000, 60_000],
+];
 export const SERIES_MAX = 8;
 
 const with_query = (path, query) => `${path}${path.includes("?") ? "&" : "?"}${query}`;
 
 // What a page polls to show charts. The path includes the range, so that another one is loaded at once.
 export function past(path, load = query => read(with_query(path, query))) {
-  const { id, every, query } = chosen_range();
+  const { id, every, query, from, to } = chosen_range();
+  // Nodes thin out older samples, and shorter steps would show gaps between them.
+  const step_ms = THINNED.find(([age_ms]) => Date.now() - from > age_ms)?.[1] ?? 1;
+  const points = Math.max(3, Math.min(POINTS, Math.floor((to - from) / step_ms) + 2));
   return {
     name: "past",
     of: app.id,
     every,
     path: `${path}#${id || query}`,
-    load: () => load(`points=${POINTS}&${query}`),
+    load: () => load(`points=${points}&${query}`),
   };
 }
 
