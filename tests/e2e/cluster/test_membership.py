@@ -68,7 +68,10 @@ class Membership(Case):
     def _take_out(self, cluster: BalancedCluster, node: Node) -> Node:
         """It drains, hands over if it leads, and ends by itself with code 0."""
         asked = cluster.others(node)[0]
-        self.assert_status(asked.ask("DELETE", f"{NODES}/{node.name}"), 200)
+        answer = asked.ask("DELETE", f"{NODES}/{node.name}")
+        # If a leader hands over before its response has arrived, its successor refuses the repeated request as busy.
+        if not (answer.status == 503 and answer.json()["maybe_applied"]):
+            self.assert_status(answer, 200)
         self.assertEqual(node.wait_ended(), 0, f"{node} was removed and is done")
         self.assertIn("removed from the cluster", node.log_lines()[-1])
         cluster.nodes.remove(node)
