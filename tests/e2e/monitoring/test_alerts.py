@@ -99,10 +99,16 @@ class Alerts(SharedClusterCase):
         """The dashboard finds what alerts say, and nothing if none fires. patronusctl doctor uses the same code."""
         asked = next(node for node in self.cluster.nodes if node.alive())
 
+        last: list[dict] = []
+
         def agrees() -> bool:
-            found = {f"{one['code']} {one['node'] or ''}".strip() for one in asked.ask("GET", "/api/v1/cluster/findings").json()["findings"]}
+            last[:] = asked.ask("GET", "/api/v1/cluster/findings").json()["findings"]
+            found = {f"{one['code']} {one['node'] or ''}".strip() for one in last}
             return found >= set(findings) if findings else not found
-        wait_for(f"{asked} to find {findings or 'nothing'}", agrees)
+        try:
+            wait_for(f"{asked} to find {findings or 'nothing'}", agrees)
+        except AssertionError as error:
+            raise AssertionError(f"{error}; it finds {last}") from None
 
     def lead(self, node: Node) -> None:
         wait_for(f"{node} to lead", lambda: node.is_leader() or node.post(FORCE, {"target": node.name}).status == 200)
