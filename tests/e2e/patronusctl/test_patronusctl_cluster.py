@@ -289,26 +289,38 @@ class Commands(Ctl):
             self.ok(me.run("statsu"), USAGE)
             self.saw("the next endpoint is tried; degraded 3, no quorum 4, wrong usage 2")
 
+    def at_a_terminal(self, cluster: Cluster, *arguments: str) -> str:
+        """Returns what the command prints on a terminal of 80 columns."""
+        me = self.operator(cluster)
+        pid, terminal = pty.fork()
+        if pid == 0:
+            fcntl.ioctl(0, termios.TIOCSWINSZ, struct.pack("HHHH", 24, 80, 0, 0))
+            os.environ["PATRONUS_TOKEN"] = str(cluster.nodes[0].token)
+            os.execv(str(patronusctl()), ["patronusctl", *arguments, *me.flags()])
+        shown = b""
+        while True:
+            try:
+                shown += os.read(terminal, 4096)
+            except OSError:  # The other end is closed.
+                break
+        self.assertEqual(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]), OK, shown)
+        os.close(terminal)
+        return shown.decode()
+
     def test_a_wide_table_fits_the_terminal(self) -> None:
         with Cluster(size=1).start() as cluster:
-            me = self.operator(cluster)
-            pid, terminal = pty.fork()
-            if pid == 0:
-                fcntl.ioctl(0, termios.TIOCSWINSZ, struct.pack("HHHH", 24, 80, 0, 0))
-                os.environ["PATRONUS_TOKEN"] = str(cluster.nodes[0].token)
-                os.execv(str(patronusctl()), ["patronusctl", "session", "list", *me.flags()])
-            shown = b""
-            while True:
-                try:
-                    shown += os.read(terminal, 4096)
-                except OSError:  # The other end is closed.
-                    break
-            self.assertEqual(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]), OK, shown)
-            os.close(terminal)
-            lines = shown.decode().split("\r\n")
-            self.assertTrue(any(line.startswith("LAST SEEN") for line in lines), shown)
+            lines = self.at_a_terminal(cluster, "session", "list").split("\r\n")
+            self.assertTrue(any(line.startswith("LAST SEEN") for line in lines), lines)
             self.assertLessEqual(max(len(line) for line in lines), 80)
             self.saw(lines[0])
+
+    def test_a_value_ends_its_line_only_at_a_terminal(self) -> None:
+        with Cluster(size=1).start() as cluster:
+            me, node = self.operator(cluster), cluster.nodes[0]
+            for value in ("hello", "hello\n"):
+                node.put("app", "key", value.encode())
+                self.assertEqual(self.at_a_terminal(cluster, "state", "get", "app", "key"), "hello\r\n")
+                self.assertEqual(me.run("state", "get", "app", "key", *me.flags(), PATRONUS_TOKEN=str(node.token)).stdout, value)
 
 
 if __name__ == "__main__":

@@ -95,6 +95,11 @@ void print_data(std::string_view bytes) {
   print_bytes(bytes);
 }
 
+void print_value(std::string_view bytes) {
+  print_data(bytes);
+  if (isatty(STDOUT_FILENO) == 1 && !bytes.ends_with('\n')) print_line("");
+}
+
 void print_error(std::string_view text) {
   std::fprintf(stderr, "patronusctl: %s\n", for_terminal(text, kLayout).c_str());
 }

@@ -26,6 +26,8 @@ void print_table(const std::vector<std::string>& names, const Table& rows);
 void print_bytes(std::string_view bytes);
 // A value: unchanged for the program that reads it, but as text on a terminal.
 void print_data(std::string_view bytes);
+// The same, but on a terminal it ends the line, so that the shell's prompt starts on a new one.
+void print_value(std::string_view bytes);
 void print_line(std::string_view text);
 // Call this before exec.
 void flush_output();

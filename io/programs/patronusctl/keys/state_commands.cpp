@@ -68,7 +68,7 @@ int get_key(Cluster& cluster, const KeyGiven& g) {
   if (!as_json) request.response = nullptr;  // it is the value itself
   const HttpReply reply = successful(cluster.ask(request));
   if (!reply.header("x-patronus-type").empty()) return print_collection(cluster, request, reply);
-  as_json ? print_line(reply.body) : print_data(reply.body);
+  as_json ? print_line(reply.body) : print_value(reply.body);
   return kOk;
 }
 
