@@ -336,9 +336,9 @@ attack: build-nodes ## run hostile clients against three nodes for SECONDS=60
 	@tests/e2e/run.py tests/e2e/security/attack.py --seconds $(or $(SECONDS),60)
 
 # Nothing may be lost, and in a run of an hour or more, memory, disk and descriptors must level off. .ci/run does it for a moment.
-soak: build-nodes ## run real applications on three nodes, with kills and partitions, for SECONDS=3600
+soak: build-nodes ## run real applications on three nodes, with kills and partitions, for SECONDS=3600; SOAK='--failover fast'
 	@deploy/deps.sh test e2e
-	@tests/e2e/run.py tests/e2e/soak/soak.py --seconds $(or $(SECONDS),3600)
+	@tests/e2e/run.py tests/e2e/soak/soak.py --seconds $(or $(SECONDS),3600) $(SOAK)
 
 # What a state of a million keys or sessions costs: memory, checkpoints, the loop's longest pause meanwhile, a start, the expiry of
 # all at once, and a restore of all keys into the running state; exit code 3 if a target is missed.

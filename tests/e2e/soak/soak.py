@@ -1,5 +1,5 @@
 """Real applications use three nodes, which are killed and cut off in turn. Nothing that was acknowledged may be lost, and memory,
-disk and descriptors must level off. For an hour: `make soak SECONDS=3600`."""
+disk and descriptors must level off. It ends with a drill from a kit that was made at the start. For an hour: `make soak SECONDS=3600`."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from prometheus import metric
 from proxy import Mode
 from redis_uses import STEPS, Use
 from soak_gauges import Gauge, gauges_of, table
-from soak_uses import Ledger, SoakCluster, applications
+from soak_uses import MEMORY_LIMIT_MIB, Ledger, SoakCluster, applications
 from waiting import wait_for
 
 FAULT_INTERVAL = 30.0
@@ -121,11 +121,14 @@ def check_nothing_is_lost(cluster: SoakCluster, uses: Sequence[Use]) -> None:
     print(f"  the nodes agree at revision {revision}; the archive: {cluster.must('backup', 'verify', '--node', leader.name)}", flush=True)
 
 
-def run(seconds: float) -> str:
+def run(seconds: float, failover: str = "standard") -> str:
     with ExitStack() as stack:
         ports = Ports()
         stack.callback(ports.release)
-        cluster = stack.enter_context(SoakCluster(ports).start())
+        cluster = stack.enter_context(SoakCluster(ports, failover).start())
+        kit = str(cluster.directory / "recovery.kit")
+        wait_archived(cluster.leader(), cluster.wait_caught_up())
+        cluster.must("backup", "kit", kit, "--no-passphrase", "--authority", str(cluster.directory / "tls"))
         uses = applications(cluster)
         for use in uses:
             stack.callback(use.stop)
@@ -137,7 +140,9 @@ def run(seconds: float) -> str:
         gauges = gauges_of(faults.steady, cluster.archive)
         endure(seconds, interval, faults, uses, gauges)
         print(f"{faults.steady}, which was never killed:\n{table(gauges)}", flush=True)
+        assert max(gauges[0].samples) < MEMORY_LIMIT_MIB, f"{faults.steady} has exceeded its memory limit"
         check_nothing_is_lost(cluster, uses)
+        print(cluster.must("backup", "drill", kit), flush=True)
         seen = f"{report(faults, uses)}; nothing was lost"
     if seconds < LEVELLING_SECONDS:
         return f"{seen}; growth is judged only in runs of {LEVELLING_SECONDS:.0f} s or more"
@@ -149,7 +154,9 @@ def run(seconds: float) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=float, default=LEVELLING_SECONDS)
-    print(run(parser.parse_args().seconds))
+    parser.add_argument("--failover", choices=("standard", "fast"), default="standard")
+    arguments = parser.parse_args()
+    print(run(arguments.seconds, arguments.failover))
 
 
 if __name__ == "__main__":

@@ -16,20 +16,25 @@ from waiting import wait_for
 
 SLOTS = 200
 HISTORY = "1MiB"  # of each namespace: full within minutes, and yet long enough for a watch to resume
+MEMORY_LIMIT_MIB = 2048  # that of the Compose files and the Helm chart
 
 
 class SoakCluster(GrpcCluster):
     """It serves all three protocols with TLS behind HAProxy, its links can be cut, and it archives to a directory."""
 
-    def __init__(self, ports: Ports) -> None:
+    def __init__(self, ports: Ports, failover: str) -> None:
         self.redis_port = ports.take()
         node_ports = [ports.take() for _ in range(3)]
         front = {f"FRONT_REDIS_NODE{number}": f"127.0.0.1:{port}" for number, port in enumerate(node_ports, 1)}
-        super().__init__(ELECTION_TIMEOUT, proxied=True, more_front={"FRONT_REDIS": f"127.0.0.1:{self.redis_port}", **front})
+        super().__init__(ELECTION_TIMEOUT, proxied=True,
+                         more_front={"FRONT_REDIS": f"127.0.0.1:{self.redis_port}", "FRONT_FAILOVER": failover, **front})
         self.archive = self.directory / "archive"
         for node, port in zip(self.nodes, node_ports):
             node.environment |= {"PATRONUS_REDIS_ADDR": f"{LOOPBACK_WITH_TLS}:{port}", "PATRONUS_BACKUP_TARGETS": f"file://{self.archive}",
-                                 "PATRONUS_HEARTBEAT_INTERVAL": "400ms"}
+                                 "PATRONUS_HEARTBEAT_INTERVAL": "400ms", "PATRONUS_MEMORY_LIMIT": f"{MEMORY_LIMIT_MIB}MiB",
+                                 "PATRONUS_FAILOVER": failover}
+            if failover == "fast":  # Explicit timeouts would take precedence.
+                del node.environment["PATRONUS_ELECTION_TIMEOUT"], node.environment["PATRONUS_HEARTBEAT_INTERVAL"]
 
     def log_in(self) -> None:
         """The access token of a login would expire during the run."""
