@@ -111,10 +111,11 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Nodes are ready, but HAProxy at {{ $labels.instance }} is not routing traffic to them
+          summary: Nodes are ready, but HAProxy at {{ $labels.instance }} is unreachable or is not routing traffic to them
           description: >-
-            HAProxy is down or is rejecting all nodes. If its log shows certificate verification errors, its copy of ca.crl has expired:
-            sign a new CRL with `patronusctl tls crl`, copy it to the HAProxy host and reload HAProxy.
+            HAProxy is down or is rejecting all nodes, or Prometheus can't reach its metrics. For the metrics, set FRONT_STATS on the
+            HAProxy host to an address that Prometheus can reach. If HAProxy's log shows certificate verification errors, its copy of
+            ca.crl has expired: sign a new CRL with `patronusctl tls crl`, copy it to the HAProxy host and reload HAProxy.
 
       # Silent where no site has ever answered, since responders may not be set up yet. With fewer than three endpoints no node
       # counts as cut off: then the sites are down.
