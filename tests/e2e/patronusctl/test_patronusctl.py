@@ -18,6 +18,7 @@ from typing import Any, Iterator
 
 from case import Case, main
 from certificates import Authority, patronusctl, run_ctl
+from cluster import Cluster
 from fake_node import FakeNode
 from ports import Ports
 
@@ -346,6 +347,14 @@ class CommandLine(Case):
             self.assertEqual(done.returncode, USAGE, arguments)
             self.assertRegex(done.stderr, r"\Apatronusctl: .+\n\Z")
             self.assertIn(told, done.stderr)
+        self.saw(done.stderr.strip())
+
+    def test_a_missing_ca_certificate_is_named(self) -> None:
+        with Cluster(size=1, tls=True).start() as cluster:
+            missing = cluster.directory / "lost/ca.crt"
+            done = run_ctl("status", "--endpoint", f"https://{cluster.nodes[0].address}", "--ca", str(missing))
+        self.assertEqual(done.returncode, ERROR)
+        self.assertIn(f"the CA certificate {missing} does not exist", done.stderr)
         self.saw(done.stderr.strip())
 
     def test_output_that_can_not_be_written_is_an_error(self) -> None:

@@ -7,6 +7,7 @@
 #include "core/base/result.h"
 #include "io/base/limits.h"
 #include "io/contract/codec.h"
+#include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/certificates/revoked_nodes.h"
 
 namespace patronus::ctl {
@@ -114,6 +115,8 @@ HttpReply HttpClient::ask(const std::string& endpoint, const Question& request) 
 // A load balancer shows its public certificate to clients that name its host, and the cluster's to the
 // others.
 HttpReply HttpClient::or_nameless(const std::string& endpoint, const Question& request, HttpReply reply) {
+  if (reply.status == 0 && !ca_.empty() && endpoint.starts_with("https:") && !is_there(ca_))
+    reply.error = "the CA certificate " + ca_ + " does not exist; use --ca with a copy of a node's ca.crt";
   if (reply.failure == curl::Failure::kUnverified && !ca_.empty() && nameless_.insert(endpoint).second) {
     HttpReply second = client_.ask(with_settings(endpoint, request));
     if (second.status != 0 || second.was_sent)
