@@ -55,6 +55,7 @@ struct NodeView {
   bool link_down = false;
   bool slow_network = false;
   bool slow_disk = false;
+  std::string peer_address = {};
 
   bool is_replica() const { return role == "replica"; }
   bool has_other_disk() const { return role == "nonmember"; }
@@ -69,6 +70,8 @@ struct NodeView {
     return {"Node",
             {{"id", id},
              {"address", address},
+             {"peer_address", peer_address, kOptional,
+              "The host:port at which the other nodes connect to this member."},
              {"role", role, one_of("leader follower candidate nonmember expected replica")},
              {"voter", voter},
              {"standing", state, one_of("voter learner joining leaving expected replica")},

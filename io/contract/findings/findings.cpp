@@ -266,6 +266,8 @@ class Diagnosis {
     const contract::NodeView* member = listed(one.node);
     if (member == nullptr) return false;
     if (component == "vote") return !member->voter;
+    // After a restart, a node fills its database only once it has heard from the leader.
+    if (component == "database" && !member->healthy) return true;
     const bool needs_disk = component == "wal" || component == "database" || component == "replication";
     if (needs_disk && (member->has_full_disk() || member->slow_disk)) return true;
     const bool needs_network = component == "leader" || component == "replication";
@@ -312,13 +314,7 @@ class Diagnosis {
                              "there is a leader"});
     // For an expired certificate there is a finding already.
     else if (!node.healthy && !expired_.contains(id) && !is_unheard_because_of_network(*status_, node))
-      add(Severity::kWarning, "silent", id, "node " + id + " is down or unreachable from the other nodes",
-          // Without a leader no node can be removed.
-          has_leader_
-              ? Help{"start the node or, if it is already running, run `patronusctl doctor` on its host. If "
-                     "the host is permanently lost, join a new host under the same name, or remove the node",
-                     "patronusctl node remove " + id, true}
-              : Help{"start the node or, if it is already running, run `patronusctl doctor` on its host"});
+      look_at_silent_member(id);
     // A node drains before it stops.
     if (node.draining && node.healthy)
       add(Severity::kWarning, "drains", id,
@@ -332,6 +328,25 @@ class Diagnosis {
           "node " + id + " is not a voter yet: it is still catching up (" + std::to_string(node.lag_entries) +
               " entries remaining)",
           {"wait until it becomes a voter before stopping another node"});
+  }
+
+  void look_at_silent_member(const std::string& id) {
+    const auto has_responded = [&](const Examined& one) { return one.node == id && !one.place.empty(); };
+    if (std::ranges::any_of(examined_, has_responded)) {
+      add(Severity::kWarning, "silent", id,
+          "node " + id + " is running, but is unreachable from the other nodes",
+          {"check that the firewalls allow TCP connections between the nodes in both directions (port 7443 "
+           "by "
+           "default), and check the node's log"});
+      return;
+    }
+    add(Severity::kWarning, "silent", id, "node " + id + " is down or unreachable from the other nodes",
+        // Without a leader no node can be removed.
+        has_leader_
+            ? Help{"start the node or, if it is already running, run `patronusctl doctor` on its host. If "
+                   "the host is permanently lost, join a new host under the same name, or remove the node",
+                   "patronusctl node remove " + id, true}
+            : Help{"start the node or, if it is already running, run `patronusctl doctor` on its host"});
   }
 
   // What the whole cluster can bear.

@@ -146,6 +146,7 @@ void fill_nodes(const NodeContext& node, Now now, Status& status) {
     const uint64_t head =
         std::max({node.raft.leader_commit(), node.raft.commit(), node.store.applied()}).value;
     view.lag_entries = head - std::min(head, view.applied.value);
+    view.peer_address = member.peer_address;
     view.zone = api::zone_of(node.store, member.id);
     view.weight = api::weight_of(node.store, member.id);
     view.is_canary = api::is_canary(node, member.id);

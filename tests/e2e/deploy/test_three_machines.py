@@ -30,8 +30,8 @@ class ThreeMachines(Case):
         with Installation() as self.site:
             self.machines, self.manual = self.site.machines, self.site.manual
             for step in (self.deploy, self.use_the_address, self.each_haproxy_is_killed, self.each_machine_loses_power,
-                         self.each_machine_is_restarted, self.drain_is_slow, self.network_is_cut, self.all_nodes_are_stopped,
-                         self.renewal_while_one_is_down, self.certificate_from_files):
+                         self.each_machine_is_restarted, self.drain_is_slow, self.network_is_cut, self.peer_port_is_forgotten,
+                         self.all_nodes_are_stopped, self.renewal_while_one_is_down, self.certificate_from_files):
                 step()
                 self.site.wait_until_whole()
                 print(f"  {step.__name__}: done [{self.elapsed():.1f} s]", flush=True)
@@ -145,6 +145,19 @@ class ThreeMachines(Case):
             self.site.wait_until_whole()
             holder = self.site.holder()
             holds_for("one machine keeps the address", lambda: self.site.holders() == [holder], 2)
+
+    def peer_port_is_forgotten(self) -> None:
+        """Like most firewalls, this one lets established connections pass."""
+        first, _, third = NODES
+        advice = self.site.ctl("doctor", first)["findings"]
+        self.manual.sh(third, "nft 'table inet host { chain input { type filter hook input priority 0; tcp dport 7443 tcp flags syn drop; }; }'")
+        found = self.site.ctl("doctor", first)["findings"]
+        self.assertNotIn("peer_port_closed", [one["code"] for one in advice])
+        self.assertEqual([one["node"] for one in found if one["code"] == "peer_port_closed"], [third])
+        self.manual.sh(third, "systemctl restart patronusd")
+        self.manual.wait(first, f"{{ patronusctl doctor || true; }} | grep '{third} is running, but is unreachable'")
+        self.assertRegex(self.manual.sh(first, "patronusctl status || true"), f"{third} .* unreachable")
+        self.manual.sh(third, "nft delete table inet host")
 
     def all_nodes_are_stopped(self) -> None:
         for name in NODES:

@@ -246,6 +246,15 @@ void add_changed_address(std::vector<Finding>& found) {
   found.insert(found.begin(), *moved);
 }
 
+void add_closed_peer_ports(const std::vector<Examined>& examined, std::vector<Finding>& found) {
+  const auto leader = std::ranges::find_if(examined, [](const Examined& one) {
+    return one.status && one.status->is_complete() && one.status->leader == one.node;
+  });
+  if (leader == examined.end()) return;
+  for (Finding& closed : closed_peer_ports(NodePlace().config_file(), *leader->status))
+    found.push_back(std::move(closed));
+}
+
 struct DoctorOptions {
   bool for_production = false;
   bool shows_network = false;
@@ -265,6 +274,7 @@ int doctor(Cluster& cluster, const Connection& connection, const DoctorOptions& 
   std::vector<Finding> found = findings::with_alarms(findings::find(examined), alarms);
   add_unexamined(examined, found);
   add_changed_address(found);
+  add_closed_peer_ports(examined, found);
   if (!options.bundle.empty()) write_bundle(options.bundle, cluster, examined, found);
   for (Finding& finding : found) {
     finding.remedy = as_typed(finding.remedy, connection, cluster);

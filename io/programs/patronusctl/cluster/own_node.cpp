@@ -6,6 +6,7 @@
 
 #include "core/base/network.h"
 #include "io/contract/cluster/health.h"
+#include "io/programs/patronusctl/balancer/network.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
@@ -16,6 +17,23 @@
 #include "io/protocols/auth/tokens/recovery_token.h"
 
 namespace patronus::ctl {
+namespace {
+
+constexpr std::chrono::seconds kLocalCheckTimeout{3};
+
+// Null if this machine has none, or if its files can't be read.
+const contract::NodeView* own_member(const std::string& config_file, const contract::ClusterStatus& status) {
+  if (!is_there(config_file)) return nullptr;
+  try {
+    const Config config = read_node(config_file);
+    const contract::NodeView* member = status.node(config.node_id);
+    return member != nullptr && member->peer_address == config.advertised_peer ? member : nullptr;
+  } catch (const Stop&) {
+    return nullptr;
+  }
+}
+
+}  // namespace
 
 OwnNode::OwnNode(const std::string& config_file, Duration timeout)
     : config_(read_node(config_file)), client_(client_of_own_node(config_, timeout)) {
@@ -73,10 +91,9 @@ bool OwnNode::has_lost_address() {
 }
 
 std::optional<findings::Finding> changed_address(const std::string& config_file) {
-  constexpr std::chrono::seconds kTimeout{3};
   if (!is_there(config_file)) return std::nullopt;
   try {
-    OwnNode node(config_file, kTimeout);
+    OwnNode node(config_file, kLocalCheckTimeout);
     if (!node.has_lost_address()) return std::nullopt;
     const std::string command = "patronusctl setup --reconfigure";
     return findings::Finding{
@@ -90,6 +107,33 @@ std::optional<findings::Finding> changed_address(const std::string& config_file)
   } catch (const Stop&) {
     return std::nullopt;
   }
+}
+
+std::vector<findings::Finding> closed_peer_ports(const std::string& config_file,
+                                                 const contract::ClusterStatus& status) {
+  const contract::NodeView* self = own_member(config_file, status);
+  if (self == nullptr) return {};
+  std::vector<NodeId> ids;
+  std::vector<Address> addresses;
+  for (const contract::NodeView& node : status.nodes) {
+    const std::optional<Address> address = parse_address(node.peer_address);
+    if (&node == self || !node.healthy || node.link_down || !address) continue;
+    ids.push_back(node.id);
+    addresses.push_back(*address);
+  }
+  const std::vector<bool> open = balancer::accept_connections(addresses, kLocalCheckTimeout);
+  std::vector<findings::Finding> found;
+  for (size_t i = 0; i < ids.size(); ++i) {
+    if (open[i]) continue;
+    found.push_back({findings::Severity::kOk, "peer_port_closed", ids[i],
+                     "this machine can't open a new connection to node " + ids[i] + " at " +
+                         addresses[i].text() +
+                         ", so the link between the two nodes will fail when either of them restarts",
+                     "allow TCP port " + std::to_string(addresses[i].port) +
+                         " from the other nodes in the firewall of " + ids[i],
+                     ""});
+  }
+  return found;
 }
 
 }  // namespace patronus::ctl

@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/base/time.h"
 #include "io/contract/cluster/cluster_status.h"
@@ -43,5 +44,11 @@ class OwnNode {
 
 // For a node whose machine has got another address; nullopt otherwise, and if its files can't be read.
 [[nodiscard]] std::optional<findings::Finding> changed_address(const std::string& config_file);
+
+// The running members to which this machine can't open a new connection. A firewall usually lets established
+// connections pass, so the nodes' own probes notice its rule only after a restart. Empty unless this machine
+// has a member.
+[[nodiscard]] std::vector<findings::Finding> closed_peer_ports(const std::string& config_file,
+                                                               const contract::ClusterStatus& status);
 
 }  // namespace patronus::ctl

@@ -54,6 +54,17 @@ testing::AssertionResult finds(const std::vector<Finding>& findings, Severity se
   return testing::AssertionFailure() << "found only:\n" << all;
 }
 
+TEST(Findings, BlameTheNetworkIfASilentNodeResponds) {
+  const std::string members = member("n1") + "," + member("n2") + "," + member("n3", R"(,"healthy":false)");
+  Examined cut_off = node("n3", kThree, R"(,"leader":null,"healthy":false)");
+  cut_off.ready =
+      components(R"({"components":[{"name":"database","ok":false,"reason":"is being populated"}]})");
+  const std::vector<Finding> found = find({node("n1", members), cut_off});
+  EXPECT_TRUE(finds(found, Severity::kWarning, "n3 is running, but is unreachable", "firewalls"));
+  EXPECT_EQ(found.size(), 1U) << "no advice to remove it, and nothing about its database";
+  EXPECT_TRUE(finds(find({node("n1", members)}), Severity::kWarning, "n3 is down", "node remove n3"));
+}
+
 TEST(Findings, NameTheNodeThatHasLostWritesFromEitherSide) {
   const auto seen_by_n1 = [](bool has_leader, const std::string& recorded) {
     const std::string range =
