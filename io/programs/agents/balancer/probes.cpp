@@ -7,7 +7,7 @@
 #include "io/base/values/address.h"
 #include "io/contract/cluster/cluster_status.h"
 #include "io/contract/codec.h"
-#include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/base/network.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/http_client.h"
 

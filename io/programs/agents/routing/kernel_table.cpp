@@ -12,7 +12,7 @@
 namespace patronus::ctl::routing {
 
 Result<NextHop> next_hop_of(const Network& network, const PathInUse& path,
-                            const std::vector<balancer::Interface>& interfaces) {
+                            const std::vector<Interface>& interfaces) {
   if (!path.tunnel.empty()) return NextHop{"", path.tunnel};
   const std::string line = "uplink " + path.line;
   if (!is_plain_device_name(path.interface))
@@ -25,7 +25,7 @@ Result<NextHop> next_hop_of(const Network& network, const PathInUse& path,
     if (!gateway->is_v6) return NextHop{gateway->address_text(), path.interface};
     // Linux would look an IPv6 gateway up in the agent's table, and take an exception there for "no route".
     if (!path.interface.empty()) return NextHop{gateway->address_text(), path.interface, true};
-    const balancer::Interface* beside = balancer::interface_beside(interfaces, *gateway);
+    const Interface* beside = interface_beside(interfaces, *gateway);
     if (beside == nullptr || Network::parse("fe80::/10")->contains(*gateway) ||
         !is_plain_device_name(beside->name))
       return Error::invalid("can't determine the interface for the gateway of " + line +
@@ -151,7 +151,7 @@ BatchResult KernelTable::apply(const RouteBatch& batch) {
             {},
             std::move(result.log)};
 
-  const std::vector<balancer::Interface> interfaces = balancer::interfaces_here();
+  const std::vector<Interface> interfaces = interfaces_here();
   Hops routes;
   for (const PairRoute& route : batch.routes) {
     if (!route.pair->path) continue;

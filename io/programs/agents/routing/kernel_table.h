@@ -13,14 +13,14 @@
 #include "io/programs/agents/routing/options.h"
 #include "io/programs/agents/routing/program_result.h"
 #include "io/programs/agents/routing/target.h"
-#include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/base/network.h"
 
 namespace patronus::ctl::routing {
 
 // A line's gateway is the next hop. A line with only an interface has the peer's endpoint as the next hop, so
 // that a tunnel with many remote ends sends to the selected one. The text says why there is no next hop.
 Result<NextHop> next_hop_of(const Network& network, const PathInUse& path,
-                            const std::vector<balancer::Interface>& interfaces);
+                            const std::vector<Interface>& interfaces);
 
 class KernelTable final : public RouteTarget {
  public:

@@ -14,7 +14,7 @@
 #include "io/programs/agents/routing/kernel_table.h"
 #include "io/programs/agents/routing/route_program.h"
 #include "io/programs/agents/routing/underlay.h"
-#include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/base/network.h"
 #include "io/programs/patronusctl/base/services.h"
 
 namespace patronus::ctl::routing {
@@ -48,7 +48,7 @@ std::unique_ptr<RouteTarget> target_for(const RoutingOptions& options, RunProgra
 
 std::vector<Network> connected_networks() {
   std::vector<Network> all;
-  for (const balancer::Interface& interface : balancer::interfaces_here()) {
+  for (const Interface& interface : interfaces_here()) {
     Network network = interface.address;
     if (network.length == 0) network.length = network.full_length();
     all.push_back(network.masked());

@@ -15,7 +15,7 @@
 #include "io/programs/agents/routing/layout.h"
 #include "io/programs/agents/routing/options.h"
 #include "io/programs/agents/routing/wanted.h"
-#include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/base/network.h"
 
 namespace patronus::ctl::routing {
 
@@ -35,7 +35,7 @@ struct SideRoute {
 using SideRoutes = std::map<SideRoute, NextHop>;
 
 struct MachineRoutes {
-  std::vector<balancer::Interface> interfaces = {};
+  std::vector<Interface> interfaces = {};
   std::vector<ListedRoute> defaults = {};  // of other programs, the best first
   std::vector<Network> name_servers = {};
 };

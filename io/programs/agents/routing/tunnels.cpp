@@ -14,7 +14,7 @@
 #include "io/base/text.h"
 #include "io/base/time_text.h"
 #include "io/programs/agents/routing/side_tables.h"
-#include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/base/network.h"
 #include "io/programs/patronusctl/base/services.h"
 #include "io/storage/file.h"
 
@@ -96,13 +96,13 @@ std::string Tunnels::create(const std::string& name) const {
 
 std::string Tunnels::set_links(const Wanted& wanted, const std::map<std::string, Device>& present) const {
   std::vector<std::string> commands;
-  const std::vector<balancer::Interface> here = balancer::interfaces_here();
+  const std::vector<Interface> here = interfaces_here();
   for (const auto& [name, tunnel] : wanted.tunnels) {
     if (if_nametoindex(name.c_str()) == 0) continue;
     if (!is_device_up(name))
       commands.push_back("link set " + name + " mtu " + std::to_string(kTunnelMtu) + " up");
     std::set<Network> missing(wanted.tunnel_addresses.begin(), wanted.tunnel_addresses.end());
-    for (const balancer::Interface& one : here) {
+    for (const Interface& one : here) {
       if (one.name == name && missing.erase(one.address) == 0 &&
           one.address.length == one.address.full_length())
         commands.push_back("address delete " + one.address.text() + " dev " + name);

@@ -54,7 +54,7 @@ std::vector<Network> Underlay::static_routes() const {
 }
 
 UnderlayState Underlay::apply(const Wanted& wanted, const RouteLayout& layout, bool keeps_exceptions) {
-  MachineRoutes machine{balancer::interfaces_here(), {}, name_servers()};
+  MachineRoutes machine{interfaces_here(), {}, name_servers()};
   if (!wanted.uplinks.empty()) machine.defaults = default_routes();
   UnderlayState state;
   for (const WantedUplink& uplink : wanted.uplinks) {

@@ -16,8 +16,8 @@
 #include "io/contract/codec.h"
 #include "io/programs/agents/site/cluster_link.h"
 #include "io/programs/agents/site/machine.h"
-#include "io/programs/patronusctl/balancer/network.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/network.h"
 #include "io/programs/patronusctl/base/scratch.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/calls.h"
@@ -102,7 +102,7 @@ Enrolment claim_site(const Directory& directory, const auth::SiteInvitationText&
   contract::SiteClaim claim{.site = site, .credential = self.credential, .status = status_of(self)};
   // With the claim, so that no peer takes the site for one without tunnels meanwhile.
   if (routing.wireguard) claim.reach.emplace().tunnel_key = public_tunnel_key(directory.key_file());
-  for (const balancer::Interface& one : balancer::interfaces_here()) {
+  for (const Interface& one : interfaces_here()) {
     if (site.empty() && claim.addresses.size() < limits::kAgentAddressesMax)
       claim.addresses.push_back(one.address.address_text());
   }

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "io/programs/agents/site/events.h"
-#include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/base/network.h"
 #include "io/services/sdwan/probes/probe_key.h"
 
 namespace patronus::ctl::agent {
@@ -20,7 +20,7 @@ void Lines::follow(const contract::PlannedSite& site) {
     return true;
   });
   // All sockets that move are closed first, since one line may take the place of another.
-  const std::vector<balancer::Interface> here = balancer::interfaces_here();
+  const std::vector<Interface> here = interfaces_here();
   for (const contract::PlannedLine& planned : site.lines) {
     Line& line = lines_[planned.address];
     const auto place = place_line(planned, resolver_.ip_of(planned.address), site.lines.size() == 1, here);

@@ -9,8 +9,8 @@
 
 #include "io/base/json/base64.h"
 #include "io/base/text.h"
-#include "io/programs/patronusctl/balancer/network.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/network.h"
 #include "io/programs/patronusctl/base/stop.h"
 
 namespace patronus::ctl::agent {
@@ -40,7 +40,7 @@ std::vector<std::string> MachineState::problems() const {
 MachineState look_at_machine(const std::vector<Network>& own_networks,
                              const std::vector<std::string>& devices) {
   MachineState machine;
-  for (const balancer::Interface& one : balancer::interfaces_here()) {
+  for (const Interface& one : interfaces_here()) {
     Network address = one.address;
     address.length = address.full_length();
     const auto has_it = [&](const Network& network) { return network.contains(address); };

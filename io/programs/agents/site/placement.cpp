@@ -11,10 +11,9 @@ namespace {
 
 // With the device's address, the operator's rules by source apply. If it has several, the router may forward
 // to any of them.
-Placement behind_nat(const Address& any, const std::string& device,
-                     const std::vector<balancer::Interface>& here) {
+Placement behind_nat(const Address& any, const std::string& device, const std::vector<Interface>& here) {
   std::vector<std::string> ips;
-  for (const balancer::Interface& one : here) {
+  for (const Interface& one : here) {
     const std::string ip = one.address.address_text();
     if (one.name == device && one.address.is_v6 == (any.host == "::") && !ip.starts_with("fe80:"))
       ips.push_back(ip);
@@ -23,9 +22,9 @@ Placement behind_nat(const Address& any, const std::string& device,
 }
 
 // IPv4 comes first.
-Result<Placement> at_own_address(const std::string& device, const std::vector<balancer::Interface>& here) {
+Result<Placement> at_own_address(const std::string& device, const std::vector<Interface>& here) {
   for (const bool is_v6 : {false, true}) {
-    for (const balancer::Interface& one : here) {
+    for (const Interface& one : here) {
       const std::string ip = one.address.address_text();
       if (one.name == device && one.address.is_v6 == is_v6 && !ip.starts_with("fe80:") &&
           !ip.starts_with("169.254."))
@@ -38,14 +37,14 @@ Result<Placement> at_own_address(const std::string& device, const std::vector<ba
 }  // namespace
 
 Result<Placement> place_line(const contract::PlannedLine& line, const std::string& ip, bool is_only_line,
-                             const std::vector<balancer::Interface>& here) {
+                             const std::vector<Interface>& here) {
   if (is_automatic(line.address)) return at_own_address(line.address.substr(kAutomaticLine.size()), here);
   const std::optional<Address> endpoint = parse_address(line.address);
   if (!endpoint) return Error::invalid("invalid address: expected HOST:PORT");
   const Address own{ip, endpoint->port};
   if (own.is_loopback()) return Placement{own};
   // Routers keep addresses on the loopback device, through which nothing arrives.
-  if (const balancer::Interface* holder = balancer::interface_with(here, ip))
+  if (const Interface* holder = interface_with(here, ip))
     return Placement{own, holder->name == "lo" ? "" : holder->name};
 
   // The address is that of a router with NAT, or the line is down.
@@ -57,7 +56,7 @@ Result<Placement> place_line(const contract::PlannedLine& line, const std::strin
     if (!is_ready) return Error::invalid("interface " + line.interface + " is missing or has no address");
     return behind_nat(any, line.interface, here);
   }
-  if (const balancer::Interface* beside = gateway ? balancer::interface_beside(here, *gateway) : nullptr)
+  if (const Interface* beside = gateway ? interface_beside(here, *gateway) : nullptr)
     return behind_nat(any, beside->name, here);
   if (gateway) return Error::invalid("no interface is on the same network as gateway " + line.gateway);
   if (is_only_line) return Placement{any};

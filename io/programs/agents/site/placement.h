@@ -7,7 +7,7 @@
 #include "core/base/result.h"
 #include "io/base/values/address.h"
 #include "io/contract/sdwan/site_agent.h"
-#include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/base/network.h"
 
 namespace patronus::ctl::agent {
 
@@ -22,6 +22,6 @@ struct Placement {
 // `ip` is that of the line's host, or empty if its name isn't resolved. Otherwise returns why the line has no
 // place at the moment.
 Result<Placement> place_line(const contract::PlannedLine& line, const std::string& ip, bool is_only_line,
-                             const std::vector<balancer::Interface>& here);
+                             const std::vector<Interface>& here);
 
 }  // namespace patronus::ctl::agent

@@ -12,7 +12,7 @@
 #include "io/base/values/address.h"
 #include "io/contract/cluster/balancer_agent.h"
 #include "io/programs/patronusctl/balancer/enrolment.h"
-#include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/base/network.h"
 #include "io/protocols/tls/served.h"
 
 namespace patronus::ctl::balancer {

@@ -6,8 +6,8 @@
 
 #include "core/base/network.h"
 #include "io/contract/cluster/health.h"
-#include "io/programs/patronusctl/balancer/network.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/network.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/client/calls.h"
@@ -121,7 +121,7 @@ std::vector<findings::Finding> closed_peer_ports(const std::string& config_file,
     ids.push_back(node.id);
     addresses.push_back(*address);
   }
-  const std::vector<bool> open = balancer::accept_connections(addresses, kLocalCheckTimeout);
+  const std::vector<bool> open = accept_connections(addresses, kLocalCheckTimeout);
   std::vector<findings::Finding> found;
   for (size_t i = 0; i < ids.size(); ++i) {
     if (open[i]) continue;

@@ -15,7 +15,7 @@
 #include "io/base/socket_address.h"
 #include "io/base/values/address.h"
 #include "io/contract/cluster/joins.h"
-#include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/base/network.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/calls.h"
@@ -120,7 +120,7 @@ void check_network(const auth::JoinToken& token, const NodeSpot& spot, bool must
       const Address own{spot.host, port};
       return passes(can_connect_here(token, node, own, timeout), "node " + node.id, "this machine", own);
     };
-    const std::vector<bool> open = balancer::accept_connections({*api, *peer}, limits::kJoinCheckTimeout);
+    const std::vector<bool> open = accept_connections({*api, *peer}, limits::kJoinCheckTimeout);
     bool is_linked = passes(open.back(), "this machine", "node " + node.id, *peer);
     if (passes(open.front(), "this machine", "node " + node.id, *api)) {
       is_linked = passes_inbound(spot.peer_port) && is_linked;

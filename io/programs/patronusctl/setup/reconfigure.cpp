@@ -18,10 +18,10 @@
 #include "io/contract/cluster/balancers.h"
 #include "io/contract/cluster/health.h"
 #include "io/programs/patronusctl/balancer/enrolment.h"
-#include "io/programs/patronusctl/balancer/network.h"
 #include "io/programs/patronusctl/balancer/places.h"
 #include "io/programs/patronusctl/balancer/set_up.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/network.h"
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
@@ -206,7 +206,7 @@ void check_move(OwnNode& node, const ReconfigureWish& wish, const MovePlan& plan
   }
   if (wish.is_forced) return;
   if (parse_ip(plan.api.host) && plan.api.text() != node.config().advertised_api &&
-      balancer::interface_with(balancer::interfaces_here(), plan.api.host) == nullptr) {
+      interface_with(interfaces_here(), plan.api.host) == nullptr) {
     throw Stop{kUsage, "this machine doesn't have the address " + plan.api.host +
                            "; if NAT forwards it here, add --force"};
   }
@@ -269,7 +269,7 @@ Rows move_balancer(OwnNode& node, const ReconfigureWish& wish, const std::string
                    Duration timeout) {
   const std::optional<balancer::Enrolment> self = balancer::stored_enrolment(balancer::kEnrolmentFile);
   if (!self) return {};
-  const bool has_address = balancer::interface_with(balancer::interfaces_here(), self->address) != nullptr;
+  const bool has_address = interface_with(interfaces_here(), self->address) != nullptr;
   const bool has_followed_node =
       self->address == old_host && address_in(node.config().advertised_api).host != old_host;
   if (has_address && !has_followed_node && wish.names.empty() && !is_there(balancer::kPendingEnrolmentFile))

@@ -17,11 +17,11 @@
 #include "io/base/text.h"
 #include "io/base/values/address.h"
 #include "io/contract/cluster/joins.h"
-#include "io/programs/patronusctl/balancer/network.h"
 #include "io/programs/patronusctl/balancer/set_up.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/installed.h"
+#include "io/programs/patronusctl/base/network.h"
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/certificates/authority.h"
@@ -106,7 +106,7 @@ bool agrees_to(const std::string& question, bool may_ask) {
 // of all load balancers.
 void place_host(SetupGiven& given) {
   if (given.host.empty()) return;
-  const bool is_own = balancer::interface_with(balancer::interfaces_here(), given.host) != nullptr;
+  const bool is_own = interface_with(interfaces_here(), given.host) != nullptr;
   if (given.has_balancer && !(is_own && given.spot.host.empty())) {
     given.front.host = given.host;
   } else if (given.spot.host.empty()) {

@@ -18,9 +18,9 @@ using namespace std::chrono_literals;
 
 std::string place(const std::string& ip, const std::string& gateway = "", const std::string& device = "",
                   bool is_only = false) {
-  const std::vector<balancer::Interface> here{{"eth0", *Network::parse("198.51.100.7/24")},
-                                              {"eth1", *Network::parse("192.168.8.2/24")},
-                                              {"lo", *Network::parse("192.0.2.1/32")}};
+  const std::vector<Interface> here{{"eth0", *Network::parse("198.51.100.7/24")},
+                                    {"eth1", *Network::parse("192.168.8.2/24")},
+                                    {"lo", *Network::parse("192.0.2.1/32")}};
   const auto result = place_line({"line.example:7000", "fiber", gateway, device}, ip, is_only, here);
   return result.ok() ? result->text() : result.message();
 }

@@ -8,7 +8,7 @@
 #include "core/base/time.h"
 #include "io/base/values/address.h"
 
-namespace patronus::ctl::balancer {
+namespace patronus::ctl {
 
 struct Interface {
   std::string name;
@@ -29,4 +29,4 @@ struct Interface {
 // The address from which this machine connects to host:port; empty if it has no route. Sends nothing there.
 [[nodiscard]] std::string source_towards(const std::string& endpoint);
 
-}  // namespace patronus::ctl::balancer
+}  // namespace patronus::ctl

@@ -1,4 +1,4 @@
-#include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/base/network.h"
 
 #include <ifaddrs.h>
 #include <netdb.h>
@@ -14,7 +14,7 @@
 #include "io/base/values/address.h"
 #include "io/storage/file.h"
 
-namespace patronus::ctl::balancer {
+namespace patronus::ctl {
 
 namespace {
 
@@ -106,4 +106,4 @@ std::string source_towards(const std::string& endpoint) {
   return "";
 }
 
-}  // namespace patronus::ctl::balancer
+}  // namespace patronus::ctl
