@@ -43,6 +43,8 @@ SHARING = {
     r"full_containers:|newer_debian:": {"alone": True, "timeout": 3 * HOUR},
     # The CPU time of a container that is killed can't be measured.
     rf"({'|'.join(ON_MACHINES)}):": {"lock": "machines", "min_load": 0.7},
+    # Two of its cases install into the same cached system.
+    r"minimal:": {"lock": "machines", "min_load": 0.7},
     # etcdctl check perf sends at a fixed rate, from many connections.
     r"etcd_clients:": {"min_load": 1},
     # Development nodes take the first free ports, and the local cluster has fixed ones among them.
