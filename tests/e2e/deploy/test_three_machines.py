@@ -150,7 +150,8 @@ class ThreeMachines(Case):
         """Like most firewalls, this one lets established connections pass."""
         first, _, third = NODES
         advice = self.site.ctl("doctor", first)["findings"]
-        self.manual.sh(third, "nft 'table inet host { chain input { type filter hook input priority 0; tcp dport 7443 tcp flags syn drop; }; }'")
+        rule = "tcp dport 7443 tcp flags syn drop"
+        self.manual.sh(third, f"nft 'table inet host {{ chain input {{ type filter hook input priority 0; {rule}; }}; }}'")
         found = self.site.ctl("doctor", first)["findings"]
         self.assertNotIn("peer_port_closed", [one["code"] for one in advice])
         self.assertEqual([one["node"] for one in found if one["code"] == "peer_port_closed"], [third])
