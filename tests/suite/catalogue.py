@@ -187,7 +187,7 @@ def add_installation_tests(tests: list[Test]) -> None:
     containers = Group(tests, "full", "containers")
     # It compiles the simulator and the unit tests too, and runs two other scripts.
     containers.e2e("install/newer_debian", "full_install", "newer_debian", inputs=rf"{inputs.CODE}(?!bench/|fuzz/|tests/(suite|lint)/)")
-    containers.e2e("e2e/full_truth", "full_truth", make=["test-package"], min_load=1.5)
+    containers.e2e("e2e/full_truth", "full_truth", make=["test-package"], min_load=1.5, timeout=2 * HOUR)
     containers.e2e("install/minimal", "full_minimal", make=["test-package", "dist"])
     containers.e2e("e2e/full_restore", "full_restore", make=["test-package"])
     containers.e2e("e2e/full_containers", "full_containers", make=["build-nodes"])
