@@ -51,6 +51,15 @@ std::string outage_text(const Status& status) {
          " are required. Either writes are unavailable or this node is isolated";
 }
 
+// The event is named after the last leader before the outage. This node may already know the next one.
+std::string event_of_outage(const StateView& state, int64_t began_ms) {
+  const std::vector<LeaderChange> leaders = state.history().changes;
+  if (leaders.empty()) return "";
+  const auto before =
+      std::ranges::find_if(leaders, [&](const LeaderChange& one) { return one.stamp.wall_ms <= began_ms; });
+  return events::id_of_outage_after(before != leaders.end() ? *before : leaders.front());
+}
+
 // A leader that was just started can't know how long there was none. But lease time has stood still since the
 // last entry and wall time has not, which gives an upper bound. A single voter can't have reported anything.
 std::optional<Outage> last_outage_in_history(const StateView& state, Duration shortest) {
@@ -122,12 +131,12 @@ void OutageWatch::observe(const Status& status, Now now) {
   if (std::exchange(is_recalled_, false) && outage_) outage_->told.clear();
   if (last_report_) return;
   const bool is_full = status.writes == WriteService::kDisksFull;
-  const std::vector<LeaderChange> leaders = node_.state.history().changes;
+  const int64_t began_ms = cluster_time_of(*failing_since_, now);
   outage_ = Outage{.number = next_outage_number(node_.state),
-                   .event = is_full || leaders.empty() ? "" : events::id_of_outage_after(leaders.front()),
+                   .event = is_full ? "" : event_of_outage(node_.state, began_ms),
                    .code = is_full ? "disks_full" : kOutageCode,
                    .text = outage_text(status),
-                   .began_ms = cluster_time_of(*failing_since_, now)};
+                   .began_ms = began_ms};
 }
 
 void OutageWatch::note_report(const std::string& target, bool is_delivered, Now now) {
