@@ -317,11 +317,15 @@ int64_t Model::oldest_in_bound(const Call& call) const {
   return oldest;
 }
 
-// The cluster's time falls behind when a leader whose own clock is wrong continues from the last entry.
+// The cluster's time falls behind when a new leader continues from the last entry, because no majority of
+// clocks agrees. That leader may be elected while the call waits.
 int64_t Model::earliest_wall_ms(const Call& call) const {
-  const Moment& latest = at(call.began);
-  return std::min(wall_ms(call.began_ms), latest.wall_ms + call.began_ms - latest.committed_ms) -
-         kWallErrorMs;
+  int64_t earliest = wall_ms(call.began_ms);
+  for (int64_t seen = call.began; seen <= revision(); ++seen) {
+    const Moment& moment = at(seen);
+    earliest = std::min(earliest, moment.wall_ms + std::max<int64_t>(call.began_ms - moment.committed_ms, 0));
+  }
+  return earliest - kWallErrorMs;
 }
 
 int64_t Model::latest_wall_ms(int64_t now_ms) const { return wall_ms(now_ms) + kWallErrorMs; }
