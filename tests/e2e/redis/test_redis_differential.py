@@ -8,6 +8,7 @@ import contextlib
 import math
 import os
 import re
+from decimal import Decimal
 from typing import Callable, Iterator, Optional
 
 from case import Case, main
@@ -60,11 +61,22 @@ def without_negative_zero(reply: Reply) -> Reply:
     return Reply(reply.kind, b"0") if reply.value == b"-0" else reply
 
 
+def with_shortest_scores(reply: Reply) -> Reply:
+    """Redis writes 9.9e+21 as 9900000000000001000000, which is the same double."""
+    if isinstance(reply.value, list):
+        return Reply(reply.kind, [with_shortest_scores(part) for part in reply.value])
+    if not re.fullmatch(rb"-?[1-9]\d{18,}0", reply.value or b""):
+        return reply
+    shortest = Decimal(repr(float(reply.value))).normalize()
+    return Reply(reply.kind, format(shortest, "f" if shortest.as_tuple().exponent < 8 else "e").encode())
+
+
 # The known differences, which the manual's redis-commands.md lists: the commands, and what makes Redis's reply that of Patronus. Besides,
 # sums of fractions may differ in their last places (Pair.add), and the grammar has no DUMP, no trimming with ~, no key that
 # can't be stored, no channel of more than 2,048 bytes and no expiry after ten years.
 KNOWN: tuple[tuple[bytes, Callable[[Reply], Reply]], ...] = (
     (rb"b?z.*|eval", without_negative_zero),
+    (rb"b?z.*", with_shortest_scores),
     (rb"xinfo", without_tree),
     (rb"xinfo", without_fields_of_redis_8),
     (rb"object", lambda reply: Reply(":", b"1") if reply.kind == ":" else reply),  # Redis shares small numbers

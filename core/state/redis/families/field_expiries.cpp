@@ -24,7 +24,8 @@ Words read_fields(Call& c, size_t at, std::string_view wrong_number) {
   if (!c.is(at, "fields") || at + 1 == c.count())
     fail("ERR Mandatory argument FIELDS is missing or not at the right position");
   const size_t count = c.at_least(1, at + 1, wrong_number);
-  if (count != c.count() - at - 2) fail("ERR The `numfields` parameter must match the number of arguments");
+  if (count != c.count() - at - 2)
+    fail("ERR numfields should be greater than 0 and match the provided number of fields");
   c.out.array(count);
   return c.from(at + 2);
 }

@@ -200,7 +200,7 @@ size_t magnitude(int64_t number) {
 }
 
 void lrem(Call& c) {
-  const int64_t count = c.integer(2);
+  const int64_t count = c.is_redis_74() ? read_signed_count(c, 2) : c.integer(2);
   Object list = open_list(c, c[1]);
   const Tree rows = list.elements.rows;
   const std::vector<size_t> found =

@@ -39,6 +39,10 @@ TEST_F(RedisReleaseInVersionThree, Is70) {
   EXPECT_TRUE(has(say("CLIENT KILL MAXAGE 1"), "finish upgrading"));
 }
 
+TEST_F(RedisReleaseInVersionThree, LremTakesTheLowestCount) {
+  EXPECT_EQ(say("RPUSH l a a\r\nLREM l -9223372036854775808 a"), number(2) + number(2));
+}
+
 TEST(RedisReleaseInScripts, ChangesWithTheUpgradeInARunningProcess) {
   const std::string script = "return {redis.REDIS_VERSION, redis.REDIS_VERSION_NUM}";
   scripts::ScriptLeader leader;
@@ -90,6 +94,10 @@ TEST_F(RedisRelease, InvalidArgumentsGetTheErrorsOfRedis) {
            {"CLIENT NO-TOUCH maybe", "syntax error"},
            {"CLIENT KILL MAXAGE old", "maxage is not an integer or out of range"},
            {"CLIENT KILL MAXAGE 0", "maxage should be greater than 0"},
+           {"LREM l -9223372036854775808 a",
+            "value is out of range, value must between -9223372036854775807 and 9223372036854775807"},
+           {"HPERSIST h FIELDS 1 a b",
+            "numfields should be greater than 0 and match the provided number of fields"},
            {"WAITAOF 2 0 0", "value is out of range, value must between 0 and 1"},
            {"WAITAOF 0 -1 0", "value is out of range, must be positive"},
            {"WAITAOF 0 0 -1", "timeout is negative"}})
