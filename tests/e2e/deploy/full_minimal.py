@@ -19,6 +19,9 @@ from package import package
 NODES = ("dashboard1", "dashboard2")
 SHARED = "10.77.0.100"
 PROGRAMS = "haproxy keepalived nftables"
+# What HAProxy needs of procps and ca-certificates. The machines can't download packages.
+STAND_INS = """printf '#!/bin/sh\\nkill "$@"\\n' | install /dev/stdin /usr/bin/kill
+install -d /etc/ssl/certs /usr/lib/ssl; ln -s /etc/ssl/certs /usr/lib/ssl/certs"""
 
 
 def minimal_system(release: str, libraries: str = "") -> Path:
@@ -47,9 +50,9 @@ class Minimal(Case):
                 manual.sh(name, f"apt-get install -y {PROGRAMS}; {install}")
             setup = f"{path} patronusctl setup --yes --balancer --host {SHARED} --virtual-address {SHARED}"
             if machines[first].sh("[ -e /usr/bin/kill ]").returncode != 0:
-                self.assertIn("apt-get install procps", machines[first].sh(setup).stderr)
+                self.assertIn("apt-get install procps ca-certificates", machines[first].sh(setup).stderr)
                 for name in NODES:
-                    manual.sh(name, "printf '#!/bin/sh\\nkill \"$@\"\\n' | install /dev/stdin /usr/bin/kill")
+                    manual.sh(name, STAND_INS)
             manual.type(first, f"{setup}; patronusctl init-admin --email me@example.org; patronusctl node invite")
             manual.type(second, f"{path} patronusctl setup --yes --balancer --join '…'")
             at_address = f"{path} patronusctl --endpoint https://{SHARED}"

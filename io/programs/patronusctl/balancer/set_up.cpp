@@ -221,6 +221,8 @@ void check_programs(bool with_keepalived) {
   if (with_keepalived && find_program("nft").empty()) missing += " nftables";
   // Debian's haproxy.service reloads with it.
   if (find_program("kill").empty()) missing += " procps";
+  // HAProxy rejects a configuration that names the system's trust store if that directory is missing.
+  if (!is_there("/etc/ssl/certs")) missing += " ca-certificates";
   if (!missing.empty())
     throw Stop{kError, "missing packages for the load balancer; run apt-get install" + missing};
   if (::access(kHaproxyDirectory, W_OK) != 0)
