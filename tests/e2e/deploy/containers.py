@@ -132,7 +132,7 @@ class Podman:
         self.build("docker.io/litestream/litestream:0.3.13", f"FROM scratch\nCOPY {program.name} /usr/local/bin/litestream\n",
                    program.parent)
         with tempfile.TemporaryDirectory() as nothing:
-            self.build("docker.io/library/haproxy:2.6", stand_in("haproxy"), Path(nothing))
+            self.build("docker.io/library/haproxy:2.6", stand_in("haproxy ca-certificates"), Path(nothing))
             self.build("docker.io/prom/prometheus:v2.53.3", stand_in("prometheus", "RUN install -d -o nobody /prometheus", "USER nobody"),
                        Path(nothing))
 
