@@ -72,7 +72,7 @@ void check_command(std::string_view bytes) {
 void check_result(std::string_view bytes) {
   const std::optional<WriteResult> result = check_round_trip(bytes, decode_result, encode_result);
   // Outcomes and fields that only a waiting node can set are never in the log.
-  if (result) require(result->outcome <= Outcome::kWouldBreakQuorum && !result->maybe_applied);
+  if (result) require(result->outcome < Outcome::kNoLeader && !result->maybe_applied);
 }
 
 void check_configuration(std::string_view bytes) {
