@@ -92,6 +92,10 @@ class Branch(SitesCase):
         wait_for("the fibre to be used", lambda: self.uses("auto@eth1"))
         wait_for("both lines to be up", lambda: self.lines_of_oslo() == [True, True])
 
+    def wait_for_lte(self) -> None:
+        wait_for("LTE to be used", lambda: self.uses("auto@wwan0"))
+        wait_for("only the fibre to be down", lambda: self.lines_of_oslo() == [False, True] and self.alarms() == ["line_down"])
+
     def goes_on(self, what: str, since: float, hub: str = "Bern") -> None:
         pause = self.echoes.wait_replies(hub, since)
         self.download.wait_progress()
@@ -112,8 +116,7 @@ class Branch(SitesCase):
         began = time.monotonic()
         self.oslo.lose(FIBER, 100)
         self.goes_on("the fibre is cut", began)
-        wait_for("LTE to be used", lambda: self.uses("auto@wwan0"))
-        wait_for("only the fibre to be down", lambda: self.lines_of_oslo() == [False, True] and self.alarms() == ["line_down"])
+        self.wait_for_lte()
         began = time.monotonic()
         self.oslo.lose(FIBER, 0)
         self.return_to_fibre()
@@ -121,9 +124,11 @@ class Branch(SitesCase):
         wait_for("the link to the cluster to leave LTE", lambda: (self.status()["cluster"] or "").endswith("via eth1"), 180)
 
     def check_new_lease(self) -> None:
+        """The new gateway answers only once the cluster has seen the outage, so that no older result counts as the recovery."""
         began = time.monotonic()
-        shell("ip address add 198.18.99.1/24 dev port21")
         self.oslo.router.sh("ip -4 address flush dev eth1; ip address add 198.18.99.7/24 dev eth1; ip route add default via 198.18.99.1")
+        self.wait_for_lte()
+        shell("ip address add 198.18.99.1/24 dev port21")
         wait_for("the hub to have the new address", lambda: "198.18.99.7:" in self.bern.router.sh("wg show patronus11 endpoints"))
         self.return_to_fibre()
         self.goes_on("the fibre has another address and gateway", began)
