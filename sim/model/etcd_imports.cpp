@@ -59,14 +59,18 @@ int64_t Numbering::index_of(int64_t shown_revision) const {
   return index;
 }
 
-int64_t Numbering::stored_lease(int64_t id) const { return renamed.contains(id) ? renamed.at(id) : id; }
+// The two ids of a renamed lease change places.
+int64_t Numbering::stored_lease(int64_t id) const {
+  for (const auto& [shown, stored] : renamed) {
+    if (id == shown || id == stored) return id == shown ? stored : shown;
+  }
+  return id;
+}
 
 Key Numbering::shown(Key key) const {
   key.created = shown(key.created);
   key.modified = shown(key.modified);
-  for (const auto& [id, stored] : renamed) {
-    if (key.lease == stored) key.lease = id;
-  }
+  key.lease = stored_lease(key.lease);
   return key;
 }
 

@@ -24,13 +24,13 @@ Index EtcdNumbering::index_from(uint64_t revision) const {
   return revision == 0 ? Index{} : index_up_to(revision - 1).next();
 }
 
+// The two ids change places, since the HTTP API can attach a key of this namespace to either lease.
 LeaseId EtcdNumbering::stored_id(LeaseId shown) const {
-  return std::ranges::binary_search(renamed, shown) ? LeaseId{shown.value ^ mask} : shown;
+  const LeaseId other{shown.value ^ mask};
+  const auto is_renamed = [this](LeaseId id) { return std::ranges::binary_search(renamed, id); };
+  return is_renamed(shown) || is_renamed(other) ? other : shown;
 }
 
-LeaseId EtcdNumbering::shown_id(LeaseId stored) const {
-  const LeaseId shown{stored.value ^ mask};
-  return std::ranges::binary_search(renamed, shown) ? shown : stored;
-}
+LeaseId EtcdNumbering::shown_id(LeaseId stored) const { return stored_id(stored); }
 
 }  // namespace patronus

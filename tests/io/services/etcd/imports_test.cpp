@@ -164,5 +164,18 @@ TEST_F(EtcdImports, TwoApplicationsHaveTheirOwnLeaseWithTheSameId) {
   EXPECT_NE(ask("kv/put", R"({"key":"YQ==","lease":7})", second).find("lease not found"), std::string::npos);
 }
 
+TEST_F(EtcdImports, AKeyOnTheOtherApplicationsLeaseShowsAnotherId) {
+  add_application("first");
+  const std::string second = add_application("second");
+  for (const char* ns : {"first", "second"})
+    import_into(ns, R"({"leases":[{"etcd_id":"0000000000000007","ttl_seconds":60}]})");
+  ASSERT_EQ(api_.ask("PUT /api/v1/state/second/a?lease=0000000000000007").status, 201);
+  const int64_t shown = number_in(ask("kv/range", R"({"key":"YQ=="})", second), "lease");
+  EXPECT_NE(shown, 7);
+  const std::string compare =
+      R"({"compare":[{"key":"YQ==","target":"LEASE","lease":")" + std::to_string(shown) + R"("}]})";
+  EXPECT_NE(ask("kv/txn", compare, second).find("succeeded"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace patronus::etcd::imports_test
