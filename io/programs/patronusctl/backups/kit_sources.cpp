@@ -204,7 +204,8 @@ recovery::Kit gather_kit(Cluster& cluster, const contract::KitStatus& needs, con
                     .authority = gather_authority(cluster, needs, sources)};
   TargetKeys keys(cluster, kit, sources.earlier);
   for (const contract::KitTarget& needed : needs.targets) kit.targets.push_back(keys.find(needed, notes));
-  for (const contract::NodeView& node : call(cluster, to(contract::kListNodes))->nodes)
+  const auto members = call(cluster, to(contract::kListNodes));
+  for (const contract::NodeView& node : members->nodes)
     kit.addresses.push_back(cluster.endpoint_at(node.address));
   std::vector<std::string> names(kit.secrets.size());
   std::ranges::transform(kit.secrets, names.begin(), &recovery::fingerprint_of);
