@@ -80,6 +80,18 @@ void describe_application_op(const ApplicationOp& op, model::LogEntry& to) {
   }
 }
 
+void describe_streams(const Store& state, const Store& stepwise, model::LogEntry& to) {
+  for (const char* space : model::kSpaces) {
+    const auto hold = stepwise.kv().holds().find(space);
+    if (hold == stepwise.kv().holds().end() || hold->second.revision != stepwise.applied()) continue;
+    state.kv().for_each(space, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
+      if (one.type == ValueType::kStream)
+        to.stream_versions[{space, std::string(one.key)}] = static_cast<int64_t>(one.version);
+      return true;
+    });
+  }
+}
+
 model::Rules rules_of(const Profile& profile) {
   const auto limit = [&](Ceiling which, size_t usual) {
     return profile.has_low(which) ? profile.ceilings[static_cast<size_t>(which)] : usual;
@@ -251,6 +263,7 @@ void Auditor::after_commit(const Entry& entry, const Applied& applied, const Sto
       std::exchange(has_long_write_, !stepwise.kv().holds().empty() || stepwise.kv().attachments().size() !=
                                                                            state.kv().attachments().size());
   describe_long_writes(stepwise, result);
+  describe_streams(state, stepwise, result);
   model_.commit(result, (now - Instant{}) / 1ms);
 }
 

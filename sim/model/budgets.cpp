@@ -125,6 +125,22 @@ bool Model::make_room(const LogEntry& entry, Execution& run, const State& before
   return true;
 }
 
+// A long write changes a stream once for each step of a trim, and each step removes an entry or more.
+void Model::repeat_trims(const LogEntry& entry, Execution& run) {
+  auto& changes = run.done.changes;
+  for (const auto& [place, version] : entry.stream_versions) {
+    const std::string& space = place.first;
+    const std::string& name = place.second;
+    const auto is_own = [&](const Change& one) { return one.space == space && one.key == name; };
+    for (const Key* key = run.find(space, name);
+         key != nullptr && key->version < version && --run.trimmed_entries > 0;) {
+      key = &run.put(space, name, *key);
+      const auto earlier = std::find_if(changes.rbegin() + 1, changes.rend(), is_own);
+      std::rotate(changes.rbegin(), changes.rbegin() + 1, earlier);
+    }
+  }
+}
+
 // Protocol version 1 keeps no replaced values. Nor does a deletion in an entry that has filled half the
 // budget.
 void Model::mark_losses(Execution& run) const {

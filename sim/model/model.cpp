@@ -203,6 +203,7 @@ void Model::commit(const LogEntry& entry, int64_t now_ms) {
     restore(entry, run);
     if (!entry.restored_spaces) restores_.insert(run.revision);
   }
+  repeat_trims(entry, run);
   mark_losses(run);
   history_.changes.insert(history_.changes.end(), run.done.changes.begin(), run.done.changes.end());
   history_.audit.insert(history_.audit.end(), run.done.audit.begin(), run.done.audit.end());

@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/model/request.h"
@@ -54,6 +55,8 @@ struct LogEntry {
   // By lease: keys of cleared namespaces, which nobody sees but which its end must still remove.
   std::map<int64_t, int64_t> cleared_lease_keys = {};
   bool follows_long_write = false;  // one was under way before it
+  // If it begins a long write: the versions of the streams afterwards, by namespace and key.
+  std::map<std::pair<std::string, std::string>, int64_t> stream_versions = {};
 };
 
 // One attempt of a request.
@@ -151,6 +154,7 @@ class Model {
   static void evict_excess(const LogEntry& entry, Execution& run);
   // Evicts for the write that has led from `before` to the present state. False if it doesn't fit.
   static bool make_room(const LogEntry& entry, Execution& run, const State& before, bool is_cluster_full);
+  static void repeat_trims(const LogEntry& entry, Execution& run);
   void mark_losses(Execution& run) const;
   // True if the request's namespace may lack a value that was replaced after this revision.
   bool may_lack_values(const Request& request, int64_t after) const;

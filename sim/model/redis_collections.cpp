@@ -128,7 +128,8 @@ Json redis_xadd(const Redis& r) {
   key.last_id = id;
   ++key.added;
   key.elements.push_back({id, r.words[5], r.words[6]});
-  while (std::ssize(key.elements) > r.number(3)) key.elements.erase(key.elements.begin());
+  for (; std::ssize(key.elements) > r.number(3); ++r.run.trimmed_entries)
+    key.elements.erase(key.elements.begin());
   store_collection(r, key);
   return bulk(r.words[4]);
 }

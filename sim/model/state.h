@@ -238,6 +238,7 @@ struct Execution {
   int64_t latest = 0;               // of a read: the revision when its response arrived
   Json planned = {};                // the fields of plan() that the entry tells
   std::set<std::string> held = {};  // namespaces in which nothing ends, since a large request is under way
+  int64_t trimmed_entries = 0;      // that the request has removed from streams
 
   bool has_arg(const std::string& name) const { return request.args.contains(name); }
   // Empty or 0 if it is missing. Quotes around a number don't count.
