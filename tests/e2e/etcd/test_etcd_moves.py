@@ -180,7 +180,10 @@ class Moves(Case):
             self.cluster.wait_ready()
         wait_for("version 4", lambda: all(node.status()["cluster_version"] >= 4 for node in self.cluster.nodes))
         self._move(OK, "import", "--app", "blog", "--replace")
-        self.assertEqual(self._client(self.cluster.node_ports[0], tokens["blog"]).ask("renew", {"ID": 7})["TTL"], 600)
+        blog, shop = (self._client(self.cluster.node_ports[0], tokens[name]) for name in ("blog", "shop"))
+        self.assertEqual(blog.ask("renew", {"ID": 7})["TTL"], 600)
+        shop.ask("revoke", {"ID": 7})
+        self.assertEqual((contents(blog), contents(shop)), ({b"a": (b"1", 7)}, {}))
 
 
 if __name__ == "__main__":

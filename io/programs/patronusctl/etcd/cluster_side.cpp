@@ -154,7 +154,11 @@ void ClusterSide::add_leases(std::span<const MovedLease> leases) {
     for (; !leases.empty() && wanted.leases.size() < limits::kImportedLeasesMax; leases = leases.subspan(1))
       wanted.leases.push_back({to_hex(leases.front().id), granted_seconds(leases.front())});
     const auto added = call(cluster_, to(contract::kImportEtcdState, ns_).with(wanted).repeatable());
-    for (const contract::EtcdLease& lease : added->leases) note_lease(lease);
+    for (const contract::EtcdLease& lease : added->leases) {
+      const uint64_t id = lease_number(lease.etcd_id);
+      if (stored_lease(id) != lease.id) displaced_.insert(id);
+      note_lease(lease);
+    }
   }
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -37,6 +38,7 @@ class ClusterSide final : public Side {
   [[nodiscard]] std::optional<std::string> check_key(const MovedKey& key) const override;
   void prepare(uint64_t source_revision) override;
   void add_leases(std::span<const MovedLease> leases) override;
+  [[nodiscard]] bool has_displaced(uint64_t lease) const override { return displaced_.contains(lease); }
   [[nodiscard]] std::optional<WriteRefusal> write(std::span<const MovedKey> keys) override;
   void remove(std::span<const std::string> keys) override;
 
@@ -53,6 +55,7 @@ class ClusterSide final : public Side {
   // Of the leases that have another id in the HTTP API.
   std::map<uint64_t, std::string> stored_ids_;
   std::map<std::string, uint64_t> etcd_ids_;
+  std::set<uint64_t> displaced_;
   bool has_raised_revisions_ = false;
   size_t foreign_leases_ = 0;
 };

@@ -59,6 +59,12 @@ class Copier {
     return leases_[lease] = seconds.has_value();
   }
 
+  // Whether the destination's keys with this id belong to the copy of the lease, which only copying it shows.
+  bool keeps_lease(uint64_t lease) {
+    if (lease != 0 && copy_lease(lease) && !waiting_leases_.empty()) write_waiting();
+    return !destination_.has_displaced(lease);
+  }
+
   void copy_other_leases() {
     const std::optional<std::vector<uint64_t>> all = source_.leases();
     if (!all)
@@ -79,7 +85,8 @@ class Copier {
       return add_difference(Difference::Kind::kNotCopied, key.key, error);
     const Content content(key);
     const auto there = present.find(key.key);
-    const bool is_unchanged = there != present.end() && there->second.is_copy_of(content);
+    const bool is_unchanged =
+        there != present.end() && there->second.is_copy_of(content) && keeps_lease(key.lease);
     if (there != present.end() && !is_unchanged && !options_.replaces)
       return add_difference(Difference::Kind::kExists, key.key,
                             "already exists with a different value or lease");

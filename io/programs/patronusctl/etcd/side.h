@@ -63,6 +63,8 @@ class Side {
   virtual void prepare(uint64_t source_revision) = 0;
   // Each has its whole time to live afterwards, also if it has existed.
   virtual void add_leases(std::span<const MovedLease> leases) = 0;
+  // True if the id named another lease until add_leases(). Keys that were read earlier belong to that one.
+  [[nodiscard]] virtual bool has_displaced(uint64_t /*lease*/) const { return false; }
   // These take at most limits::kBatchOpsMax keys.
   [[nodiscard]] virtual std::optional<WriteRefusal> write(std::span<const MovedKey> keys) = 0;
   virtual void remove(std::span<const std::string> keys) = 0;
