@@ -17,7 +17,7 @@ bool LargeInputs::may_read(ConnId conn, std::string_view client, Instant active_
   // One that is silent, perhaps in an open transaction, keeps nobody waiting.
   size_t ahead = 0;
   for (auto other = queue->second.begin(); other != own && ahead < limits::kLargeInputsMax; ++other)
-    ahead += other->waits || now - other->active_at < limits::kLargeInputSilence ? 1 : 0;
+    if (other->waits || now - other->active_at < limits::kLargeInputSilence) ++ahead;
   const bool waits = ahead == limits::kLargeInputsMax;
   own->active_at = std::max(own->waits ? now : own->active_at, active_at);
   if (std::exchange(own->waits, waits) != waits) waits ? ++waiting_ : --waiting_;

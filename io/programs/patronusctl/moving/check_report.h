@@ -12,9 +12,9 @@
 namespace patronus::ctl {
 
 struct CheckFinding {
-  enum class Level : uint8_t { kOk, kWarning, kProblem };
+  enum class Level : uint8_t { kPassed, kWarning, kProblem };
 
-  Level level = Level::kOk;
+  Level level = Level::kPassed;
   std::string code;  // for scripts, such as "quota"
   std::string message;
 
@@ -33,7 +33,7 @@ struct CheckReport {
     findings.push_back({level, std::move(code), std::move(message)});
   }
   void ok(std::string code, std::string message) {
-    add(CheckFinding::Level::kOk, std::move(code), std::move(message));
+    add(CheckFinding::Level::kPassed, std::move(code), std::move(message));
   }
   void warning(std::string code, std::string message) {
     add(CheckFinding::Level::kWarning, std::move(code), std::move(message));

@@ -34,7 +34,7 @@ std::string namespace_of_clients(const contract::Application& application, Moved
 
 MoveTarget target_read_by(const std::string& application, const std::string& ns, MovedProtocol protocol) {
   return {ns,
-          {CheckFinding::Level::kOk, "namespace",
+          {CheckFinding::Level::kPassed, "namespace",
            "the " + protocol_name(protocol) + " namespace for " + application + " is " + ns}};
 }
 

@@ -24,7 +24,7 @@ struct MoveTarget {
   // "namespace" (ok), or the warning "namespace_missing" or "namespace_unread".
   CheckFinding finding;
 
-  [[nodiscard]] bool is_doubtful() const { return finding.level != CheckFinding::Level::kOk; }
+  [[nodiscard]] bool is_doubtful() const { return finding.level != CheckFinding::Level::kPassed; }
 };
 
 // Throws Stop if a name is invalid, or if --app names an application that doesn't exist, doesn't use the

@@ -203,10 +203,11 @@ void add_restore_options(const Verb& setup, RestoreWish& wish) {
                   "file of cluster secrets that are missing from the recovery kit, one per line"}),
        restoring({"--keep-credentials", wish.keeps_credentials,
                   "skip revocations made after --at, to undo an accidental removal"}),
-       restoring({"--new-credentials", wish.replaces_credentials,
+       restoring(
+           Option("--new-credentials", wish.replaces_credentials,
                   "after a security breach: replace the certificate authorities, the cluster secret and the "
-                  "signing keys, and revoke all tokens, invitations, load balancers and site agents"})
-           .excludes("--keep-credentials")});
+                  "signing keys, and revoke all tokens, invitations, load balancers and site agents")
+               .excludes("--keep-credentials"))});
 }
 
 contract::Object RestoreReport::table() {

@@ -65,7 +65,7 @@ std::string findings_in(const std::string& statistics, protocol::Version version
   check_command_usage("# Commandstats\r\n" + statistics, version, report);
   std::string codes;
   for (const CheckFinding& finding : report.findings)
-    codes += finding.level == CheckFinding::Level::kOk ? "ok " : finding.code + " ";
+    codes += finding.level == CheckFinding::Level::kPassed ? "ok " : finding.code + " ";
   return codes;
 }
 
