@@ -44,7 +44,10 @@ void MemoryChecker::check_budget(const Host& host) {
   Excess& excess = excess_[host.id()];
   if (excess.checkpointed != checkpointed || excess.applied > applied) excess = {checkpointed, applied};
   const size_t cached = log.memory_of(log.base_index(), checkpointed);
-  excess.of_cache = cached > node.memory().cached_log_max() ? excess.of_cache + 1 : 0;
+  // A checkpoint of many entries needs many steps, each of which moves as many as a step may.
+  const bool is_moving = log.base_index().value >= std::exchange(excess.base, log.base_index()).value +
+                                                       limits::kEntriesCompactedPerStepMax;
+  excess.of_cache = cached > node.memory().cached_log_max() && !is_moving ? excess.of_cache + 1 : 0;
   if (excess.of_cache > kExcessStepsMax)
     throw Violation("memory",
                     host.name() + " keeps " + std::to_string(cached) + " bytes of log that its disk has");

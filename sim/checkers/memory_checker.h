@@ -26,8 +26,9 @@ class MemoryChecker {
   struct Excess {
     Index checkpointed;
     Index applied;
+    Index base = {};
     int of_backlog = 0;  // steps that have applied entries
-    int of_cache = 0;    // any steps
+    int of_cache = 0;    // steps since the last one that moved as many entries as it may
   };
 
   size_t askers() const;
