@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/contract/binding.h"
+#include "io/contract/fields.h"
 #include "io/programs/patronusctl/base/output.h"
 
 namespace patronus::ctl {
