@@ -136,8 +136,10 @@ void TargetArchiver::take_verification(const archive::Verification& found, const
   verify_done_ = verify_running_;
   is_damaged_ = found.needs_base;
   if (found.is_corrupt && uploads_) watch_.note_loss(found.detail, node.cluster_time);
-  // What seems to be missing may only be listed late.
-  if (!found.ok && !found.was_unreachable) next_inspection_ = node.now;
+  // What seems to be missing may only be listed late. So an inspection that is about to confirm a loss must
+  // not begin earlier.
+  const bool inspects_soon = next_inspection_ <= node.now + pace_.list_delay_max;
+  if (!found.ok && !found.was_unreachable && !inspects_soon) next_inspection_ = node.now;
 }
 
 void TargetArchiver::take_base(archive::BaseName&& base, const ArchivedNode& node) {

@@ -81,6 +81,19 @@ TEST_F(WatchedArchive, AnInspectionFindsAHoleInTheLog) {
   EXPECT_TRUE(has_text(alarm(), "has lost data")) << alarm();
 }
 
+TEST_F(WatchedArchive, ASegmentThatIsListedLateIsNoAlarmAlthoughVerificationsFail) {
+  run_with_bases(3);
+  auto late = objects_.all.extract(std::next(objects_.all.lower_bound(kCluster.hex() + "/archive/log/"), 20));
+  for (const uint64_t request : {1U, 2U}) {
+    nodes_[0].archiver->request_verification(request);
+    run(2s, true);
+    EXPECT_FALSE(nodes_[0].archiver->status(keys_).verified.value().ok) << request;
+  }
+  objects_.all.insert(std::move(late));
+  run(1min, true);
+  EXPECT_EQ(alarm(), "");
+}
+
 TEST_F(WatchedArchive, RetentionAndMergingAreNoAlarm) {
   target_.retention = 5min;
   pace_.prune_interval = pace_.inspection_interval = 1min;
