@@ -153,7 +153,8 @@ void LogTrials::old_entries_make_room() {
   write_without(away, 45);
   for (const HostId other : others(away.id())) {
     const Log& log = host(other).node().raft().log();
-    if (log.bytes() > kKeptBytes)
+    // The writes can end before the leader counts the node as absent.
+    if (!within(profile_.election_timeout, [&] { return log.bytes() <= kKeptBytes; }))
       fail(host(other).name() + " keeps " + std::to_string(log.bytes()) + " bytes of its log, and may keep " +
            std::to_string(kKeptBytes));
   }
