@@ -12,7 +12,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
 # The commits of the releases, the oldest first. deploy/docs/reference/upgrades.md has their formats.
-RELEASES = ("d320393", "20a673b", "34eabf7e", "ee0a7a89")
+RELEASES = ("d320393", "20a673b", "34eabf7e", "ee0a7a89", "b0cd6f70")
 # The releases whose nodes can be replaced one by one.
 UPGRADABLE = RELEASES[1:]
 LATEST = RELEASES[-1]
