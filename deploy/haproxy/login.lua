@@ -1,9 +1,8 @@
 -- The actions with which haproxy.cfg asks the nodes about the requests of applications:
 --
 --   lua.ask_about_host  whether a host belongs to an application that has upstreams
---   lua.login           whether a request may pass. If so, it gets headers that name the user. If not, the client is sent to
---                       the dashboard's login page, or refused
---   lua.login_and_route the same, and chooses one of the upstreams that the nodes name
+--   lua.login           whether a request may pass. If so, it gets headers that name the user, and an upstream. If not, the client
+--                       is sent to the dashboard's login page, or refused
 --
 -- HAProxy goes on with a request if an action fails. So haproxy.cfg refuses requests without txn.logged_in, which is set
 -- at the end.
@@ -88,7 +87,21 @@ local function paths_in(name)
   return paths
 end
 
+-- FRONT_APP1 to FRONT_APP3, in the form in which the nodes name upstreams.
+local function servers_in_variables()
+  local servers = {}
+  for number = 1, 3 do
+    local server = os.getenv("FRONT_APP" .. number) or ""
+    if server ~= "" and not server:find("^[%w_.:%[%]-]+:%d+$") then
+      stop("FRONT_APP" .. number .. " must be a host and a port, such as 10.0.0.5:3000")
+    end
+    if server ~= "" then servers[#servers + 1] = server end
+  end
+  return table.concat(servers, ",")
+end
+
 check_names()
+local SERVERS = servers_in_variables()
 if (os.getenv("FRONT_APP1") or "") ~= "" and not (os.getenv("FRONT_APP_HOST") or ""):find("%S") then
   stop("FRONT_APP1 requires FRONT_APP_HOST; set it to the application's host name, such as app.example.org")
 end
@@ -184,13 +197,10 @@ local function check(txn, rule, headers)
   end
   local query = (rule.role and "role=" .. rule.role .. "&" or "") .. (rule.group and "group=" .. rule.group .. "&" or "")
   local answer = ask("/api/v1/auth/check?" .. query .. "client=" .. txn.sf:src(), headers)
-  -- Nodes of release 0.3.0 refuse the parameter client.
-  if answer.status == 400 then answer = ask("/api/v1/auth/check" .. ("?" .. query):sub(1, -2), headers) end
   if answer.status ~= 200 then return refuse(txn, answer) end
-  local pass = answer.headers["x-patronus-pass"]
-  if pass and CONTROL ~= "" then
-    local host = txn.sf:req_fhdr("host")
-    watch(txn, { pass[0], host, table.concat(methods, ","), txn.sf:src(), rule.role or rule.kind or "-", rule.group or "-", txn.sf:path() })
+  if CONTROL ~= "" then
+    local pass, host = answer.headers["x-patronus-pass"][0], txn.sf:req_fhdr("host")
+    watch(txn, { pass, host, table.concat(methods, ","), txn.sf:src(), rule.role or rule.kind or "-", rule.group or "-", txn.sf:path() })
   end
   for _, name in ipairs(TOLD) do
     txn.http:req_del_header(name)
@@ -269,21 +279,22 @@ end
 
 core.register_action("ask_about_host", { "http-req" }, function(txn)
   local answer = ask("/_patronus/host", { ["x-forwarded-host"] = { txn.sf:req_fhdr("host") } })
-  -- Nodes of earlier releases answer 404.
-  if answer.status == 200 or answer.status == 404 then
-    txn:set_var("txn.is_served", answer.status == 200 and answer.body:find('"served":true', 1, true) and 1 or 0)
+  if answer.status == 200 then txn:set_var("txn.is_served", answer.body:find('"served":true', 1, true) and 1 or 0) end
+end)
+
+-- Returns the upstreams of a request that may pass, separated by commas.
+local function upstreams_for(txn)
+  if txn:get_var("txn.in_variables") then
+    return check(txn, { role = role_for(plain(txn.sf:path())), group = GROUP ~= "" and GROUP }, {}) and SERVERS
   end
-end)
-
-core.register_action("login", { "http-req" }, function(txn)
-  local rule = { role = role_for(plain(txn.sf:path())), group = GROUP ~= "" and GROUP }
-  if check(txn, rule, {}) then txn:set_var("txn.logged_in", true) end
-end)
-
-core.register_action("login_and_route", { "http-req" }, function(txn)
   local told = check(txn, { kind = "routed" }, { ["x-patronus-ask-upstreams"] = { "1" } })
   local list = told and told["x-patronus-upstreams"]
-  local upstream = list and choose(list[0], txn:get_var("txn.cookie_hash"))
+  return list and list[0]
+end
+
+core.register_action("login", { "http-req" }, function(txn)
+  local list = upstreams_for(txn)
+  local upstream = list and choose(list, txn:get_var("txn.cookie_hash"))
   if not upstream then return end
   if upstream.scheme == "https" and (os.getenv("FRONT_UPSTREAM_CA") or "") == "" then
     explain(txn, 503, "The upstream server uses HTTPS, but the load balancer cannot verify it because FRONT_UPSTREAM_CA is not set.")

@@ -190,8 +190,8 @@ groups:
             Traffic may remain on a faulty uplink. Run `patronusctl alarm list` to find the cause, and check the agent log on the site's
             host for details.
 
-  # Everything else that `patronusctl doctor` finds. The codes that are left out have alerts of their own, which also work with
-  # nodes of release 0.3.0. A node without a leader has only its own view, so it doesn't count.
+  # Everything else that `patronusctl doctor` finds. The codes that are left out have alerts of their own.
+  # A node without a leader has only its own view, so it doesn't count.
   - name: patronus-findings
     rules:
       - alert: Finding

@@ -6,7 +6,7 @@
 #   /etc/traefik/patronus-ca.crt the authority of the load balancer's certificate
 #
 # The entry point must not trust forwarded headers of clients, which is the default. The rule about Upgrade lets only WebSockets have a
-# tunnel: nobody checks what a client sends through it. All nodes must run release 0.4.0 or later.
+# tunnel: nobody checks what a client sends through it.
 http:
   routers:
     # Where the dashboard sends the browser after the login, and where users log out.

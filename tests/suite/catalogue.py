@@ -213,7 +213,6 @@ def add_tests_of_other_builds(tests: list[Test]) -> None:
     releases.e2e("e2e/full_upgrade", "full_upgrade", make=["build-optimised"], env=FOR_PRODUCTION, min_load=1)
     releases.e2e("e2e/full_pages_upgrade", "full_pages_upgrade")
     releases.e2e("e2e/full_earlier_agent", "full_earlier_agent")
-    releases.e2e("e2e/full_older_proxies", "full_older_proxies")
 
 
 def add_conda_tests(conda: Group) -> None:

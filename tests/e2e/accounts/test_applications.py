@@ -154,14 +154,15 @@ class Applications(Case):
     def setUp(self) -> None:
         self.application = Application()
         self.addCleanup(self.application.close)
-        front = {"FRONT_APP1": self.application.address, "FRONT_APP_HOST": "app.test localhost",
+        ports = Ports()
+        self.addCleanup(ports.release)
+        # Nothing listens at the first server's port.
+        front = {"FRONT_APP1": f"127.0.0.1:{ports.take()}", "FRONT_APP2": self.application.address, "FRONT_APP_HOST": "app.test localhost",
                  "FRONT_APP_ADMIN": "admin/*,/users", "FRONT_LUA": str(LUA)}
         self.cluster = BalancedCluster(front=front)
         assert self.cluster.authority is not None
         self.authority = self.cluster.authority
         port = self.cluster.balancer.port
-        ports = Ports()
-        self.addCleanup(ports.release)
         self.nginx_port, self.caddy_port = ports.take(), ports.take()
         self.dashboard = f"https://127.0.0.1:{port}"
         # The same host name at three ports: to the browser of this test, other hosts for cookies.

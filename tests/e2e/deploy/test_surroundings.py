@@ -86,7 +86,7 @@ class Together(Case):
 
             self.assertEqual(check({"FRONT_APP_ADMIN": "/admin, users/*", "FRONT_END": "another program's"})[0], 0)
             for wrong in ({"FRONT_APP_ADMIN": "^/admin"}, {"FRONT_APP_OPERATOR": "/*/edit"}, {"FRONT_APP_ADMINS": "/admin"},
-                          {"FRONT_APP_GROUP": "shop, team"},
+                          {"FRONT_APP_GROUP": "shop, team"}, {"FRONT_APP2": "a.test:80,b.test:80"},
                           {"FRONT_APP_HOST": "a.test,b.test"}, {"FRONT_METRIC_FROM": "::1", "CONFIG": "/etc/haproxy/patronus.cfg"}):
                 code, said = check(wrong)
                 self.assertNotEqual(code, 0, wrong)
