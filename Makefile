@@ -38,13 +38,13 @@ OPTIMISED ?= $(if $(filter $(WITH_FASTEST),$(MAKECMDGOALS)),1,0)
 ifeq ($(OPTIMISED),1)
 export PATRONUSD := $(CURDIR)/$(FASTEST)/patronusd
 OTHER_NODE := $(FASTEST)/patronusd
-$(WITH_FASTEST) test test-rest test-full: build-optimised
+$(WITH_FASTEST) test test-full: build-optimised
 endif
 
 TARGETS := $(sort $(shell sed -n 's/^\([a-z][a-z0-9-]*\):.*/\1/p' Makefile))
 .PHONY: $(TARGETS)
 
-FIRST := demo run stop test unit e2e sim format lint test-full clean
+FIRST := demo run stop test unit e2e sim format lint test-full hunt clean
 describe = for target in $(1); do sed -n "s/^$$target:.*\#\# /$$(printf '  make %-18s ' $$target)/p" Makefile; done
 help:
 	@$(call describe,$(FIRST))
@@ -66,7 +66,7 @@ build-nodes: deps
 	@$(BUILD) release $(NODES) manuals
 	@$(call link,release,$(NODES))
 
-# The development build, in four sizes. They share one directory, so each source is compiled once.
+# The development build, in five sizes. They share one directory, so each source is compiled once.
 build-dev:
 	@deploy/deps.sh build dev
 	@$(BUILD) dev $(NODES)
@@ -81,6 +81,10 @@ build-tests:
 	@deploy/deps.sh build dev unit
 	@$(BUILD) dev -DPATRONUS_TESTS=ON $(NODES) patronus-sim unit_tests
 	@$(call link,dev,$(NODES) patronus-sim)
+
+build-sim-tests:
+	@deploy/deps.sh build dev unit
+	@$(BUILD) dev -DPATRONUS_TESTS=ON sim_tests
 
 build-helpers:
 	@deploy/deps.sh build dev unit
@@ -154,23 +158,26 @@ image: ## build the container image
 manifests: ## generate deploy/kubernetes from the Helm chart; requires helm
 	@deploy/helm/render.py
 
-# The three levels of tests (tests/README.md). The suite calls make for what its tests need.
+# The three levels of tests (tests/README.md). The suite calls make for what its tests need, while others run. So all packages are
+# installed before it starts.
 SUITE = tests/suite/run.py --only '$(value ONLY)'
 CI_GROUPS := build dev unit test e2e machines spreadsheet manual package lint asan
-test: ## run all unit tests, a short swarm, and end-to-end tests of failover, Redis, etcd and backups; ONLY=REGEX selects a subset
-	@deploy/deps.sh build dev unit test
-	@$(SUITE) test
-
-test-rest: ## run the tests that .ci/run adds to make test: all other end-to-end tests, more seeds, and the sanitizers
-	@deploy/deps.sh $(CI_GROUPS)
-	@$(SUITE) ci
+IS_CI = $(filter ci,$(LEVEL))
+test: ## run all unit tests, a short swarm, and the main end-to-end tests; options ONLY=REGEX, ASAN=1, LEVEL=ci for all tests of CI
+	@deploy/deps.sh $(if $(IS_CI),$(CI_GROUPS),build dev unit test $(if $(filter 1,$(ASAN)),asan))
+	@$(SUITE) test $(IS_CI) $(if $(filter 1,$(ASAN)),--asan)
 
 test-costs: ## record the CPU times of the latest test run, used for scheduling tests
-	@tests/suite/run.py test ci full --record-costs
+	@tests/suite/run.py test --record-costs
 
-test-full: ## run all tests, as root; resumes an interrupted run; options ONLY=REGEX, KEEP=1, FRESH=1
-	@deploy/deps.sh $(CI_GROUPS) browser package-test containers
+test-full: ## run all tests with fixed seeds, as root; resumes an interrupted run; options ONLY=REGEX, KEEP=1, FRESH=1
+	@deploy/deps.sh $(CI_GROUPS) release optimised dist arm64 releases browser package-test containers
 	@$(SUITE) test ci full $(if $(filter 1,$(FRESH)),,--resume) $(if $(filter 1,$(KEEP)),--keep)
+
+hunt: ## look for new faults with fresh seeds, fuzzing and a soak, as root; options ONLY=REGEX, SEED=NUMBER
+	@deploy/deps.sh $(CI_GROUPS) release optimised
+	@export HUNT_SEED=$(or $(SEED),$$((1000000 + (RANDOM << 15 | RANDOM)))); $(SUITE) hunt || \
+	  { echo "make hunt SEED=$$HUNT_SEED repeats this run; tests/README.md says how to keep a find." >&2; exit 1; }
 
 # A package of the development build, for the tests of its layout and of the manual's commands.
 test-package: build-dev

@@ -9,7 +9,7 @@ from functools import cache
 
 import inputs
 from scripts import SCRIPTS, parts_of
-from spec import ROOT, Test
+from spec import HOUR, HUNT, ROOT, Test, build
 
 PYTHON = "/usr/bin/python3"
 TESTS = ROOT / "tests"
@@ -17,9 +17,27 @@ DEV, ASAN, TSAN, ARM64, RELEASE = (ROOT / f"build-{name}" for name in ("dev", "a
 SIM = DEV / "patronus-sim"
 FOR_DEVELOPMENT = {"PATRONUSD": os.environ.get("PATRONUSD") or DEV / "patronusd", "PATRONUSCTL": DEV / "patronusctl"}
 FOR_PRODUCTION = {"PATRONUSD": os.environ.get("PATRONUSD") or ROOT / "build-optimised/patronusd", "PATRONUSCTL": RELEASE / "patronusctl"}
-# Without a seed, rapidcheck takes a fresh one and prints it.
-FIXED_SEED = "seed=1"
-HOUR = 3600
+FIXED_SEEDS = {"RC_PARAMS": "seed=1", "PATRONUS_E2E_SEED": 1}
+
+# The targets of make that tests need, each with those before it. What lets waiting tests start comes first.
+BUILDS = [
+    build("build-dev"),
+    build("npm-packages", lock=""),
+    build("build-helpers", "build-dev"),
+    build("test-package", "build-dev"),
+    build("build-nodes"),
+    build("build-optimised", "build-nodes"),
+    build("package", "build-optimised"),
+    build("dist", "build-nodes"),
+    build("build-releases"),
+    build("build-sim", "build-dev"),
+    build("build-tests", "build-sim"),
+    build("build-sim-tests", "build-sim"),
+    build("build-asan"),
+    build("build-tsan"),
+    build("build-arm64"),
+    build("build-asan-fuzzers", "build-asan"),
+]
 
 # The end-to-end tests of make test, which need neither npm nor a browser.
 MAIN_JOB = re.compile(r"e2e/(failover|login_survives|sessions|state_api|etcdctl|snapshot|archive):(?!.*litestream)|e2e/redis:.*outlasts")
@@ -31,6 +49,12 @@ FEATURES = """local dev failover login_survives state_api batch idempotency watc
 ON_MACHINES = ("procedures", "three_machines", "clouds", "earlier_manual", "enrolment", "reconfigure", "acme")
 # Unit tests with real threads, processes, files or clocks. All others run in simulated time.
 IN_REAL_TIME = re.compile(r"io/(base|programs|protocols|storage|node/scripts|services/backups/offsite)/")
+# These gather statistics from hundreds of worlds, which would take an hour with the sanitizers. Only a few worlds run with them.
+UNSANITIZED_FILES = ("transfer_world_test", "election_trial_test")
+UNSANITIZED_CASE = "Generator.GetsASuccessForEveryOperationOfTheModel"
+FUZZERS = [path.stem.removesuffix("_fuzz") for path in sorted(ROOT.glob("fuzz/*_fuzz.cpp"))]
+# The kinds of simulated worlds in a hunt: the options, how many worlds a test has, and how many such tests there are.
+WORLDS = {"swarm": ((), 300, 12), "long": (("--long",), 4, 2), "losses": (("--losses",), 300, 2)}
 
 # How end-to-end tests share the machine, where their measured load doesn't tell.
 SHARING = {
@@ -44,7 +68,7 @@ SHARING = {
     # The CPU time of a container that is killed can't be measured.
     rf"({'|'.join(ON_MACHINES)}):": {"lock": "machines", "min_load": 0.7},
     # Two of its cases install into the same cached system.
-    r"minimal:": {"lock": "machines", "min_load": 0.7},
+    r"minimal:|full_restore:": {"lock": "machines", "min_load": 0.7},
     # etcdctl check perf sends at a fixed rate, from many connections.
     r"etcd_clients:": {"min_load": 1},
     # Development nodes take the first free ports, and the local cluster has fixed ones among them.
@@ -84,17 +108,17 @@ class Group:
     make: tuple[str, ...] = ()
 
     def add(self, name, *command, make=(), env=None, **fields):
-        environment = {variable: str(value) for variable, value in (FOR_DEVELOPMENT | (env or {})).items()}
+        environment = {variable: str(value) for variable, value in (FOR_DEVELOPMENT | FIXED_SEEDS | (env or {})).items()}
         if fields.get("background"):
-            fields.setdefault("timeout", HOUR)
-        self.tests.append(Test(name, [str(word) for word in command], self.level, self.reason, ("build-tests", *self.make, *make),
-                               environment, **fields))
+            # It may get only the fifth of the machine that the other tests leave, and shares that with the builds.
+            fields.setdefault("timeout", HOUR if self.level in ("test", "ci") else 4 * HOUR)
+        self.tests.append(Test(name, [str(word) for word in command], self.level, self.reason, (*self.make, *make), environment, **fields))
 
     def script(self, name, path, *arguments, **fields):
         self.add(name, PYTHON, ROOT / path, *arguments, **fields)
 
-    def seeds(self, name, first, last, *options, program=SIM, **fields):
-        self.add(name, program, "--seeds", f"{first}..{last}", "--jobs", 1, *options, inputs=inputs.SIMULATOR, background=True, **fields)
+    def seeds(self, name, first, last, *options, program=SIM, make=("build-sim",)):
+        self.add(name, program, "--seeds", f"{first}..{last}", "--jobs", 1, *options, make=make, inputs=inputs.SIMULATOR, background=True)
 
     def units(self, name, build, folder, selection, launcher=(), **fields):
         self.add(name, *launcher, build / f"{folder.replace('/', '_')}_tests", f"--gtest_filter={selection}",
@@ -103,20 +127,25 @@ class Group:
     def unit_file(self, prefix, build, file, exclusion="", **fields):
         self.units(f"{prefix}/{file.name}", build, file.folder, file.filter + exclusion, background=not file.in_real_time, **fields)
 
-    def e2e(self, name, module, only="", launcher=(), **fields):
+    def e2e(self, name, module, only="", launcher=(), make=(), **fields):
         """Adds each part of the script whose name contains `only`."""
         parts = [part for part in parts_of(module) if only in part]
         assert parts, f"{module} has no case that matches '{only}'"
         for part in parts:
             whole = f"{name}:{part.replace('.test_', '.')}"
             sharing = next((rule for pattern, rule in SHARING.items() if re.match(pattern, whole.partition("/")[2])), {})
-            self.add(whole, *launcher, PYTHON, TESTS / "e2e/run.py", SCRIPTS[module], part,
-                     **{"inputs": inputs.of_script(module), **sharing, **fields})
+            self.add(whole, *launcher, PYTHON, TESTS / "e2e/run.py", SCRIPTS[module], part, make=("build-dev", *make),
+                     case=f"{module}.{part}", **{"inputs": inputs.of_script(module), **sharing, **fields})
 
 
 def add_daily_tests(daily: Group) -> None:
     for file in unit_files():
-        daily.unit_file("unit", DEV, file, env={"RC_PARAMS": FIXED_SEED})
+        if file.name in UNSANITIZED_FILES:
+            daily.unit_file("unit", DEV, file, make=["build-sim-tests"])
+        else:
+            daily.unit_file("unit", DEV, file, f"-{UNSANITIZED_CASE}", make=["build-tests"], asan=False)
+            daily.unit_file("asan", ASAN, file, f"-{UNSANITIZED_CASE}", make=["build-asan"], asan=True)
+    daily.units("unit/generator", DEV, "sim", UNSANITIZED_CASE, make=["build-sim-tests"], background=True)
     daily.seeds("sim/swarm", 1, 25)
     daily.script("core/purity", "tests/core/purity_test.py", background=True)
     daily.script("io/layers", "tests/io/layers_test.py", background=True)
@@ -124,14 +153,15 @@ def add_daily_tests(daily: Group) -> None:
 
 def add_project_checks(ci: Group) -> None:
     reference = ROOT / "deploy/docs/reference"
-    ci.script("core/hooks", "tests/core/stripped_test.py", "--development", DEV / "patronusd", DEV / "patronusctl", background=True)
+    ci.script("core/hooks", "tests/core/stripped_test.py", "--development", DEV / "patronusd", DEV / "patronusctl", make=["build-sim"],
+              background=True)
     ci.script("promises", "tests/promises_test.py", background=True)
     ci.script("docs", "tests/docs_test.py")
     ci.script("docs/printed_commands", "tests/printed_commands_test.py")
     ci.add("docs/reference", DEV / "write-reference", reference, "--check", make=["build-helpers"])
     ci.script("docs/commands", "tests/tools/write_commands.py", DEV, reference, "--check")
     ci.script("work_cases", "tests/work_cases_test.py", background=True)
-    ci.script("lint", "tests/lint/lint_test.py", background=True, inputs=r"tests/lint/|\.clang-|\.gitignore|deploy/deps")
+    ci.script("lint", "tests/lint/lint_test.py", background=True, lock="lint", inputs=r"tests/lint/|\.clang-|\.gitignore|deploy/deps")
     ci.script("suite", "tests/suite/suite_test.py")
     # An unknown name in a script would only be noticed once its line runs.
     ci.add("scripts", "pyflakes3", TESTS, ROOT / "bench", ROOT / "deploy", background=True)
@@ -144,23 +174,13 @@ def add_project_checks(ci: Group) -> None:
 def add_simulator_tests(ci: Group) -> None:
     scripts = f"{inputs.SIMULATOR}|sim/|tests/sim/"
     ci.seeds("sim/more_seeds", 26, 200)
+    Group(ci.tests, "ci").seeds("sim/asan", 100001, 100004, program=ASAN / "patronus-sim", make=["build-asan"])
     ci.script("sim/scenarios", "tests/sim/scenarios_test.py", SIM, background=True, inputs=scripts)
     ci.add("sim/unknown_trial", "sh", "-c", '! "$@"', "sh", SIM, "--seeds", "1..2", "--trial", "no such trial", inputs=inputs.SIMULATOR)
     ci.script("sim/minimise", "tests/sim/minimise_test.py", SIM, background=True, inputs=scripts)
     ci.script("sim/minimise_interrupted", "tests/sim/minimise_test.py", SIM, "interrupted", inputs=scripts)
     # It also checks that some unit test names each other mutant.
     ci.script("sim/mutants_sample", "tests/sim/mutants_test.py", SIM, 16, background=True, inputs=rf"{scripts}|tests/.*_test\.cpp")
-
-
-def add_sanitizer_tests(ci: Group) -> None:
-    # The sanitizers make a case of a property many times slower. make test and the soaks run 100 cases of each.
-    slow = re.compile(r"(checkpoint_store|database|projector|rows|application_state|partial_restore|prepared_restore|staging)_test")
-    # One test and two files gather statistics from hundreds of worlds. The simulator itself runs worlds with the sanitizers.
-    for file in unit_files():
-        if file.name not in ("transfer_world_test", "election_trial_test"):
-            ci.unit_file("asan", ASAN, file, "-Generator.GetsASuccessForEveryOperationOfTheModel",
-                         env={"RC_PARAMS": FIXED_SEED + (" max_success=25" if slow.fullmatch(file.name) else "")})
-    ci.seeds("sim/asan", 100001, 100004, program=ASAN / "patronus-sim")
 
 
 def add_end_to_end_tests(ci: Group) -> None:
@@ -170,14 +190,14 @@ def add_end_to_end_tests(ci: Group) -> None:
             ci.e2e(f"e2e/{name}", module, make=["test-package"] if name in (*ON_MACHINES, "package") else [])
     for test in ci.tests:
         if MAIN_JOB.match(test.name):
-            test.level, test.make = "test", ("build-tests",)
+            test.level, test.make = "test", ("build-dev",)
 
 
 def add_installation_tests(tests: list[Test]) -> None:
     packages = Group(tests, "full", "packages")
-    packages.e2e("install/tarball", "full_install", "tarball", make=["dist"])
-    packages.e2e("install/debian_package", "full_install", "debian_package", make=["package"])
-    packages.e2e("install/plain_cmake", "full_install", "plain_cmake", make=["build-nodes"])
+    packages.e2e("install/tarball", "full_install", "tarball", make=["dist", "build-sim"])
+    packages.e2e("install/debian_package", "full_install", "debian_package", make=["package", "build-sim"])
+    packages.e2e("install/plain_cmake", "full_install", "plain_cmake", make=["build-nodes", "build-sim"])
     packages.add("deploy/full_package", TESTS / "deploy/package_test.sh", make=["package"], inputs=inputs.of_script("full_install"))
     # The package's programs have full optimisation, and no test hooks. Their pages run in the whole browser, not in its headless shell.
     for name in FEATURES:
@@ -190,7 +210,7 @@ def add_installation_tests(tests: list[Test]) -> None:
     containers.e2e("e2e/full_truth", "full_truth", make=["test-package"], min_load=1.5, timeout=2 * HOUR)
     containers.e2e("install/minimal", "full_minimal", make=["test-package", "dist"])
     containers.e2e("e2e/full_restore", "full_restore", make=["test-package"])
-    containers.e2e("e2e/full_containers", "full_containers", make=["build-nodes"])
+    containers.e2e("e2e/full_containers", "full_containers", make=["build-nodes", "build-sim"])
 
 
 def add_tests_of_other_builds(tests: list[Test]) -> None:
@@ -204,7 +224,8 @@ def add_tests_of_other_builds(tests: list[Test]) -> None:
 
     arm64, emulated = Group(tests, "full", "arm64", ("build-arm64",)), [TESTS / "arm64/emulated.sh"]
     for folder in ("base", "raft", "wal", "state", "formats", "snapshot", "node"):
-        arm64.units(f"arm64/core_{folder}", ARM64, f"core/{folder}", "*", emulated, env={"RC_PARAMS": "max_success=10"}, background=True)
+        arm64.units(f"arm64/core_{folder}", ARM64, f"core/{folder}", "*", emulated, env={"RC_PARAMS": "seed=1 max_success=10"},
+                    background=True)
     arm64.e2e("arm64/fixtures", "test_fixtures", launcher=emulated, min_load=1,
               env={"PATRONUSD": ARM64 / "patronusd", "PATRONUSCTL": ARM64 / "patronusctl"})
     arm64.e2e("arm64/mixed", "full_arm64", launcher=emulated, min_load=1)
@@ -224,43 +245,74 @@ def add_conda_tests(conda: Group) -> None:
     conda.e2e("e2e/full_helm_jobs", "full_helm_jobs", make=["build-releases"])
 
 
-def add_soaks(soak: Group) -> None:
-    """A soak repeats a test of a lower level with fresh input, or with much more."""
-    for file in unit_files():
-        if file.has_properties:
-            soak.unit_file("fresh", DEV, file)
+def add_longer_tests(longer: Group) -> None:
+    """Each repeats a test of a lower level with much more input."""
     for first in range(201, 2000, 300):
-        soak.seeds(f"sim/full_swarm:{first}", first, first + 299)
-    soak.seeds("sim/long", 1, 8, "--long")
-    for name, folder, selection in (("storage", "io/storage", "CheckpointProperty.*:DatabaseProperty.*"),
-                                    ("projector", "core/node", "Projector.*"), ("rows", "core/state", "Rows.*"),
-                                    ("keys", "core/state", "ApplicationBudgets.*:PartialRestore.*:PreparedRestore.*:Staging.*")):
-        soak.units(f"asan/full_{name}", ASAN, folder, selection, make=["build-asan"], background=name != "storage")
-    soak.add("lint/all_files", "make", "-C", ROOT, "lint", background=True, timeout=2 * HOUR, inputs=inputs.CODE)
+        longer.seeds(f"sim/full_swarm:{first}", first, first + 299)
+    longer.seeds("sim/long", 1, 8, "--long")
+    longer.add("lint/all_files", "make", "-C", ROOT, "lint", background=True, lock="lint", inputs=inputs.CODE)
     for name, settings in (("failover_drills", {"DRILL_REQUESTS": 10000}), ("site_routing", {"WAIT_FOR_HOLD_TIME": 1}),
-                           ("branch", {"IDLE_SECONDS": 480}),
-                           ("redis_differential", {"REDIS_COMMANDS": 50000, "REDIS_SEED": 2}),
-                           ("etcd_differential", {"ETCD_REQUESTS": 20000, "ETCD_SEED": 2}), ("soak", {"SOAK_SECONDS": 300})):
-        soak.e2e(f"e2e/full_{name}", f"test_{name}", make=["build-optimised"], env=FOR_PRODUCTION | settings)
+                           ("branch", {"IDLE_SECONDS": 480})):
+        longer.e2e(f"e2e/full_{name}", f"test_{name}", make=["build-optimised"], env=FOR_PRODUCTION | settings)
+    for name in ("redis_differential", "etcd_differential"):
+        add_search(longer, f"e2e/full_{name}", name, 2)
+
+
+def searches() -> list[str]:
+    """What make hunt varies by a seed."""
+    return [*WORLDS, "redis_differential", "etcd_differential", "storm", *(file.name for file in unit_files() if file.has_properties)]
+
+
+def add_search(group: Group, name: str, search: str, seed: int, worlds: int = 1) -> None:
+    if search in WORLDS:
+        group.seeds(name, seed, seed + worlds - 1, *WORLDS[search][0])
+    elif f"test_{search}" in SCRIPTS:
+        settings = {"REDIS_COMMANDS": 50000, "ETCD_REQUESTS": 20000, "REDIS_SEED": seed, "ETCD_SEED": seed, "PATRONUS_E2E_SEED": seed}
+        group.e2e(name, f"test_{search}", make=["build-optimised"], env=FOR_PRODUCTION | settings)
+    else:
+        file = {file.name: file for file in unit_files()}[search]
+        group.unit_file(name.rpartition("/")[0], ASAN, file, make=["build-asan"], env={"RC_PARAMS": f"seed={seed}"})
+
+
+def add_finds(found: Group, finds: str) -> None:
+    for line in finds.splitlines():
+        if words := line.partition("#")[0].split():
+            search, seed = words
+            add_search(found, f"found/{seed}/{search}", search, int(seed))
+
+
+def add_hunt(hunt: Group, seed: int) -> None:
+    for search in searches():
+        if search in WORLDS:
+            _, worlds, parts = WORLDS[search]
+            for part in range(parts):
+                add_search(hunt, f"hunt/{search}:{part + 1}", search, seed + part * worlds, worlds)
+        else:
+            add_search(hunt, f"hunt/{search}", search, seed)
+    for name in FUZZERS:
+        hunt.add(f"hunt/fuzz/{name}", ROOT / "fuzz/run.sh", ASAN, 30, name, make=["build-asan-fuzzers"], min_load=0.8)
+    hunt.e2e("hunt/soak", "test_soak", make=["build-optimised"], env=FOR_PRODUCTION | {"SOAK_SECONDS": 300})
 
 
 def all_tests() -> list[Test]:
     tests: list[Test] = []
     add_daily_tests(Group(tests, "test"))
 
-    add_project_checks(Group(tests, "ci"))
-    add_simulator_tests(Group(tests, "ci"))
-    add_sanitizer_tests(Group(tests, "ci", make=("build-asan",)))
+    Group(tests, "ci").add("lint/new_code", "make", "-C", ROOT, "lint-quick", background=True, lock="lint", inputs=inputs.CODE)
+    add_project_checks(Group(tests, "ci", make=("build-dev",)))
+    add_simulator_tests(Group(tests, "ci", make=("build-sim",)))
     add_end_to_end_tests(Group(tests, "ci", make=("build-helpers", "npm-packages")))
 
     add_installation_tests(tests)
     add_tests_of_other_builds(tests)
     add_conda_tests(Group(tests, "full", "conda-forge"))
-    Group(tests, "full", "all-mutants").script("sim/mutants", "tests/sim/mutants_test.py", SIM, background=True,
+    Group(tests, "full", "all-mutants").script("sim/mutants", "tests/sim/mutants_test.py", SIM, make=["build-sim"], background=True,
                                                inputs=f"{inputs.SIMULATOR}|tests/sim/mutants")
-    add_soaks(Group(tests, "full", "soak"))
+    add_longer_tests(Group(tests, "full", "more-input"))
+    add_finds(Group(tests, "full", "more-input"), (TESTS / "suite/finds.txt").read_text())
     fuzzing = Group(tests, "full", "fuzzing", ("build-asan-fuzzers",))
-    for path in sorted(ROOT.glob("fuzz/*_fuzz.cpp")):
-        name = path.stem.removesuffix("_fuzz")
-        fuzzing.add(f"fuzz/{name}", ROOT / "fuzz/run.sh", ASAN, 30, name, inputs=inputs.FUZZERS, min_load=0.8)
+    for name in FUZZERS:
+        fuzzing.add(f"fuzz/{name}", ROOT / "fuzz/run.sh", ASAN, "fixed", name, inputs=inputs.FUZZERS, background=True)
+
+    add_hunt(Group(tests, HUNT), int(os.environ.get("HUNT_SEED", "1")))
     return tests

@@ -8,9 +8,9 @@ from spec import Test
 
 FILE = Path(__file__).with_suffix(".txt")
 HEADER = "# CPU seconds, elapsed seconds, test. make test-costs rewrites this file from the latest results.\n"
-# A test that is shorter than this needs no line.
+# In the levels of CI, a test that is shorter than this needs no line. Each other test gets one, and is taken to be long until then.
 RECORDED_SECONDS = 3
-UNKNOWN = (1.5, 3.0)
+SHORT, LONG = (1.5, 3.0), (150.0, 300.0)
 Costs = dict[str, tuple[float, float]]
 
 
@@ -19,18 +19,29 @@ def read() -> Costs:
     return {name: (float(cpu_seconds), float(seconds)) for cpu_seconds, seconds, name in rows}
 
 
+def is_in_ci(test: Test) -> bool:
+    return test.level in ("test", "ci")
+
+
 def cost_of(test: Test, costs: Costs) -> tuple[float, float]:
     """A case that runs with another build costs about what it does with the development build."""
-    return costs.get(test.name) or costs.get("e2e/" + test.name.partition("/")[2], UNKNOWN)
+    return costs.get(test.name) or costs.get("e2e/" + test.name.partition("/")[2], SHORT if is_in_ci(test) else LONG)
+
+
+def worth_recording(tests: list[Test], measured: Costs) -> Costs:
+    """The duration of a background test depends on its neighbours, so its CPU time replaces it."""
+    costs = {}
+    for test in tests:
+        if test.name in measured:
+            cpu_seconds, seconds = measured[test.name]
+            seconds = cpu_seconds if test.background else seconds
+            if seconds >= RECORDED_SECONDS or not is_in_ci(test):
+                costs[test.name] = cpu_seconds, max(seconds, 1)
+    return costs
 
 
 def write(tests: list[Test], measured: Costs) -> int:
-    """Returns the number of lines. The duration of a background test depends on its neighbours, so its CPU time replaces it."""
-    costs, lines = read() | measured, []
-    for test in sorted(tests, key=lambda test: test.name):
-        cpu_seconds, seconds = costs.get(test.name, (0, 0))
-        seconds = cpu_seconds if test.background else seconds
-        if seconds >= RECORDED_SECONDS:
-            lines.append(f"{cpu_seconds:6.1f} {seconds:4.0f} {test.name}\n")
-    FILE.write_text(HEADER + "".join(lines))
-    return len(lines)
+    """Returns the number of lines."""
+    costs = worth_recording(tests, read() | measured)
+    FILE.write_text(HEADER + "".join(f"{costs[name][0]:6.1f} {costs[name][1]:4.0f} {name}\n" for name in sorted(costs)))
+    return len(costs)

@@ -1,52 +1,58 @@
 #!/usr/bin/env python3
-"""Builds what the tests of these levels need, runs them, and lists what passed, failed, was skipped and didn't run. Each result is
-stored at once, so that a run can be stopped and continued. Exit code 1 if a chosen test failed or didn't run."""
+"""Runs the tests of these levels and the builds that they need, and lists what passed, failed, was skipped and didn't run. Each result
+is stored at once, so that a run can be stopped and continued. Exit code 1 if a chosen test failed or didn't run."""
 
 from __future__ import annotations
 
 import argparse
 import os
 import re
-import subprocess
 import sys
 import textwrap
-import time
 from pathlib import Path
 
 import costs
-from catalogue import all_tests
+from catalogue import BUILDS, all_tests
 from failures import LINES_EACH, reasons
 from results import Results
 from scheduler import Outcome, Scheduler
-from spec import LEVELS, ROOT, Test
+from spec import HUNT, LEVELS, ROOT, Build, Test
+
+
+def builds_for(tests: list[Test], builds: list[Build]) -> list[Build]:
+    """Each of the builds comes after those that it needs."""
+    targets = {target for test in tests for target in test.make}
+    for build in reversed(builds):
+        if build.name in targets:
+            targets.update(build.make)
+    return [build for build in builds if build.name in targets]
 
 
 class Runner:
-    def __init__(self, root: Path, directory: Path, results: Results, total: int) -> None:
+    def __init__(self, root: Path, directory: Path, results: Results, known: costs.Costs) -> None:
         self._root = root
         self._results = results
-        self._scheduler = Scheduler(int(os.environ.get("JOBS") or len(os.sched_getaffinity(0))), costs.read(), directory)
-        self._is_built: dict[str, bool] = {}
-        self._done, self._total = 0, total
+        self._scheduler = Scheduler(int(os.environ.get("JOBS") or len(os.sched_getaffinity(0))), known, root, directory)
+        self._done = self._total = 0
         self.reasons = ""  # of failures and skips, for the end of the output
 
-    def run(self, tests: list[Test]) -> None:
-        self._scheduler.run([test for test in tests if all(map(self._build, test.make))], self._report)
+    def run(self, builds: list[Build], tests: list[Test]) -> None:
+        self._total = len(tests)
+        self._scheduler.run(builds_for(tests, builds), tests, self._announce, self._report)
 
-    def _build(self, target: str) -> bool:
-        if target not in self._is_built:
-            began = time.monotonic()
-            self._is_built[target] = subprocess.run(["make", "--no-print-directory", target], cwd=self._root, check=False).returncode == 0
-            print(f"make {target} took {time.monotonic() - began:.0f} s", flush=True)
-            if not self._is_built[target]:
-                self.reasons += f"\nmake {target} failed, so the tests that need it didn't run.\n"
-        return self._is_built[target]
+    def _announce(self, test: Test) -> None:
+        if isinstance(test, Build):
+            print(f"make {test.name} has started; its output is in {self._scheduler.log_of(test).relative_to(self._root)}", flush=True)
 
     def _report(self, test: Test, outcome: Outcome) -> None:
-        self._results.record(test, outcome)
-        self._done += 1
         times = f"{outcome.seconds:.1f} s, CPU {outcome.cpu_seconds:.1f} s"
-        print(f"[{self._done}/{self._total}] {outcome.state} {test.name} ({times})", flush=True)
+        if isinstance(test, Build):
+            verdict = "is done" if outcome.state == "passed" else "failed, so the tests that need it don't run"
+            print(f"make {test.name} {verdict} ({times})", flush=True)
+        else:
+            self._results.record(test, outcome)
+            self._done += 1
+            print(f"[{self._done}/{self._total}] {outcome.state} {test.name} ({times})", flush=True)
         if outcome.state != "passed":
             output = outcome.log.read_text(errors="replace")
             if outcome.state == "failed":
@@ -72,9 +78,10 @@ def print_summary(tests: list[Test], results: Results, lists_passed: bool) -> No
     print(f"{len(passed)} passed, {len(failed)} failed, {len(skipped) + len(unreached)} skipped")
 
 
-def main(root: Path, catalogue: list[Test]) -> int:
+def main(root: Path, builds: list[Build], catalogue: list[Test]) -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("levels", nargs="+", choices=LEVELS)
+    parser.add_argument("levels", nargs="+", choices=(*LEVELS, HUNT))
+    parser.add_argument("--asan", action="store_true", help="take the unit tests with the sanitizers; the level full has both kinds")
     parser.add_argument("--only", default="", metavar="REGEX", help="run the tests whose name or reason matches")
     parser.add_argument("--resume", action="store_true", help="leave out the tests that have passed on the same inputs")
     parser.add_argument("--keep", action="store_true", help="also count the results whose inputs have changed")
@@ -85,7 +92,8 @@ def main(root: Path, catalogue: list[Test]) -> int:
         only = re.compile(arguments.only)
     except re.error as error:
         parser.error(f"'{arguments.only}' is not a regular expression: {error}")
-    tests = [test for test in catalogue if test.level in arguments.levels]
+    is_full = "full" in arguments.levels
+    tests = [test for test in catalogue if test.level in arguments.levels and (is_full or test.asan in (None, arguments.asan))]
     chosen = [test for test in tests if only.search(test.name) or (test.reason and only.search(test.reason))]
     if not chosen:
         parser.error(f"no test matches '{arguments.only}'; tests/suite/run.py {' '.join(arguments.levels)} --list prints the names")
@@ -102,17 +110,17 @@ def main(root: Path, catalogue: list[Test]) -> int:
     due = [test for test in chosen if not arguments.resume or results.state(test) != "passed"]
     if len(due) < len(chosen):
         print(f"{len(chosen) - len(due)} of {len(chosen)} tests have passed already; FRESH=1 runs them again.", flush=True)
+    recorded = costs.read()
+    # Where costs.txt has no line, this checkout's latest run may know better than a guess.
+    runner = Runner(root, directory, results, costs.worth_recording(due, results.costs()) | recorded)
     results.forget(due)
-    runner = Runner(root, directory, results, len(due))
     try:
-        for level in LEVELS:
-            # One reason at a time, so that the first results don't wait for all builds.
-            for reason in dict.fromkeys(test.reason for test in due if test.level == level):
-                runner.run([test for test in due if (test.level, test.reason) == (level, reason)])
+        runner.run(builds, due)
     except KeyboardInterrupt:
         print("\nThe run was interrupted.")
     print(runner.reasons)
-    is_full = "full" in arguments.levels
+    if unrecorded := [test for test in due if results.state(test) == "passed" and not costs.is_in_ci(test) and test.name not in recorded]:
+        print(f"tests/suite/costs.txt lacks {len(unrecorded)} of these tests; make test-costs records them.")
     print_summary(tests if is_full else chosen, results, lists_passed=is_full)
     # make test must work for a contributor without root.
     is_strict = is_full or os.environ.get("CI") == "true"
@@ -121,4 +129,4 @@ def main(root: Path, catalogue: list[Test]) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(ROOT, all_tests()))
+    sys.exit(main(ROOT, BUILDS, all_tests()))
