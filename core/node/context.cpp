@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/limits.h"
 #include "core/raft/quorum.h"
 
 namespace patronus {

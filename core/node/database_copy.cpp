@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/node/limits.h"
 
 namespace patronus {
 

@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/node/limits.h"
+#include "core/raft/limits.h"
 
 namespace patronus {
 

@@ -6,6 +6,7 @@
 #include "core/base/buggify.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/limits.h"
 #include "core/node/member_reports.h"
 
 namespace patronus {

@@ -17,6 +17,7 @@
 #include "core/raft/message.h"
 #include "core/raft/transfer_failure.h"
 #include "core/snapshot/snapshot.h"
+#include "core/state/accounts/limits.h"
 #include "core/state/result.h"
 
 namespace patronus {

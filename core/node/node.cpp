@@ -9,6 +9,7 @@
 #include "core/base/assert.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/limits.h"
 #include "core/node/log_compaction.h"
 
 namespace patronus {

@@ -6,6 +6,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
+#include "core/node/limits.h"
 
 namespace patronus {
 

@@ -8,9 +8,11 @@
 #include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/limits.h"
 #include "core/node/node.h"
 #include "core/node/scripts/script_runs.h"
 #include "core/node/upgrade.h"
+#include "core/raft/limits.h"
 #include "core/state/audit/audit.h"
 
 namespace patronus {

@@ -4,6 +4,8 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/limits.h"
+#include "core/snapshot/limits.h"
 
 namespace patronus {
 namespace {

@@ -5,6 +5,8 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/limits.h"
+#include "core/raft/limits.h"
 
 namespace patronus {
 namespace {

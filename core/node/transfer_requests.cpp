@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/buggify.h"
+#include "core/node/limits.h"
 #include "core/raft/leader_record.h"
 
 namespace patronus {

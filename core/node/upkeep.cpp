@@ -5,7 +5,9 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/limits.h"
 #include "core/node/upgrade.h"
+#include "core/raft/limits.h"
 
 namespace patronus {
 namespace {

@@ -2,6 +2,7 @@
 #include "core/base/buggify.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/raft/limits.h"
 #include "core/raft/quorum.h"
 #include "core/raft/raft.h"
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/raft/limits.h"
 #include "core/raft/raft.h"
 
 namespace patronus {

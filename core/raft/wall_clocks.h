@@ -14,6 +14,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/base/time.h"
+#include "core/raft/limits.h"
 #include "core/raft/quorum.h"
 
 namespace patronus {

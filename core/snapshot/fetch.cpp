@@ -5,6 +5,7 @@
 #include "core/base/buggify.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/snapshot/limits.h"
 
 namespace patronus {
 

@@ -1,6 +1,7 @@
 #include "core/snapshot/offers.h"
 
 #include "core/base/limits.h"
+#include "core/snapshot/limits.h"
 
 namespace patronus {
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "core/base/limits.h"
+#include "core/state/tables/limits.h"
 #include "io/base/limits.h"
 #include "io/storage/snapshot/limits.h"
 

@@ -5,6 +5,8 @@
 #include <cstdint>
 
 #include "core/base/limits.h"
+#include "core/node/limits.h"
+#include "core/state/accounts/limits.h"
 
 namespace patronus::limits {
 

@@ -4,7 +4,9 @@
 #include <set>
 
 #include "core/base/limits.h"
+#include "core/node/limits.h"
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 #include "io/services/events/limits.h"
 #include "sim/world/violation.h"
 #include "sim/world/world.h"

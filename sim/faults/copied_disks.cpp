@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/node/belonging/limits.h"
 #include "sim/world/violation.h"
 #include "sim/world/world.h"
 

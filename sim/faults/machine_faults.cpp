@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "core/base/limits.h"
+#include "core/raft/limits.h"
 #include "sim/world/violation.h"
 #include "sim/world/world.h"
 

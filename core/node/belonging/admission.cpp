@@ -5,7 +5,9 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/belonging/limits.h"
 #include "core/node/belonging/survivor.h"
+#include "core/node/limits.h"
 
 namespace patronus {
 

@@ -4,6 +4,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/belonging/limits.h"
 
 namespace patronus {
 namespace {

@@ -10,6 +10,7 @@
 #include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/belonging/limits.h"
 
 namespace patronus {
 namespace {

@@ -10,6 +10,7 @@
 #include "core/base/ceiling.h"
 #include "core/base/hash.h"
 #include "core/base/mutant.h"
+#include "core/node/limits.h"
 #include "core/state/redis/text.h"
 #include "core/state/store.h"
 

@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "core/node/memory/limits.h"
+#include "core/raft/limits.h"
 
 namespace patronus {
 namespace {

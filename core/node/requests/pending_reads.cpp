@@ -5,6 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/raft/limits.h"
 
 namespace patronus {
 

@@ -10,6 +10,7 @@
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
 #include "core/base/time.h"
+#include "core/node/limits.h"
 #include "core/state/rights/registry.h"
 
 namespace patronus::limits {

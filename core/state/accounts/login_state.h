@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/state/accounts/limits.h"
 #include "core/state/result.h"
 
 namespace patronus {

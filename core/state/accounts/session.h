@@ -9,6 +9,7 @@
 
 #include "core/base/limits.h"
 #include "core/raft/entry.h"
+#include "core/state/accounts/limits.h"
 
 namespace patronus {
 

@@ -17,6 +17,7 @@
 #include "core/base/types.h"
 #include "core/state/accounts/account_ops.h"
 #include "core/state/row_table.h"
+#include "core/state/tables/limits.h"
 
 namespace patronus {
 

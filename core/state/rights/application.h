@@ -11,6 +11,7 @@
 #include "core/base/limits.h"
 #include "core/base/network.h"
 #include "core/base/protocol.h"
+#include "core/state/rights/limits.h"
 #include "core/state/rights/namespace_settings.h"
 #include "core/state/rights/role.h"
 

@@ -12,6 +12,8 @@
 
 #include "core/base/archive.h"
 #include "core/base/limits.h"
+#include "core/state/accounts/limits.h"
+#include "core/state/tables/limits.h"
 
 namespace patronus {
 

@@ -10,6 +10,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
+#include "core/state/accounts/limits.h"
 
 namespace patronus {
 

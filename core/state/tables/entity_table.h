@@ -13,6 +13,7 @@
 #include "core/base/protocol.h"
 #include "core/state/result.h"
 #include "core/state/row_table.h"
+#include "core/state/tables/limits.h"
 
 namespace patronus {
 

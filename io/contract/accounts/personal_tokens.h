@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/state/accounts/limits.h"
+#include "core/state/rights/limits.h"
 #include "io/contract/limits.h"
 #include "io/contract/route.h"
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/state/accounts/limits.h"
 #include "io/contract/route.h"
 #include "io/protocols/auth/limits.h"
 

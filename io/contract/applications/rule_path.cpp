@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/state/rights/limits.h"
 #include "io/base/json/utf8.h"
 #include "io/base/percent.h"
 #include "io/base/unicode.h"

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/state/tables/limits.h"
 #include "io/contract/route.h"
 
 namespace patronus::contract {

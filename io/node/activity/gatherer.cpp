@@ -7,6 +7,7 @@
 
 #include "core/base/archive.h"
 #include "io/base/limits.h"
+#include "io/node/limits.h"
 
 namespace patronus::activity {
 namespace {

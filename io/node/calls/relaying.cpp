@@ -4,6 +4,7 @@
 #include "core/base/mutant.h"
 #include "io/base/limits.h"
 #include "io/node/calls/dispatcher.h"
+#include "io/node/limits.h"
 #include "io/node/operations/relay.h"
 #include "io/storage/snapshot/limits.h"
 

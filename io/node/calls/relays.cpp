@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "io/node/limits.h"
+
 namespace patronus {
 
 bool Relays::begin(uint64_t ticket, const NodeId& to, const std::string& client, size_t bytes, Instant now,

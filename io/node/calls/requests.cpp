@@ -9,6 +9,7 @@
 #include "io/base/limits.h"
 #include "io/contract/limits.h"
 #include "io/node/calls/dispatcher.h"
+#include "io/node/limits.h"
 #include "io/node/operations/no_password.h"
 #include "io/node/operations/relay.h"
 #include "io/node/operations/responses.h"

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "io/base/limits.h"
+#include "io/node/limits.h"
 
 namespace patronus {
 

@@ -8,6 +8,7 @@
 
 #include "core/base/buggify.h"
 #include "core/node/memory/limits.h"
+#include "io/node/limits.h"
 
 namespace patronus {
 namespace {

@@ -11,6 +11,7 @@
 #include "core/node/requests/charge.h"
 #include "io/base/limits.h"
 #include "io/contract/settings/live_settings.h"
+#include "io/node/limits.h"
 #include "io/node/version_one/refusals.h"
 
 namespace patronus {

@@ -9,6 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/base/result.h"
 #include "core/node/node.h"
+#include "core/raft/limits.h"
 #include "core/state/accounts/api_token.h"
 #include "io/contract/settings/live_settings.h"
 #include "io/protocols/auth/tokens/api_token_text.h"

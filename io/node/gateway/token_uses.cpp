@@ -10,6 +10,7 @@
 #include "core/base/protocol.h"
 #include "core/state/system_data.h"
 #include "io/base/limits.h"
+#include "io/node/limits.h"
 
 namespace patronus {
 namespace {

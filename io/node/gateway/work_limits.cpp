@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/state/rights/limits.h"
 
 namespace patronus {
 namespace {

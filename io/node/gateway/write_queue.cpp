@@ -5,6 +5,7 @@
 
 #include "core/node/requests/charge.h"
 #include "io/base/limits.h"
+#include "io/node/limits.h"
 
 namespace patronus {
 

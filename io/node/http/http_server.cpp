@@ -5,6 +5,7 @@
 
 #include "io/base/appender.h"
 #include "io/base/limits.h"
+#include "io/node/limits.h"
 #include "io/node/operations/problem.h"
 #include "io/protocols/http/answer_writer.h"
 

@@ -6,6 +6,7 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "io/base/limits.h"
+#include "io/node/limits.h"
 #include "io/node/operations/parameters.h"
 #include "io/protocols/http/target.h"
 

@@ -6,7 +6,9 @@
 #include "core/base/buggify.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/belonging/limits.h"
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 
 namespace patronus {
 

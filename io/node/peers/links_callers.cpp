@@ -9,6 +9,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 #include "io/node/peers/links.h"
 
 namespace patronus {

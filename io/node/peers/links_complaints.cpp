@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 #include "io/node/peers/links.h"
 
 namespace patronus {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 #include "io/node/peers/links.h"
 
 namespace patronus {

@@ -4,6 +4,8 @@
 
 #include "core/base/buggify.h"
 #include "io/base/limits.h"
+#include "io/node/limits.h"
+#include "io/node/peers/limits.h"
 #include "io/node/peers/links.h"
 
 namespace patronus {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 
 namespace patronus {
 

@@ -8,6 +8,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/limits.h"
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 
 namespace patronus::peer {
 namespace {

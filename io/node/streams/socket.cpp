@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "io/base/limits.h"
+#include "io/node/limits.h"
 
 namespace patronus {
 

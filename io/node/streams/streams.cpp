@@ -5,6 +5,7 @@
 #include <string>
 
 #include "io/base/limits.h"
+#include "io/node/limits.h"
 
 namespace patronus {
 namespace {

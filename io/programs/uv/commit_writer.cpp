@@ -5,6 +5,7 @@
 
 #include "core/base/time.h"
 #include "io/base/limits.h"
+#include "io/programs/uv/limits.h"
 #include "io/storage/log/commit_note.h"
 
 namespace patronus::uv {

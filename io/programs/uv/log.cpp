@@ -8,6 +8,7 @@
 #include "io/base/limits.h"
 #include "io/base/time_text.h"
 #include "io/base/unicode.h"
+#include "io/programs/uv/limits.h"
 #include "io/programs/uv/line_writer.h"
 
 namespace patronus {

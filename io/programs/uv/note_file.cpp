@@ -6,6 +6,7 @@
 
 #include "io/base/limits.h"
 #include "io/base/small_file.h"
+#include "io/programs/uv/limits.h"
 #include "io/programs/uv/log.h"
 #include "io/storage/file.h"
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "io/base/limits.h"
+#include "io/programs/uv/limits.h"
 
 namespace patronus::uv {
 namespace {

@@ -1,6 +1,7 @@
 #include "io/protocols/auth/webauthn.h"
 
 #include "core/base/limits.h"
+#include "core/state/accounts/limits.h"
 #include "io/base/json/json.h"
 #include "io/base/json/members.h"
 #include "io/protocols/auth/public_keys.h"

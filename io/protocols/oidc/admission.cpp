@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/state/accounts/limits.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 

@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <utility>
 
+#include "core/state/accounts/limits.h"
 #include "io/base/json/base64.h"
 #include "io/base/json/members.h"
 #include "io/base/percent.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "io/base/limits.h"
+#include "io/protocols/tls/limits.h"
 
 namespace patronus::tls {
 namespace {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/raft/limits.h"
 #include "io/base/values/size.h"
 #include "io/contract/cluster/admin.h"
 #include "io/node/operations/body.h"

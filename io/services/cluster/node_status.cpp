@@ -5,6 +5,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/node/node.h"
+#include "core/raft/limits.h"
 #include "core/raft/quorum.h"
 #include "core/state/members/contradictions.h"
 #include "io/services/authority/stored_authority.h"

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/node/limits.h"
 #include "io/services/events/event_write.h"
 #include "io/services/events/limits.h"
 #include "io/services/events/maintenance.h"

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/node/limits.h"
 #include "io/base/limits.h"
 #include "io/node/operations/no_password.h"
 #include "io/services/redis/server.h"

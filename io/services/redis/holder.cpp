@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "core/node/limits.h"
 #include "io/services/redis/limits.h"
 
 namespace patronus::redis {

@@ -10,6 +10,7 @@
 #include "io/base/limits.h"
 #include "io/base/time_text.h"
 #include "io/services/sdwan/probes/site_health.h"
+#include "io/services/web/limits.h"
 
 namespace patronus {
 namespace {

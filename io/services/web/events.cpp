@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "io/base/limits.h"
+#include "io/services/web/limits.h"
 
 namespace patronus {
 

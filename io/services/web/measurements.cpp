@@ -6,6 +6,7 @@
 #include "io/base/json/writer.h"
 #include "io/base/limits.h"
 #include "io/base/time_text.h"
+#include "io/services/web/limits.h"
 
 namespace patronus {
 namespace {

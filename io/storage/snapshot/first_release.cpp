@@ -9,6 +9,7 @@
 #include "core/state/accounts/account_ops.h"
 #include "core/state/accounts/session.h"
 #include "core/state/rows.h"
+#include "core/state/tables/limits.h"
 
 namespace patronus::first_release {
 namespace {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/node/belonging/limits.h"
 #include "sim/scenarios/language/runner.h"
 
 namespace patronus::sim::language {

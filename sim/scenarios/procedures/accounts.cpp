@@ -1,6 +1,7 @@
 // Trials about logins and sessions that need several nodes.
 #include "core/base/limits.h"
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 #include "io/protocols/auth/limits.h"
 #include "sim/scenarios/procedures/trials.h"
 

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/node/limits.h"
+#include "core/raft/limits.h"
 #include "core/raft/quorum.h"
 #include "sim/scenarios/procedures/leading.h"
 

@@ -2,6 +2,8 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/node/limits.h"
+#include "core/raft/limits.h"
 #include "core/raft/quorum.h"
 #include "io/base/json/members.h"
 #include "io/base/values/limits.h"

@@ -1,5 +1,6 @@
 // Trials in which the state of one node differs, since a value in its checkpoint was changed and got valid
 // checksums.
+#include "core/node/limits.h"
 #include "core/node/message.h"
 #include "core/node/state_transfer.h"
 #include "core/state/members/divergences.h"

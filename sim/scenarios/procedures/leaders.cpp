@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "core/base/limits.h"
+#include "core/node/limits.h"
 #include "core/raft/leader_record.h"
 #include "io/base/json/members.h"
 #include "sim/scenarios/procedures/leading.h"

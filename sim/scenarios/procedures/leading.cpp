@@ -4,8 +4,10 @@
 #include <variant>
 
 #include "core/base/limits.h"
+#include "core/node/limits.h"
 #include "io/base/limits.h"
 #include "io/contract/limits.h"
+#include "io/node/peers/limits.h"
 
 namespace patronus::sim {
 

@@ -7,8 +7,10 @@
 
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
+#include "core/node/belonging/limits.h"
 #include "io/base/limits.h"
 #include "io/contract/limits.h"
+#include "io/node/peers/limits.h"
 #include "io/protocols/auth/limits.h"
 #include "sim/scenarios/procedures/apart.h"
 

@@ -6,6 +6,7 @@
 
 #include "core/node/member_reports.h"
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 #include "sim/scenarios/procedures/leading.h"
 
 namespace patronus::sim {

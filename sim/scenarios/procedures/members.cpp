@@ -5,6 +5,8 @@
 
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
+#include "core/node/belonging/limits.h"
+#include "core/node/limits.h"
 #include "core/node/member_reports.h"
 #include "io/base/json/members.h"
 #include "io/base/limits.h"

@@ -3,8 +3,11 @@
 
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
+#include "core/node/limits.h"
 #include "core/node/member_reports.h"
+#include "core/snapshot/limits.h"
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 #include "sim/scenarios/procedures/trials.h"
 
 namespace patronus::sim {

@@ -6,6 +6,7 @@
 #include "core/base/limits.h"
 #include "io/base/json/members.h"
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 #include "io/protocols/auth/tokens/recovery_token.h"
 #include "sim/scenarios/procedures/apart.h"
 #include "sim/world/sim_crypto.h"

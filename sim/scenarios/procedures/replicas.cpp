@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/node/limits.h"
 #include "io/services/cluster/node_status.h"
 #include "sim/scenarios/procedures/apart.h"
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/snapshot/limits.h"
 #include "core/state/rows.h"
 #include "io/base/json/members.h"
 #include "io/contract/limits.h"

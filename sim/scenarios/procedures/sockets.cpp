@@ -8,6 +8,7 @@
 #include "io/base/json/members.h"
 #include "io/base/time_text.h"
 #include "io/contract/limits.h"
+#include "io/services/web/limits.h"
 #include "sim/scenarios/procedures/leading.h"
 
 namespace patronus::sim {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/node/limits.h"
 #include "sim/scenarios/procedures/leading.h"
 
 namespace patronus::sim {

@@ -1,6 +1,8 @@
 // What the events of one burst have to send shares a message, and waits for the event Flush.
 #include <gtest/gtest.h>
 
+#include "core/node/limits.h"
+#include "core/raft/limits.h"
 #include "tests/core/node/node_a.h"
 #include "tests/mutant_guard.h"
 

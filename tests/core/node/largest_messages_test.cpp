@@ -7,6 +7,7 @@
 #include "core/base/limits.h"
 #include "core/node/member_reports.h"
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 #include "io/node/peers/session.h"
 
 namespace patronus::largest_messages_test {

@@ -6,6 +6,7 @@
 #include "core/node/log_compaction.h"
 #include "core/node/member_reports.h"
 #include "core/node/state_transfer.h"
+#include "core/raft/limits.h"
 #include "tests/core/raft/raft_cluster.h"
 #include "tests/mutant_guard.h"
 

@@ -7,6 +7,7 @@
 
 #include "core/node/memory/budget.h"
 #include "core/node/memory/limits.h"
+#include "core/raft/limits.h"
 #include "tests/core/node/lone_node.h"
 #include "tests/core/state/redis_units.h"
 

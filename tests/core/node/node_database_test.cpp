@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/node/limits.h"
 #include "io/services/cluster/node_status.h"
 #include "tests/core/node/lone_node.h"
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/node/belonging/limits.h"
 #include "core/node/node.h"
 
 namespace patronus::node_membership_test {

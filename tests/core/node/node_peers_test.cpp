@@ -6,7 +6,9 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/node/belonging/limits.h"
 #include "core/node/node.h"
+#include "core/raft/limits.h"
 #include "tests/core/node/node_a.h"
 #include "tests/mutant_guard.h"
 

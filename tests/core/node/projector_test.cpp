@@ -9,6 +9,7 @@
 
 #include "core/base/mutant.h"
 #include "core/node/database_copy.h"
+#include "core/node/limits.h"
 #include "tests/core/state/table_life.h"
 #include "tests/mutant_guard.h"
 

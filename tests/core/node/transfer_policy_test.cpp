@@ -5,6 +5,8 @@
 
 #include "core/base/limits.h"
 #include "core/node/health/disk_pace.h"
+#include "core/node/limits.h"
+#include "core/raft/limits.h"
 #include "tests/mutant_guard.h"
 
 namespace patronus::transfer_policy_test {

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "core/base/limits.h"
+#include "core/raft/limits.h"
 #include "tests/core/raft/raft_cluster.h"
 #include "tests/mutant_guard.h"
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/raft/limits.h"
 #include "tests/core/raft/lone_raft.h"
 #include "tests/mutant_guard.h"
 

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "core/base/limits.h"
+#include "core/raft/limits.h"
 #include "tests/core/raft/raft_cluster.h"
 
 namespace patronus::test::transfer_test {

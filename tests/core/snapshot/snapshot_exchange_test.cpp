@@ -3,6 +3,7 @@
 
 #include "core/base/limits.h"
 #include "core/snapshot/fetch.h"
+#include "core/snapshot/limits.h"
 #include "core/snapshot/offers.h"
 #include "tests/mutant_guard.h"
 

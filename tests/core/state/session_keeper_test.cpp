@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "core/base/limits.h"
+#include "core/node/limits.h"
 #include "core/node/upkeep.h"
 #include "core/state/store.h"
 #include "tests/core/node/lone_node.h"

@@ -9,6 +9,8 @@ from pathlib import Path
 USERS = ("core/state/**/*", "core/wal/format.*", "core/node/message.h", "core/node/member_reports.h", "core/node/belonging/epoch_store.h",
          "core/raft/message.*", "core/raft/entry.h", "core/raft/configuration.h", "core/raft/leader_record.h",
          "core/raft/log_space.h", "core/raft/transfer_failure.h", "core/snapshot/snapshot.h", "core/base/network.*")
+# These only define.
+LIMITS = ("core/base/limits.h", "core/state/*/limits.h")
 # These only concern reads, or a node's own work.
 FREE = {"kChunkRows", "kListBytesMax", "kListSkippedMax", "kLockWaitersShown", "kLookedKeyWork", "kChangedKeyWork",
         "kNewest", "kNext", "kDivergenceKept", "kOthers", "kRecentNamespacesMax", "kGrowthStep", "kFetchedAhead",
@@ -29,14 +31,14 @@ NAME = re.compile(r"\bk[A-Z]\w*")
 
 def _sources(root: Path, patterns: tuple[str, ...]) -> list[str]:
     paths = {path for pattern in patterns for path in root.glob(pattern) if path.suffix in (".h", ".cpp")}
-    return [COMMENT.sub("", path.read_text()) for path in sorted(paths)]
+    return [COMMENT.sub("", path.read_text()) for path in sorted(paths) if (path.name == "limits.h") == (patterns == LIMITS)]
 
 
 def definitions(root: Path) -> list[str]:
     """One line each, in order."""
     users = _sources(root, USERS)
     defined: dict[str, set[str]] = {}
-    for text in users + _sources(root, ("core/base/limits.h", "core/base/protocol.h")):
+    for text in users + _sources(root, LIMITS) + _sources(root, ("core/base/protocol.h",)):
         for name, value in CONSTANT.findall(text):
             defined.setdefault(name, set()).add(LISTED.sub(r"\1", " ".join(value.split())))
     wanted = {name for text in users for name in NAME.findall(text)} - FREE - {"kTag"}

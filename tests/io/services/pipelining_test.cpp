@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "io/contract/limits.h"
+#include "io/node/limits.h"
 #include "tests/io/services/api_node.h"
 
 namespace patronus::api::pipelining_test {

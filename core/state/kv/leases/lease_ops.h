@@ -15,6 +15,7 @@
 #include "core/base/limits.h"
 #include "core/base/types.h"
 #include "core/state/kv/key_ops.h"
+#include "core/state/rights/limits.h"
 #include "core/state/system_data.h"
 
 namespace patronus {

@@ -8,6 +8,7 @@
 #include "core/base/assert.h"
 #include "io/base/limits.h"
 #include "io/base/percent.h"
+#include "io/programs/patronusctl/base/limits.h"
 
 namespace patronus::ctl {
 

@@ -16,6 +16,7 @@
 #include "io/contract/accounts/sessions.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/limits.h"
 #include "io/programs/patronusctl/certificates/revoked_nodes.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/development_node.h"

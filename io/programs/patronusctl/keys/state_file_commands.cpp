@@ -3,6 +3,7 @@
 //   {"namespace":"shop","revision":17,"items":[
 //   {"key":"a","value":"1","content_type":"text/plain","ttl_seconds":60}
 //   ]}
+#include "io/programs/patronusctl/base/limits.h"
 #include "io/programs/patronusctl/client/commands.h"
 
 #include <algorithm>

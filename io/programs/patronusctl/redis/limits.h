@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "core/base/limits.h"
+#include "core/node/limits.h"
 
 namespace patronus::limits {
 

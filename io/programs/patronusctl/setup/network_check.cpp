@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/raft/limits.h"
 #include "io/base/socket_address.h"
 #include "io/base/values/address.h"
 #include "io/contract/cluster/joins.h"

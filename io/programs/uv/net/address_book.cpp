@@ -6,6 +6,7 @@
 
 #include "io/base/limits.h"
 #include "io/base/text.h"
+#include "io/programs/uv/limits.h"
 
 namespace patronus::uv {
 namespace {

@@ -13,6 +13,7 @@
 
 #include "core/base/assert.h"
 #include "io/base/limits.h"
+#include "io/programs/uv/limits.h"
 
 namespace patronus::uv {
 

@@ -7,6 +7,7 @@
 #include "core/base/result.h"
 #include "io/base/limits.h"
 #include "io/base/socket_address.h"
+#include "io/programs/uv/limits.h"
 #include "io/programs/uv/loop.h"
 #include "io/programs/uv/net/tcp_stream.h"
 

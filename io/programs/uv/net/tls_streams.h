@@ -13,6 +13,7 @@
 #include "core/base/result.h"
 #include "io/base/limits.h"
 #include "io/node/clients/client_room.h"
+#include "io/programs/uv/limits.h"
 #include "io/programs/uv/loop.h"
 #include "io/programs/uv/net/tcp.h"
 #include "io/protocols/tls/complaints.h"

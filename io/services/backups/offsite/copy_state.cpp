@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/result.h"
+#include "core/node/limits.h"
 #include "io/base/time_text.h"
 #include "io/services/backups/offsite/node_state.h"
 #include "io/storage/archive/coverage.h"

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "core/base/limits.h"
+#include "core/state/tables/limits.h"
 
 namespace patronus::limits {
 

@@ -29,6 +29,7 @@
 #include <string_view>
 
 #include "core/base/limits.h"
+#include "core/state/tables/limits.h"
 #include "io/protocols/auth/hmac.h"
 
 namespace patronus::probe {

@@ -4,6 +4,7 @@
 
 #include "core/base/limits.h"
 #include "core/node/belonging/disk_epochs.h"
+#include "core/node/belonging/limits.h"
 #include "core/node/node.h"
 #include "tests/core/node/disks.h"
 #include "tests/core/raft/lone_raft.h"

@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/node/requests/pending_reads.h"
 #include "core/node/requests/pending_writes.h"
+#include "core/raft/limits.h"
 #include "tests/mutant_guard.h"
 
 namespace patronus::pending_test {

@@ -1,5 +1,6 @@
 // Requested leadership transfers: the node asks the leader repeatedly until the log shows the new leader, or
 // the request is refused or too late.
+#include "core/node/limits.h"
 #include "core/node/transfer_requests.h"
 
 #include <gtest/gtest.h>

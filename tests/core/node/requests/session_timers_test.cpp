@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/node/limits.h"
 #include "core/node/upkeep.h"
 #include "tests/mutant_guard.h"
 

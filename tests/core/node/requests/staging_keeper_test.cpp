@@ -1,5 +1,6 @@
 // How a leader ends an abandoned restore, and that nothing about restores is written before all members
 // understand it.
+#include "core/node/limits.h"
 #include "core/node/upkeep.h"
 
 #include <gtest/gtest.h>

@@ -6,6 +6,8 @@
 #include <set>
 #include <string>
 
+#include "io/node/limits.h"
+
 namespace patronus::relays_test {
 namespace {
 

@@ -1,6 +1,7 @@
 // Which client loses a connection when there is no space for another one.
 #include "io/node/clients/client_room.h"
 #include "io/base/limits.h"
+#include "io/node/limits.h"
 
 #include <gtest/gtest.h>
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "io/node/limits.h"
 #include "io/node/operations/relay.h"
 #include "io/protocols/auth/tokens/jwt.h"
 #include "io/protocols/auth/tokens/key_ring.h"

@@ -5,7 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "core/node/belonging/limits.h"
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 #include "tests/io/node/peers/peer_links_fixture.h"
 #include "tests/mutant_guard.h"
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 #include "tests/io/node/peers/named_peers.h"
 #include "tests/io/node/peers/peer_links_fixture.h"
 

@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/node/belonging/limits.h"
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 #include "tests/io/node/peers/named_peers.h"
 #include "tests/mutant_guard.h"
 

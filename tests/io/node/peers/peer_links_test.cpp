@@ -7,7 +7,9 @@
 
 #include "core/base/limits.h"
 
+#include "core/node/belonging/limits.h"
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 #include "tests/io/node/peers/peer_links_fixture.h"
 
 namespace patronus::peer_links_test {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "io/base/limits.h"
+#include "io/node/peers/limits.h"
 #include "io/node/peers/peer_name.h"
 
 namespace patronus::peer_name_test {

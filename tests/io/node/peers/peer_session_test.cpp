@@ -12,6 +12,8 @@
 #include "core/base/crc32c.h"
 #include "core/base/limits.h"
 #include "io/base/limits.h"
+#include "io/node/limits.h"
+#include "io/node/peers/limits.h"
 #include "io/node/peers/session.h"
 
 namespace patronus::peer::peer_session_test {

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "io/base/limits.h"
+#include "io/node/limits.h"
 #include "io/protocols/websocket/limits.h"
 #include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "io/node/peers/limits.h"
 #include "io/node/peers/session.h"
 #include "io/programs/driver/driver.h"
 #include "io/protocols/auth/openssl_crypto.h"

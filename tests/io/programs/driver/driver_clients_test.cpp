@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "io/base/limits.h"
+#include "io/node/limits.h"
 #include "tests/io/programs/driver/served.h"
 
 namespace patronus::driver_clients_test {

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "io/base/limits.h"
+#include "io/programs/uv/limits.h"
 #include "tests/no_descriptors.h"
 
 namespace patronus::uv::process_limits_test {

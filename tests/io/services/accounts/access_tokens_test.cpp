@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/raft/limits.h"
 #include "io/base/json/base64.h"
 #include "io/protocols/auth/tokens/jwt.h"
 #include "tests/io/services/api_node.h"

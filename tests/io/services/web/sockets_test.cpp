@@ -6,6 +6,7 @@
 #include "core/base/mutant.h"
 #include "io/base/limits.h"
 #include "io/contract/limits.h"
+#include "io/services/web/limits.h"
 #include "tests/io/services/api_node.h"
 #include "tests/mutant_guard.h"
 

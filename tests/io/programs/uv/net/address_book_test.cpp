@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "io/base/limits.h"
+#include "io/programs/uv/limits.h"
 
 namespace patronus::uv::address_book_test {
 namespace {

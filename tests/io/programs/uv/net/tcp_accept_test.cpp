@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "io/base/limits.h"
+#include "io/programs/uv/limits.h"
 #include "io/programs/uv/net/tcp.h"
 
 namespace patronus::uv::tcp_accept_test {

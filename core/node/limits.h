@@ -1,0 +1,72 @@
+// Limits and intervals of a node's duties.
+#pragma once
+
+#include "core/base/limits.h"
+
+namespace patronus::limits {
+
+// Membership.
+inline constexpr Duration kPromoteSteadyTime = 500ms;  // for a learner whose vote raises the majority
+inline constexpr Duration kAdmitAgain = 500ms;         // until an empty node is proposed again
+inline constexpr Duration kAdmitRetry = 2s;            // until a node's addresses are written again
+inline constexpr int64_t kReplicaSilenceTimeouts = 4;  // contact timeouts until a replica is forgotten
+inline constexpr Duration kLeaveMargin = 500ms;        // to answer open requests before a node is removed
+
+// Of the writes that a leader has admitted and not applied: one of the largest, and small ones beside it.
+inline constexpr uint64_t kAdmittedWorkMax = 6'300'000;
+
+// Expiry.
+inline constexpr Duration kExpiryRetry = 2s;  // until an expiry that wasn't applied is proposed again
+
+// Leadership transfers.
+inline constexpr Duration kTransferRetry = 200ms;  // until the leader is asked again
+inline constexpr int64_t kTransferPatienceTimeouts =
+    4;  // contact timeouts before a leader prefers another node
+inline constexpr int64_t kTransferBackOffFactorMax = 256;  // the pause doubles up to this many times that
+inline constexpr Duration kSlowDiskMin = 20ms;  // a tenth of the contact timeout is slow, within these
+inline constexpr Duration kSlowDiskMax = 100ms;
+
+// Reads.
+inline constexpr Duration kBoundedReadPatience = 1s;  // for the leader, if the state is older than asked for
+
+// Consensus.
+inline constexpr size_t kForwardedWritesMax = 256;  // in a message; the leader proposes them in one step
+inline constexpr Duration kLeadershipTransferRetry = 200ms;  // until a draining leader tries again
+inline constexpr Duration kLeavePatience = 5s;  // a draining leader without a successor exits after this
+inline constexpr Duration kWallCheckInterval = 100ms;
+inline constexpr Duration kForwardRetry = 2s;  // until a forwarded write that wasn't applied is sent again
+inline constexpr Duration kReadRetry = 500ms;  // until an unanswered request for a read index is repeated
+
+// Checkpoint store and compaction.
+inline constexpr size_t kEntriesCompactedPerStepMax = 1'024;
+
+// Transfers of snapshots to other nodes.
+inline constexpr Duration kSnapshotRefusedPause = 5min;  // after a received snapshot was refused
+
+// The dashboard's database, a copy of some rows of the state.
+inline constexpr Duration kProjectionInterval = 50ms;  // between transactions, so that writes are batched
+inline constexpr Duration kProjectionHeartbeat = 10s;  // between transactions while nothing changes
+// After damage, the database must pass this many checks before the node is ready again. The cause may
+// persist, and load balancers and people should notice it.
+inline constexpr uint32_t kIntactReportsAfterDamage = 3;
+inline constexpr Duration kDatabaseSilenceMax = 10s;  // then its thread counts as stuck
+
+// Large requests of Redis clients, and writes that take several entries (core/state/long_writes).
+inline constexpr Duration kLongStepSpacing = 25ms;  // of steps that a leader proposes before one is applied
+inline constexpr uint64_t kLongStepsAheadMax = 8;
+inline constexpr Duration kLongWriteCheck = 250ms;   // whether those that wait can still be served
+inline constexpr Duration kLongWritePatience = 60s;  // of its client, and of those that it holds back
+
+// Comparison of states.
+inline constexpr Duration kDisputePatience = 2s;   // for the hashes that would make a majority
+inline constexpr Duration kLaggardPatience = 60s;  // for those of a connected voter that is behind
+inline constexpr Duration kDivergenceRetry = 2s;   // between proposals to record or rebuild
+
+// Health.
+inline constexpr Duration kEngineSilenceMax =
+    10s;  // a silent SD-WAN engine makes the node unready after this
+
+static_assert(kForwardedWritesMax <= kWritesInFlightMax, "the leader can decode what is forwarded");
+static_assert(kAdmittedWorkMax > kRedisWorkMax && kAdmittedWorkMax < 2 * kRedisWorkMax);
+
+}  // namespace patronus::limits
