@@ -18,7 +18,6 @@
 #include <vector>
 
 #include "core/base/hash.h"
-#include "core/base/mutant.h"
 #include "core/base/random.h"
 #include "sim/hooks/hooks.h"
 #include "sim/world/tape.h"
@@ -181,8 +180,8 @@ size_t put(const Decisions& decisions, uint8_t* data, size_t max_size) {
 extern "C" int LLVMFuzzerInitialize(int*, char***) {
 #ifdef PATRONUS_MUTANTS
   if (const char* name = std::getenv("PATRONUS_MUTANT")) {
-    active_mutant.set(mutant_by_name(name));
-    if (active_mutant.get() == Mutant::kNone) {
+    set_mutant(mutant_by_name(name));
+    if (mutant_by_name(name).empty()) {
       std::fprintf(stderr, "tape_fuzz: PATRONUS_MUTANT '%s' is unknown; patronus-sim --mutant ? lists them\n",
                    name);
       std::exit(2);

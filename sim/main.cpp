@@ -286,8 +286,8 @@ int run(int argc, char** argv) {
   }
 #ifdef PATRONUS_MUTANTS
   if (const std::string& mutant = options.mutant; !mutant.empty()) {
-    active_mutant.set(mutant_by_name(mutant));
-    if (active_mutant.get() == Mutant::kNone) {
+    set_mutant(mutant_by_name(mutant));
+    if (mutant_by_name(mutant).empty()) {
       std::fprintf(stderr, "patronus-sim: --mutant '%s' is unknown; there are:", mutant.c_str());
       for (const std::string_view name : mutant_names())
         std::fprintf(stderr, " %s", std::string(name).c_str());

@@ -1,14 +1,16 @@
 // Activates a mutant, that is, switches off one protection, for the lifetime of this object.
 #pragma once
 
-#include "core/base/mutant.h"
+#include <string_view>
+
+#include "sim/hooks/hooks.h"
 
 namespace patronus::test {
 
 class MutantGuard {
  public:
-  explicit MutantGuard(Mutant mutant) { active_mutant.set(mutant); }
-  ~MutantGuard() { active_mutant.set(Mutant::kNone); }
+  explicit MutantGuard(std::string_view mutant) { set_mutant(mutant); }
+  ~MutantGuard() { set_mutant(""); }
   MutantGuard(const MutantGuard&) = delete;
   MutantGuard& operator=(const MutantGuard&) = delete;
 };

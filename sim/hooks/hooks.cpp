@@ -32,7 +32,7 @@ Value TestHook<Value>::set(Value value) {
   return std::exchange(value_, value);
 }
 
-template class TestHook<Mutant>;
+template class TestHook<const char*>;
 template class TestHook<Rarities*>;
 template class TestHook<const Ceilings*>;
 

@@ -6,14 +6,15 @@
 #include <vector>
 
 #include "core/base/buggify.h"
-#include "core/base/mutant.h"
 
 namespace patronus {
 
-// The mutant with this name, or kNone if there is none.
-Mutant mutant_by_name(std::string_view name);
-// All names except that of kNone. kVoteTwice is called vote-twice.
+// Activates a mutant, such as "kVoteTwice", or none if the text is empty. Returns the previous mutant.
+std::string_view set_mutant(std::string_view mutant);
+// The names by which commands select mutants: kVoteTwice is called vote-twice.
 std::vector<std::string> mutant_names();
+// The mutant with such a name, or an empty text.
+std::string_view mutant_by_name(std::string_view name);
 std::string_view rare_turn_name(RareTurn turn);
 
 // While this exists, the product's writes to the file fail as on a full disk, on all threads.

@@ -19,7 +19,8 @@ def names_in(source: str, pattern: str) -> list[str]:
 
 
 def main() -> int:
-    mutants = ["Mutant::" + name for name in names_in("core/base/mutant.h", r"^  (k\w+),")]
+    # The development build compares the active mutant's name with these.
+    mutants = [] if "--development" in sys.argv else [name + "\0" for name in names_in("sim/hooks/mutants.cpp", r'^ +"(k\w+)",')]
     names = mutants + names_in("sim/hooks/rare_turn_names.cpp", r'"([a-z]+(?:-[a-z]+)+)"') + [SETTER]
     programs = [path for path in sys.argv[1:] if path != "--development"]
     if programs == sys.argv[1:]:

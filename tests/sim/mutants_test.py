@@ -189,22 +189,21 @@ def first_seed(sim: str, mutant: str) -> tuple[int, str] | None:
     return int(seed), what.strip()
 
 
-def mutants_in(source: str) -> list[str]:
-    """The enumerators of `Mutant` that a test names."""
-    return re.findall(r"\b(k[A-Z]\w+)" if "using enum Mutant;" in source else r"Mutant::(k\w+)", source)
+def found_in(pattern: str, *files: str) -> set[str]:
+    return {name for glob in files for path in ROOT.glob(glob) for name in re.findall(pattern, path.read_text())}
 
 
-def untested() -> list[str]:
-    """Mutants that are neither in the list nor in a unit test."""
-    in_tests = {name for path in (ROOT / "tests").rglob("*_test.cpp") for name in mutants_in(path.read_text())}
-    in_list = {"k" + mutant.title().replace("-", "") for mutant, _ in CAUGHT}
-    declared = re.findall(r"^  (k\w+),", (ROOT / "core/base/mutant.h").read_text(), re.MULTILINE)
-    return [name for name in declared if name not in in_tests | in_list | {"kNone"}]
+def problems() -> list[str]:
+    listed = found_in(r'"(k[A-Z]\w+)",', "sim/hooks/mutants.cpp")
+    used = found_in(r"MUTANT\((k\w+)\)", *(f"{top}/**/*.{kind}" for top in ("core", "io", "sim") for kind in ("h", "cpp"))) - {"kName"}
+    tested = found_in(r'"(k[A-Z]\w+)"', "tests/**/*_test.cpp") | {"k" + mutant.title().replace("-", "") for mutant, _ in CAUGHT}
+    kinds = {"is in no test": listed - tested, "is not in sim/hooks/mutants.cpp": used - listed, "is not in the code": listed - used}
+    return [f"{name} {problem}" for problem, names in kinds.items() for name in sorted(names)]
 
 
 def main() -> int:
-    if untested():
-        sys.exit(f"no test has the mutants {', '.join(untested())}")
+    if problems():
+        sys.exit("\n".join(problems()))
     sim = sys.argv[1]
     tried = CAUGHT[::int(sys.argv[2]) if len(sys.argv) > 2 else 1]
     missed = 0

@@ -159,7 +159,7 @@ TEST(FullDisks, OfAllNodesCostWritesAndNothingElse) {
 }
 
 TEST(FullDisks, FilledToTheLastByteCostTheLeader) {
-  const test::MutantGuard mutant(Mutant::kFillTheDisk);
+  const test::MutantGuard mutant("kFillTheDisk");
   EXPECT_NE(live_with_full_disks(1), "");
 }
 

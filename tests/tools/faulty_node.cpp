@@ -5,7 +5,6 @@
 #include <fstream>
 #include <string>
 
-#include "core/base/mutant.h"
 #include "sim/hooks/hooks.h"
 
 namespace {
@@ -14,7 +13,7 @@ namespace {
   const char* path = std::getenv("MUTANT_FILE");  // NOLINT(concurrency-mt-unsafe)
   std::string name;
   if (path == nullptr || !(std::ifstream(path) >> name)) return;
-  patronus::active_mutant.set(patronus::mutant_by_name(name));
+  patronus::set_mutant(patronus::mutant_by_name(name));
   (void)std::remove(path);
 }
 

@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/mutant.h"
 #include "core/node/bootstrap.h"
 
+#include "sim/hooks/hooks.h"
 #include "tests/core/raft/raft_cluster.h"
 
 namespace patronus::bootstrap_test {
@@ -54,7 +54,7 @@ class BootstrapTest : public ::testing::Test {
  protected:
 #ifdef PATRONUS_MUTANTS
   // The active mutant is global, so every test resets it.
-  void TearDown() override { active_mutant.set(Mutant::kNone); }
+  void TearDown() override { set_mutant(""); }
 #endif
 };
 
@@ -249,7 +249,7 @@ bool an_old_hello_creates_a_cluster() {
 TEST_F(BootstrapTest, ANodeThatHasJoinedSinceItsHelloIsNotEmpty) {
   EXPECT_FALSE(an_old_hello_creates_a_cluster());
 #ifdef PATRONUS_MUTANTS
-  active_mutant.set(Mutant::kTrustOldHello);
+  set_mutant("kTrustOldHello");
   EXPECT_TRUE(an_old_hello_creates_a_cluster());
 #endif
 }
@@ -279,7 +279,7 @@ TEST_F(BootstrapTest, AllAreAskedAgainIfOneHasAnotherDisk) {
 #ifdef PATRONUS_MUTANTS
 // Without the protection, the same two wiped nodes bootstrap a second cluster.
 TEST_F(BootstrapTest, TheMutantCreatesAClusterWithAMajority) {
-  active_mutant.set(Mutant::kBootstrapWithMajority);
+  set_mutant("kBootstrapWithMajority");
   Founding founding(3);
   founding.link_up(peer("b"));
   EXPECT_TRUE(attempt(founding, "a"));

@@ -113,7 +113,7 @@ TEST_F(FlushTest, WritesThatWaitGoOnceToANewLeader) {
 }
 
 TEST_F(FlushTest, TheMutantSendsANewLeaderNoWrites) {
-  const test::MutantGuard mutant(Mutant::kForgetPendingWrites);
+  const test::MutantGuard mutant("kForgetPendingWrites");
   follow("b", kB, 2);
   write(2);
   a_.hear("c", kC, 3, AppendRequest{Index{1}, Term{1}, Index{1}, {}});

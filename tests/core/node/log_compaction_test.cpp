@@ -389,7 +389,7 @@ TEST_F(RaftCompaction, AFollowerRemovesOnlyWhatIsAppliedAndWasCommittedAtTheRepo
   EXPECT_EQ(follower.log().base_index(), Index{3});
   cut(other_);
   EXPECT_EQ(follower.log().base_index(), Index{6});
-  const test::MutantGuard guard(Mutant::kKeepWholeLog);
+  const test::MutantGuard guard("kKeepWholeLog");
   cut(leader_);
   EXPECT_EQ(cluster_->raft(leader_).log().base_index(), Index{});
 }

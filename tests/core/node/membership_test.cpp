@@ -131,7 +131,7 @@ bool an_empty_learner_gets_a_vote() {
 }
 TEST(Membership, AnEmptyLearnerGetsNoVote) {
   EXPECT_FALSE(an_empty_learner_gets_a_vote());
-  const MutantGuard guard(Mutant::kPromoteAtOnce);
+  const MutantGuard guard("kPromoteAtOnce");
   EXPECT_TRUE(an_empty_learner_gets_a_vote());
 }
 
@@ -233,7 +233,7 @@ bool a_removal_that_breaks_the_quorum_is_begun() {
 }
 TEST(Membership, ARemovalThatWouldBreakTheQuorumIsNotBegun) {
   EXPECT_FALSE(a_removal_that_breaks_the_quorum_is_begun());
-  const MutantGuard guard(Mutant::kRemoveUnguarded);
+  const MutantGuard guard("kRemoveUnguarded");
   EXPECT_TRUE(a_removal_that_breaks_the_quorum_is_begun());
 }
 // It answers, but can't store the next configuration, which would then stop the cluster.
@@ -245,7 +245,7 @@ TEST(Membership, AVoterWithAFullDiskCantReplaceAnother) {
   EXPECT_FALSE(world.may_remove("c", true));
   EXPECT_FALSE(may_rebuild(world.view, "c"));
   EXPECT_TRUE(world.may_remove("b"));
-  const MutantGuard guard(Mutant::kCountFullDisks);
+  const MutantGuard guard("kCountFullDisks");
   EXPECT_TRUE(world.may_remove("c"));
 }
 TEST(Membership, FullDisksDontKeepAVoterThatIsDown) {

@@ -145,7 +145,7 @@ bool a_removed_node_is_heeded() {
 }
 TEST(RemovedNodes, HaveNoEffect) {
   EXPECT_FALSE(a_removed_node_is_heeded());
-  const MutantGuard guard(Mutant::kHeedRemoved);
+  const MutantGuard guard("kHeedRemoved");
   EXPECT_TRUE(a_removed_node_is_heeded());
 }
 
@@ -157,7 +157,7 @@ bool one_member_raises_the_term_at_will() {
 TEST(Terms, AreReachedInStepsUnlessAMajorityIsThere) {
   EXPECT_FALSE(one_member_raises_the_term_at_will());
   {
-    const MutantGuard guard(Mutant::kLeapTerms);
+    const MutantGuard guard("kLeapTerms");
     EXPECT_TRUE(one_member_raises_the_term_at_will());
   }
   NodeA a;

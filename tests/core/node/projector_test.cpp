@@ -7,7 +7,6 @@
 #include <map>
 #include <string>
 
-#include "core/base/mutant.h"
 #include "core/node/database_copy.h"
 #include "core/node/limits.h"
 #include "tests/core/state/table_life.h"
@@ -95,7 +94,7 @@ RC_GTEST_PROP(Projector, KeepsACopy, (uint64_t seed)) {
 }
 
 TEST(ProjectorMutants, RowsAreTakenBeforeTheyChange) {
-  const test::MutantGuard guard(Mutant::kNoCopyOnWrite);
+  const test::MutantGuard guard("kNoCopyOnWrite");
   bool all_same = true;
   for (uint64_t seed = 1; seed <= 20; ++seed) all_same = all_same && keeps_a_copy(seed, 300);
   EXPECT_FALSE(all_same);

@@ -115,11 +115,11 @@ class SmallCluster {
       auto [id, event] = std::move(events_.front());
       events_.pop_front();
       if (quarantined.contains(id)) continue;
-      const Mutant others = active_mutant.get();
-      if (faulty.contains(id)) active_mutant.set(Mutant::kMisapplyPuts);
+      const bool is_faulty = faulty.contains(id);
+      const std::string_view others = is_faulty ? set_mutant("kMisapplyPuts") : "";
       Effects effects;
       nodes_.at(id)->step(now(), std::move(event), effects);
-      active_mutant.set(others);
+      if (is_faulty) set_mutant(others);
       take(id, effects);
     }
   }

@@ -97,7 +97,7 @@ TEST(SlowDisk, LeadershipGoesToAClearlyFasterDisk) {
   ASSERT_TRUE(asked.choice);
   EXPECT_EQ(asked.choice->target, "c");
   EXPECT_GE(asked.after, kPatience) << "slow for a while";
-  const test::MutantGuard guard(Mutant::kStayWithSlowDisk);
+  const test::MutantGuard guard("kStayWithSlowDisk");
   EXPECT_FALSE(ask_for(policy, 60s, kSlow, {{"c", 0, kFast}}, kLedSince + 100s).choice);
 }
 

@@ -38,7 +38,7 @@ TEST(Undecodable, CommandsAreNotAcknowledged) {
   EXPECT_NE(a.unready().find("9.9, which node c runs"), std::string::npos) << a.unready();
   a.hear("b", kB, 7, AppendRequest{Index{2}, Term{7}, Index{3}, {command(3, kOfToday, Term{7})}});
   EXPECT_EQ(a.unready(), "") << "another one came in its place";
-  const MutantGuard guard(Mutant::kTakeUndecodable);
+  const MutantGuard guard("kTakeUndecodable");
   NodeA careless;
   EXPECT_EQ(last_after_an_unknown_command(careless), Index{3});
 }
@@ -77,7 +77,7 @@ bool a_leader_appends_what_it_cant_decode() {
 }
 TEST(Undecodable, CommandsAreNotAppendedByALeader) {
   EXPECT_FALSE(a_leader_appends_what_it_cant_decode());
-  const MutantGuard guard(Mutant::kAppendUndecodable);
+  const MutantGuard guard("kAppendUndecodable");
   EXPECT_TRUE(a_leader_appends_what_it_cant_decode());
 }
 

@@ -65,12 +65,12 @@ protocol::Version version_after_a_slow_hold() {
 }
 TEST(Upgrade, AHoldCountsAsSoonAsItIsInTheLog) {
   EXPECT_EQ(version_after_a_slow_hold(), protocol::kOldest);
-  const MutantGuard guard(Mutant::kRaiseDespiteHold);
+  const MutantGuard guard("kRaiseDespiteHold");
   EXPECT_EQ(version_after_a_slow_hold(), protocol::kNewest);
 }
 
 TEST(Upgrade, WithoutThatProtectionAMemberGetsWhatItCantDecode) {
-  const MutantGuard guard(Mutant::kAppendTooNew);
+  const MutantGuard guard("kAppendTooNew");
   EXPECT_EQ(MixedCluster().version(), protocol::kNewest);
 }
 

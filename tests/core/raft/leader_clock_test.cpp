@@ -22,7 +22,7 @@ TEST(LeaderClock, AStoppedProcessAddsNoMoreThanOneStep) {
   EXPECT_EQ(clock.stamp(at(3601s), Stamp{}, 0).lease_ms, 7000);
   clock.advance(at(3601s), 0);
   EXPECT_EQ(clock.stamp(at(3602s), Stamp{}, 0).lease_ms, 8000);
-  const MutantGuard guard(Mutant::kLeaseCountsPause);
+  const MutantGuard guard("kLeaseCountsPause");
   EXPECT_GT(clock.stamp(at(7200s), Stamp{}, 0).lease_ms, 3'600'000);
 }
 

@@ -109,7 +109,7 @@ TEST_F(FullDisk, WhatFreesTheLogMayUseTheMargin) {
 }
 
 TEST_F(FullDisk, WithoutTheReserveTheEndIsFilled) {
-  const MutantGuard mutant(Mutant::kFillTheDisk);
+  const MutantGuard mutant("kFillTheDisk");
   cluster_[other_].raft->set_log_space(0);
   EXPECT_EQ(propose(), Proposed::kAccepted);
   tell();

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "core/base/mutant.h"
 #include "core/raft/log.h"
+#include "sim/hooks/hooks.h"
 
 namespace patronus::log_test {
 namespace {
@@ -249,7 +249,7 @@ TEST(Log, TheNewerOfTwoHasTheLaterTermThenTheLaterIndex) {
 class LogAba : public ::testing::Test {
  protected:
 #ifdef PATRONUS_MUTANTS
-  void TearDown() override { active_mutant.set(Mutant::kNone); }
+  void TearDown() override { set_mutant(""); }
 #endif
 
   // Scenario 17: while entries 2 and 3 are being written, a new leader replaces entry 2. Then the first write
@@ -284,7 +284,7 @@ TEST_F(LogAba, TheNewEntryWaitsForItsOwnWrite) {
 // Without the protection, the same history acknowledges an entry that is not on disk. The tests above detect
 // that.
 TEST_F(LogAba, TheMutantConfirmsEntriesThatReplacedIt) {
-  active_mutant.set(Mutant::kAckAba);
+  set_mutant("kAckAba");
   EXPECT_EQ(durable_after_old_write(), Index{2});
 }
 #endif

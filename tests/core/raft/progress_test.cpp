@@ -74,7 +74,7 @@ TEST_F(ProgressTest, ARejectedProbeIsRepeatedOnceItIsOverdue) {
 }
 
 TEST_F(ProgressTest, TheMutantRepeatsItAtOnce) {
-  const test::MutantGuard guard(Mutant::kOfferAtOnce);
+  const test::MutantGuard guard("kOfferAtOnce");
   replicate_from(10);
   progress_.restart();
   send(12);

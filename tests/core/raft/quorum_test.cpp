@@ -170,7 +170,7 @@ bool two_disjoint_sets_decide() {
 }
 TEST(Configuration, AJointOneNeedsBothMajorities) {
   EXPECT_FALSE(two_disjoint_sets_decide());
-  const test::MutantGuard guard(Mutant::kCountOneMajority);
+  const test::MutantGuard guard("kCountOneMajority");
   EXPECT_TRUE(two_disjoint_sets_decide());
 }
 
@@ -196,11 +196,11 @@ TEST(Configuration, TheWeakerHalfOfAJointOneDecides) {
 TEST(Quorum, HalfOfTheVotersIsNotEnough) {
   const auto is_first = [](const Member& m) { return m.id == "n0"; };
   const auto index_of = [&](const Member& m) { return Index{is_first(m) ? 9U : 1U}; };
-  for (const Mutant mutant : {Mutant::kNone, Mutant::kElectByOneLess, Mutant::kCommitByOneLess}) {
+  for (const std::string_view mutant : {"", "kElectByOneLess", "kCommitByOneLess"}) {
     const test::MutantGuard guard(mutant);
-    EXPECT_EQ(quorum::has_majority(of({true, true}), is_first), mutant == Mutant::kElectByOneLess);
+    EXPECT_EQ(quorum::has_majority(of({true, true}), is_first), mutant == "kElectByOneLess");
     EXPECT_EQ(quorum::reached_by_majority<Index>(of({true, true}), index_of) == Index{9},
-              mutant == Mutant::kCommitByOneLess);
+              mutant == "kCommitByOneLess");
   }
 }
 
@@ -215,7 +215,7 @@ TEST(Configuration, ALearnerDoesNotCount) {
   EXPECT_FALSE(quorum::has_majority(configuration, by_learners));
   configuration.members.push_back({"n4", Incarnation{5}, "", "", MemberState::kLearner});
   EXPECT_FALSE(quorum::has_majority(configuration, by_learners));
-  const test::MutantGuard guard(Mutant::kLearnerCounts);
+  const test::MutantGuard guard("kLearnerCounts");
   EXPECT_TRUE(quorum::has_majority(configuration, by_learners));
 }
 

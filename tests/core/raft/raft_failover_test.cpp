@@ -106,7 +106,7 @@ TEST(CrashFailover, ALeaderThatLosesItsMajorityStepsDownAtOnce) {
   EXPECT_TRUE(cluster.raft(leader).is_leader());
   tell_gone(cluster, leader, (leader + 2) % 3);
   EXPECT_FALSE(cluster.raft(leader).is_leader());
-  const MutantGuard guard(Mutant::kNoCheckQuorum);
+  const MutantGuard guard("kNoCheckQuorum");
   RaftCluster other(3);
   const size_t stays = elect(other);
   tell_gone(other, stays, (stays + 1) % 3);

@@ -75,10 +75,10 @@ TEST(FollowerLog, EachLogOfFigure7TakesOnlyAppendsThatContinueIt) {
 TEST(FollowerLog, TheMutantsAcceptAConflictAndDropMatchingEntries) {
   LoneRaft follower("vvv", {1, 1, 1, 2});
   {
-    const MutantGuard guard(Mutant::kAppendWithoutCheck);
+    const MutantGuard guard("kAppendWithoutCheck");
     EXPECT_TRUE(only<AppendResponse>(follower.hear(2, kTerm, append(4, 5)), "n2").success);
   }
-  const MutantGuard guard(Mutant::kTruncateAlways);
+  const MutantGuard guard("kTruncateAlways");
   follower.hear(2, kTerm, append(1, 2));
   EXPECT_EQ(follower->log().last_index(), Index{2});
 }
@@ -162,7 +162,7 @@ TEST(FollowerOfOneLeader, TellsAFormerLeaderTheTermAndIgnoresASecondLeader) {
   }
   EXPECT_EQ(follower->leader(), "n2");
   EXPECT_FALSE(only<AppendResponse>(follower.hear(2, kTerm.prev(), append(1, 2)), "n2").success);
-  const MutantGuard guard(Mutant::kHeedOldTerm);
+  const MutantGuard guard("kHeedOldTerm");
   EXPECT_TRUE(only<AppendResponse>(follower.hear(2, kTerm.prev(), append(1, 2)), "n2").success);
 }
 

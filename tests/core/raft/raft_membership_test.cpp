@@ -77,7 +77,7 @@ bool the_incoming_elect_alone() {
 }
 TEST(Scenario23, AJointConfigurationElectsWithBothMajorities) {
   EXPECT_FALSE(the_incoming_elect_alone());
-  const MutantGuard guard(Mutant::kCountOneMajority);
+  const MutantGuard guard("kCountOneMajority");
   EXPECT_TRUE(the_incoming_elect_alone());
 }
 TEST(Scenario23, ANewLeaderCanLeaveAJointConfiguration) {
@@ -109,7 +109,7 @@ bool changes_before_a_commit_of_its_term() {
 }
 TEST(Scenario24, ACommitOfTheOwnTermComesFirst) {
   EXPECT_FALSE(changes_before_a_commit_of_its_term());
-  const MutantGuard guard(Mutant::kChangeBeforeOwnTerm);
+  const MutantGuard guard("kChangeBeforeOwnTerm");
   EXPECT_TRUE(changes_before_a_commit_of_its_term());
 }
 TEST(Scenario24, ChangesComeOneAtATime) {
@@ -139,7 +139,7 @@ bool a_truncated_configuration_stays() {
 }
 TEST(Scenario25, ATruncatedConfigurationIsRolledBack) {
   EXPECT_FALSE(a_truncated_configuration_stays());
-  const MutantGuard guard(Mutant::kKeepTruncatedConfig);
+  const MutantGuard guard("kKeepTruncatedConfig");
   EXPECT_TRUE(a_truncated_configuration_stays());
 }
 TEST(Scenario25, AFormerLeaderAdoptsTheConfigurationOfTheOthers) {
@@ -232,7 +232,7 @@ bool the_leaver_brings_its_leave_about() {
 }
 TEST(Scenario26, ANodeThatItsLogHasRemovedCampaignsUntilThatIsCommitted) {
   EXPECT_TRUE(the_leaver_brings_its_leave_about());
-  const MutantGuard guard(Mutant::kOutsiderKeepsQuiet);
+  const MutantGuard guard("kOutsiderKeepsQuiet");
   EXPECT_FALSE(the_leaver_brings_its_leave_about());
 }
 
@@ -263,7 +263,7 @@ bool leads_in_spite_of_a_learners_log() {
 }
 TEST(RaftMembership, ALearnersNewerLogPreventsNoElection) {
   EXPECT_TRUE(leads_in_spite_of_a_learners_log());
-  const MutantGuard guard(Mutant::kLearnerComparesLogs);
+  const MutantGuard guard("kLearnerComparesLogs");
   EXPECT_FALSE(leads_in_spite_of_a_learners_log());
 }
 
@@ -289,7 +289,7 @@ bool elects_in_a_joint_configuration(size_t high_term, size_t long_log) {
 TEST(Scenario10OfMembers, AJointChangeElectsWithStaleTerms) {
   EXPECT_TRUE(elects_in_a_joint_configuration(0, 1));
   EXPECT_TRUE(elects_in_a_joint_configuration(1, 0));
-  const MutantGuard guard(Mutant::kSilentPreVoteRefusal);
+  const MutantGuard guard("kSilentPreVoteRefusal");
   EXPECT_FALSE(elects_in_a_joint_configuration(0, 1));
 }
 

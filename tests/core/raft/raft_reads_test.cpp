@@ -166,7 +166,7 @@ TEST_F(ReadRoundsTest, AMemberThatLagsIsLeftOutUntilItAnswers) {
 }
 
 TEST_F(ReadRoundsTest, TheMutantConfirmsLaterOnesToo) {
-  const MutantGuard mutant(Mutant::kRoundConfirmsLater);
+  const MutantGuard mutant("kRoundConfirmsLater");
   answer(three_rounds()[0]);
   EXPECT_EQ(ready().size(), 3U);
 }

@@ -54,7 +54,7 @@ bool votes_twice_across_a_crash() {
 }
 TEST(Scenario8, AVoteSurvivesACrash) {
   EXPECT_FALSE(votes_twice_across_a_crash());
-  const MutantGuard guard(Mutant::kNoTermOnVote);
+  const MutantGuard guard("kNoTermOnVote");
   EXPECT_TRUE(votes_twice_across_a_crash());
 }
 TEST(Scenario8, TheAnswerWaitsForTheVoteToBeOnDisk) {
@@ -65,7 +65,7 @@ TEST(Scenario8, TheAnswerWaitsForTheVoteToBeOnDisk) {
   ASSERT_FALSE(cluster[0].writes.empty());
   EXPECT_EQ(answers.back().after, cluster[0].writes.back().id);
   EXPECT_EQ(cluster[0].writes.back().hard->voted_for, RaftCluster::name(1));
-  const MutantGuard guard(Mutant::kSendBeforeDurable);
+  const MutantGuard guard("kSendBeforeDurable");
   EXPECT_EQ(cluster.tell(0, 1, Term{10}, request_with_log_of(cluster.raft(0))).back().after, PersistId{});
 }
 
@@ -124,7 +124,7 @@ bool former_leader_votes_again() {
 }
 TEST(Scenario9, AStepDownKeepsTheVote) {
   EXPECT_FALSE(former_leader_votes_again());
-  const MutantGuard guard(Mutant::kForgetVoteOnStepDown);
+  const MutantGuard guard("kForgetVoteOnStepDown");
   EXPECT_TRUE(former_leader_votes_again());
 }
 
@@ -144,7 +144,7 @@ bool votes_for_a_shorter_log() {
 }
 TEST(LogComparison, AShorterLogGetsNoVote) {
   EXPECT_FALSE(votes_for_a_shorter_log());
-  const MutantGuard guard(Mutant::kVoteForShortLog);
+  const MutantGuard guard("kVoteForShortLog");
   EXPECT_TRUE(votes_for_a_shorter_log());
 }
 
@@ -159,7 +159,7 @@ Term term_after_a_partial_cut() {
 }
 TEST(Scenario12, APartlyConnectedNodeDoesNotDeposeTheLeader) {
   EXPECT_EQ(term_after_a_partial_cut(), Term{0});
-  const MutantGuard guard(Mutant::kNoStickiness);
+  const MutantGuard guard("kNoStickiness");
   EXPECT_GT(term_after_a_partial_cut(), Term{0});
 }
 
@@ -176,7 +176,7 @@ bool elects_with_stale_terms(size_t high_term, size_t long_log) {
 }
 TEST(Scenario10, ACandidateWithAStaleTermLearnsTheNewerOneFromARefusal) {
   EXPECT_TRUE(elects_with_stale_terms(0, 1));
-  const MutantGuard guard(Mutant::kSilentPreVoteRefusal);
+  const MutantGuard guard("kSilentPreVoteRefusal");
   EXPECT_FALSE(elects_with_stale_terms(0, 1));
 }
 // A voter that never starts elections, such as an empty node, keeps its old term. Its vote must count all the
@@ -193,7 +193,7 @@ bool a_stale_yes_counts() {
 }
 TEST(Scenario10, AVoterWithAStaleTermCanSayYes) {
   EXPECT_TRUE(a_stale_yes_counts());
-  const MutantGuard guard(Mutant::kIgnoreStaleVoter);
+  const MutantGuard guard("kIgnoreStaleVoter");
   EXPECT_FALSE(a_stale_yes_counts());
 }
 
@@ -209,7 +209,7 @@ bool replaced_when_deaf() {
 }
 TEST(Scenario13, ALeaderThatHearsNobodyStepsDown) {
   EXPECT_TRUE(replaced_when_deaf());
-  const MutantGuard guard(Mutant::kNoCheckQuorum);
+  const MutantGuard guard("kNoCheckQuorum");
   EXPECT_FALSE(replaced_when_deaf());
 }
 
@@ -223,7 +223,7 @@ TEST(Scenario14, ACommonStartElectsALeader) {
   EXPECT_TRUE(elects_after_a_common_start());
   // Without random timeouts, candidates that start at the same moment collide again and again.
   RaftCluster cluster(3, true);
-  const MutantGuard guard(Mutant::kNoRandomTimeout);
+  const MutantGuard guard("kNoRandomTimeout");
   for (size_t i = 0; i < 3; ++i) cluster.boot(i);
   cluster.run(20 * kTimeout);
   EXPECT_EQ(cluster.leader(), SIZE_MAX);
@@ -255,7 +255,7 @@ Index commit_with_old_entry_on_a_majority() {
 }
 TEST(Scenario16, AnEntryOfAnEarlierTermIsNotCommittedByCounting) {
   EXPECT_EQ(commit_with_old_entry_on_a_majority(), Index{0});
-  const MutantGuard guard(Mutant::kCommitOldTerm);
+  const MutantGuard guard("kCommitOldTerm");
   EXPECT_EQ(commit_with_old_entry_on_a_majority(), Index{1});
 }
 
@@ -270,7 +270,7 @@ Index commit_of_one_with_a_slow_disk() {
 }
 TEST(Scenario18, AClusterOfOneCommitsNothingBeforeItIsOnDisk) {
   EXPECT_EQ(commit_of_one_with_a_slow_disk(), Index{0});
-  const MutantGuard guard(Mutant::kLeaderCountsUndurable);
+  const MutantGuard guard("kLeaderCountsUndurable");
   EXPECT_EQ(commit_of_one_with_a_slow_disk(), Index{1});
 }
 
@@ -292,7 +292,7 @@ bool stranger_is_heard() {
 }
 TEST(Scenario47, AKnownIdWithAnUnknownIncarnationIsIgnored) {
   EXPECT_FALSE(stranger_is_heard());
-  const MutantGuard guard(Mutant::kIgnoreIncarnation);
+  const MutantGuard guard("kIgnoreIncarnation");
   EXPECT_TRUE(stranger_is_heard());
 }
 

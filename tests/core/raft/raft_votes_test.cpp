@@ -57,7 +57,7 @@ TEST(Voter, VotesOnceInATerm) {
   EXPECT_TRUE(votes_for(2, 5));
   EXPECT_FALSE(votes_for(3, 5) || votes_for(3, 5, true));
   EXPECT_TRUE(votes_for(3, 6));
-  const MutantGuard guard(Mutant::kVoteTwice);
+  const MutantGuard guard("kVoteTwice");
   EXPECT_TRUE(votes_for(2, 6));
 }
 

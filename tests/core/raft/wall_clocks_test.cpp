@@ -100,7 +100,7 @@ int64_t ahead_under_a_leader_with_a_wrong_clock(int64_t wrong_ms, bool third_is_
 TEST(WallClocks, OneWrongClockChangesNothingThoughItsNodeLeads) {
   for (const bool third_is_up : {true, false}) {
     EXPECT_NEAR(static_cast<double>(ahead_under_a_leader_with_a_wrong_clock(kFarMs, third_is_up)), 0, 200);
-    const MutantGuard guard(Mutant::kTrustOwnClock);
+    const MutantGuard guard("kTrustOwnClock");
     EXPECT_NEAR(static_cast<double>(ahead_under_a_leader_with_a_wrong_clock(kFarMs, third_is_up)), kFarMs,
                 200);
   }

@@ -171,7 +171,7 @@ TEST_F(Fetch, NoPartIsRequestedAgainWhileOthersArrive) {
   EXPECT_EQ(fetch_.deadline(), later + limits::kSnapshotPartRetry);
   SnapshotFetch impatient = fetch_;
   EXPECT_FALSE(fetch_.due(later + limits::kSnapshotPartRetry).empty());
-  const MutantGuard guard(Mutant::kResendOnTime);
+  const MutantGuard guard("kResendOnTime");
   EXPECT_FALSE(impatient.due(later + limits::kSnapshotPartRetry - 1ms).empty());
 }
 
@@ -219,7 +219,7 @@ TEST_F(Fetch, AnOlderStateIsNotFetched) {
   EXPECT_FALSE(fetch_.offered({Index{90}, 1, limits::kWideSnapshotBytesMax + 1}, "a", Index{1}, kStart));
   for (const uint64_t bytes : {uint64_t{1}, uint64_t{limits::kWideSnapshotBytesMax}})
     EXPECT_TRUE(SnapshotFetch().offered({Index{2}, 1, bytes}, "a", Index{1}, kStart));
-  const MutantGuard guard(Mutant::kFetchOlder);
+  const MutantGuard guard("kFetchOlder");
   EXPECT_TRUE(an_older_state_is_fetched());
 }
 

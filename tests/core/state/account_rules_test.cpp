@@ -133,12 +133,12 @@ TEST_P(AccountRules, AnUpgradeNamesTheUsersOldestFirst) {
 
 TEST_P(AccountRules, TheMutantsKeepAddressesAndSessions) {
   {
-    const MutantGuard guard(Mutant::kKeepSessionsOnReset);
+    const MutantGuard guard("kKeepSessionsOnReset");
     run(UpdateUserOp{"u", {}, {}, {}, {}, "q", {}});
     EXPECT_EQ(sessions(), (Ids{"s", "t"}));
   }
   restarts_after_each_entry = false;
-  const MutantGuard guard(Mutant::kKeepOldAddress);
+  const MutantGuard guard("kKeepOldAddress");
   run(UpdateUserOp{"u", "new@x", {}, {}, {}, {}, {}});
   EXPECT_EQ(run(CreateUserOp{"v", "u@x", "V", kViewer, "p", false}).outcome, kEmailTaken);
 }
@@ -259,7 +259,7 @@ TEST_P(AccountRules, AnApiTokenHasItsRoleUntilItExpires) {
   EXPECT_EQ(store.check({"", "token", kAdmin}, now), kForbidden);
   pass(1);
   EXPECT_EQ(store.check({"", "token", kViewer}, now), kUnauthorized);
-  const MutantGuard guard(Mutant::kTokenByLease);
+  const MutantGuard guard("kTokenByLease");
   EXPECT_EQ(store.check({"", "token", kViewer}, now), kOk);
 }
 

@@ -62,7 +62,7 @@ bool two_tabs_stay() {
 }
 TEST(Scenario38, TwoTabsThatRefreshAtOnceStayLoggedIn) {
   EXPECT_TRUE(two_tabs_stay());
-  const MutantGuard guard(Mutant::kNoRefreshGrace);
+  const MutantGuard guard("kNoRefreshGrace");
   EXPECT_FALSE(two_tabs_stay());
 }
 
@@ -79,7 +79,7 @@ bool stolen_token_ends_the_session(uint64_t generations, int64_t later_ms) {
 TEST(Scenario38, AStolenTokenThatWasUsedIsNoticed) {
   EXPECT_TRUE(stolen_token_ends_the_session(2, 1));
   EXPECT_TRUE(stolen_token_ends_the_session(1, 31'000));
-  const MutantGuard guard(Mutant::kNoReuseDetection);
+  const MutantGuard guard("kNoReuseDetection");
   EXPECT_FALSE(stolen_token_ends_the_session(2, 1));
 }
 
@@ -153,7 +153,7 @@ bool touched_session_survives_an_expiry() {
 }
 TEST(Scenario34, AnExpiryEndsOnlyWhatTheLogSaysIsOver) {
   EXPECT_TRUE(touched_session_survives_an_expiry());
-  const MutantGuard guard(Mutant::kExpireByProposer);
+  const MutantGuard guard("kExpireByProposer");
   EXPECT_FALSE(touched_session_survives_an_expiry());
 }
 
@@ -169,7 +169,7 @@ bool session_survives_a_jump_of_wall_time() {
 }
 TEST(Scenario56, SessionsLiveByLeaseTime) {
   EXPECT_TRUE(session_survives_a_jump_of_wall_time());
-  const MutantGuard guard(Mutant::kSessionsByWall);
+  const MutantGuard guard("kSessionsByWall");
   EXPECT_FALSE(session_survives_a_jump_of_wall_time());
 }
 

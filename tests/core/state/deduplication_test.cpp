@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/base/mutant.h"
 #include "core/state/idempotency/deduplication.h"
+#include "sim/hooks/hooks.h"
 
 namespace patronus::deduplication_test {
 namespace {
@@ -22,7 +22,7 @@ class DeduplicationTest : public ::testing::Test {
   DeduplicationTest() { deduplication_.set_origins({kA, kB}); }
 #ifdef PATRONUS_MUTANTS
   // The active mutant is global, so every test resets it.
-  void TearDown() override { active_mutant.set(Mutant::kNone); }
+  void TearDown() override { set_mutant(""); }
 #endif
 
   Verdict note(Incarnation who, uint64_t sequence, uint64_t resolved_below = 1) {
@@ -110,7 +110,7 @@ TEST_F(DeduplicationTest, ARefusedWriteIsNotRemembered) {
 #ifdef PATRONUS_MUTANTS
 // Without the protection, the second copy counts as the first. ARepeatedWriteIsKnown detects that.
 TEST_F(DeduplicationTest, TheMutantTakesEverythingTwice) {
-  active_mutant.set(Mutant::kNoDeduplication);
+  set_mutant("kNoDeduplication");
   EXPECT_EQ(note(kA, 1), Verdict::kFirst);
   EXPECT_EQ(note(kA, 1), Verdict::kFirst);
 }

@@ -154,7 +154,7 @@ TEST(KeyedWritesBudget, AUserAboveTheBudgetIsToldWhenThereWillBeSpace) {
 }
 
 TEST(KeyedWritesBudget, TheMutantRemovesRecentResponses) {
-  const test::MutantGuard guard(Mutant::kEvictRecentResponses);
+  const test::MutantGuard guard("kEvictRecentResponses");
   KeyedWrites kept = with_limits(2'000);
   Program program("u");
   for (int64_t at = 0; at < 100; ++at) program.write(kept, at);

@@ -45,7 +45,7 @@ TEST_F(ReplicaList, AWriteOfAnEarlierAdmissionIsRefused) {
 }
 
 TEST_F(ReplicaList, WithTheSameOriginItWouldBeDoneTwice) {
-  const test::MutantGuard guard(Mutant::kSameOriginAgain);
+  const test::MutantGuard guard("kSameOriginAgain");
   EXPECT_EQ(write_before_and_after_being_forgotten(), 2U);
 }
 

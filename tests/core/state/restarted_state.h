@@ -24,7 +24,7 @@ inline void require(bool holds, const char* what) {
 }
 
 // True if one of the random histories violates a requirement while the mutant is active.
-inline bool fails_with(Mutant mutant, void (*run_history)(uint64_t seed)) {
+inline bool fails_with(std::string_view mutant, void (*run_history)(uint64_t seed)) {
   const MutantGuard guard(mutant);
   try {
     for (uint64_t seed = 0; seed < 500; ++seed) run_history(seed);

@@ -11,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/mutant.h"
 #include "core/base/random.h"
 #include "tests/mutant_guard.h"
 
@@ -87,7 +86,7 @@ class Life {
 RC_GTEST_PROP(RowFeedProperty, ACopyIsOfOneMoment, (uint64_t seed)) { RC_ASSERT(Life(seed).run()); }
 
 TEST(RowFeedMutants, RowsAreTakenBeforeTheyChange) {
-  const test::MutantGuard guard(Mutant::kNoCopyOnWrite);
+  const test::MutantGuard guard("kNoCopyOnWrite");
   EXPECT_FALSE(Life(1).run());
 }
 

@@ -60,7 +60,7 @@ TEST(Scenario39, ARevokedSessionOrALoweredRoleDoesNotWrite) {
   EXPECT_EQ(write_after(disable, UserRole::kOperator), Outcome::kUnauthorized);
   EXPECT_EQ(write_after(remove, UserRole::kOperator), Outcome::kUnauthorized);
   EXPECT_EQ(write_after(lower, UserRole::kOperator), Outcome::kForbidden);
-  const MutantGuard guard(Mutant::kNoCheckAtApply);
+  const MutantGuard guard("kNoCheckAtApply");
   EXPECT_EQ(write_after(logout, UserRole::kOperator), Outcome::kOk);
 }
 

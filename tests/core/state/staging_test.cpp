@@ -244,7 +244,7 @@ TEST_F(StagingTest, TheSystemsOwnKeysStayAsTheyAre) {
 TEST_F(StagingTest, WithoutTheCheckHalfASnapshotWouldBeRestored) {
   EXPECT_EQ(world.restore(snapshot->begin("r")).outcome, Outcome::kOk);
   EXPECT_EQ(world.restore(snapshot->stage("r", 0)).outcome, Outcome::kOk);
-  const MutantGuard guard(Mutant::kRestoreUnchecked);
+  const MutantGuard guard("kRestoreUnchecked");
   EXPECT_EQ(world.restore(snapshot->finish("r")).outcome, Outcome::kOk);
   EXPECT_EQ(world.store.keys(), 1U);
 }
@@ -394,7 +394,7 @@ TEST_F(StagingTest, TheMutantsShow) {
   const std::string late = row_key(RowKind::kKey, std::string_view("c\0late", 6));
   EXPECT_FALSE(changed_rows(world.store).at(late));
   {
-    const MutantGuard guard(Mutant::kForgetTableRow);
+    const MutantGuard guard("kForgetTableRow");
     world.restore(DropStagedOp{"r", false});
     snapshot->stage_all(world, "s");
     EXPECT_FALSE(changed_rows(world.store).contains(piece));
@@ -402,14 +402,14 @@ TEST_F(StagingTest, TheMutantsShow) {
   world.put("c", "late", "3");
   (void)changed_rows(world.store);
   {
-    const MutantGuard guard(Mutant::kForgetErasedRow);
+    const MutantGuard guard("kForgetErasedRow");
     EXPECT_EQ(world.restore(snapshot->finish("s")).outcome, Outcome::kOk);
     EXPECT_FALSE(changed_rows(world.store).contains(late));
   }
   world.restore(DropStagedOp{"s", false});
   world.put("c", "late", "3");
   snapshot->stage_all(world, "t");
-  const MutantGuard guard(Mutant::kRestoreKeepsOthers);
+  const MutantGuard guard("kRestoreKeepsOthers");
   EXPECT_EQ(world.restore(snapshot->finish("t")).outcome, Outcome::kOk);
   EXPECT_EQ(value("c", "late"), "3");
 }

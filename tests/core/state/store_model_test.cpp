@@ -188,11 +188,10 @@ void run_history(uint64_t seed) {
 RC_GTEST_PROP(StoreModel, EveryWriteDoesWhatTheModelDoes, (uint64_t seed)) { run_history(seed); }
 
 TEST(StoreModel, NoticesTheMutants) {
-  using enum Mutant;
-  for (const Mutant mutant :
-       {kKeepExpired, kExpireEarly, kCompareFirstOfRange, kForgetDeletion, kForgetExpiryAtStart,
-        kForgetErasedRow, kIgnoreExpected, kKeepDeleted, kReadPresentForPast, kForgetHistoryRow})
-    EXPECT_TRUE(test::fails_with(mutant, run_history)) << static_cast<int>(mutant);
+  for (const std::string_view mutant :
+       {"kKeepExpired", "kExpireEarly", "kCompareFirstOfRange", "kForgetDeletion", "kForgetExpiryAtStart",
+        "kForgetErasedRow", "kIgnoreExpected", "kKeepDeleted", "kReadPresentForPast", "kForgetHistoryRow"})
+    EXPECT_TRUE(test::fails_with(mutant, run_history)) << mutant;
 }
 
 // Pages of any size together give the complete list, and only the last page says that there are no more.

@@ -6,10 +6,10 @@
 
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
-#include "core/base/mutant.h"
 #include "core/base/result.h"
 #include "core/raft/leader_record.h"
 #include "core/state/store.h"
+#include "sim/hooks/hooks.h"
 #include "tests/core/state/feeder.h"
 
 namespace patronus::store_test {
@@ -419,7 +419,7 @@ class StoreTwice : public ::testing::Test {
  protected:
 #ifdef PATRONUS_MUTANTS
   // The active mutant is global, so every test resets it.
-  void TearDown() override { active_mutant.set(Mutant::kNone); }
+  void TearDown() override { set_mutant(""); }
 #endif
   // Applies the same command twice. Returns how often the key was written.
   static uint64_t version_after_two_copies() {
@@ -436,7 +436,7 @@ TEST_F(StoreTwice, TheSecondCopyIsNotDone) { EXPECT_EQ(version_after_two_copies(
 
 #ifdef PATRONUS_MUTANTS
 TEST_F(StoreTwice, TheMutantDoesItTwice) {
-  active_mutant.set(Mutant::kNoDeduplication);
+  set_mutant("kNoDeduplication");
   EXPECT_EQ(version_after_two_copies(), 2U);
 }
 #endif

@@ -60,7 +60,7 @@ TEST_F(TablesTest, KeepNamesUnique) {
   EXPECT_EQ(put_site("b", fields("A"), false), Outcome::kOk) << "a name that was given up is free";
   EXPECT_EQ(apply(DeleteSiteOp{"b", {}}).outcome, Outcome::kOk);
   EXPECT_EQ(put_site("d", fields("A")), Outcome::kOk);
-  const test::MutantGuard guard(Mutant::kIgnoreTakenName);
+  const test::MutantGuard guard("kIgnoreTakenName");
   EXPECT_EQ(put_site("e", fields("A")), Outcome::kOk);
 }
 

@@ -182,11 +182,11 @@ TEST_F(RestoreOfLifetimes, KeysReturnOnlyIfTheirLeaseLives) {
 }
 
 TEST_F(RestoreOfLifetimes, ALeaseMayEndDuringTheRestore) {
-  for (const Mutant mutant : {Mutant::kNone, Mutant::kRestoreWithoutLease}) {
+  for (const std::string_view mutant : {"", "kRestoreWithoutLease"}) {
     const test::MutantGuard guard(mutant);
     take_snapshot(2);
     ASSERT_EQ(restore(cluster(), {LeaseOp{EndLeaseOp{LeaseId{2}}}}), Outcome::kOk);
-    EXPECT_EQ(state.store.keys(), mutant == Mutant::kNone ? 3U : 4U) << "nothing would ever remove that key";
+    EXPECT_EQ(state.store.keys(), mutant.empty() ? 3U : 4U) << "nothing would ever remove that key";
   }
 }
 

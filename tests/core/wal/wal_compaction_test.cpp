@@ -233,7 +233,7 @@ bool forgets_its_vote() {
 // Scenario 8: after installing another node's snapshot, a node still knows its vote.
 TEST(InstalledCheckpoint, TheVoteIsKept) {
   EXPECT_FALSE(forgets_its_vote());
-  const test::MutantGuard guard(Mutant::kForgetPromises);
+  const test::MutantGuard guard("kForgetPromises");
   EXPECT_TRUE(forgets_its_vote());
 }
 

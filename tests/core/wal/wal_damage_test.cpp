@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/base/mutant.h"
 #include "core/node/belonging/epoch_store.h"
 #include "core/wal/format.h"
 #include "core/wal/recovery.h"
+#include "sim/hooks/hooks.h"
 #include "tests/core/wal/wal_history.h"
 
 namespace patronus::wal::wal_damage_test {
@@ -84,7 +84,7 @@ TEST(WalDamage, ABatchBeforeANewSegmentIsNotTorn) {
 // The active mutant is global, so every test resets it.
 struct Restore {
 #ifdef PATRONUS_MUTANTS
-  ~Restore() { active_mutant.set(Mutant::kNone); }
+  ~Restore() { set_mutant(""); }
 #endif
 };
 
@@ -119,7 +119,7 @@ RC_GTEST_PROP(WalDamage, DamageBeforeTheLastBatchIsCorruption, ()) {
 #ifdef PATRONUS_MUTANTS
   // Without the protection, the node would continue with the part before the damage and forget the rest. The
   // assertions above detect that.
-  active_mutant.set(Mutant::kCutCorruption);
+  set_mutant("kCutCorruption");
   const Recovered cut = history.disk.recovered();
   RC_ASSERT(cut.verdict == Verdict::kTorn);
   RC_ASSERT(cut.position.sequence < history.encoder.position().sequence);
@@ -142,8 +142,8 @@ TEST(WalDamage, TheMutantShortensTheLog) {
   }
   disk.at(1)[writes[1].offset + kBatchHeaderBytes] ^= 1;
   EXPECT_EQ(disk.recovered().verdict, Verdict::kCorrupt);
-  for (const Mutant mutant : {Mutant::kCutCorruption, Mutant::kSkipLaterBatches}) {
-    active_mutant.set(mutant);
+  for (const std::string_view mutant : {"kCutCorruption", "kSkipLaterBatches"}) {
+    set_mutant(mutant);
     const Recovered cut = disk.recovered();
     EXPECT_EQ(cut.verdict, Verdict::kTorn);
     EXPECT_EQ(cut.entries.size(), 1U);

@@ -36,7 +36,7 @@ bool an_old_copy_is_believed() {
 }
 TEST(DiskEpochs, AnOldCopyIsDetected) {
   EXPECT_FALSE(an_old_copy_is_believed());
-  const MutantGuard guard(Mutant::kTrustOldDisk);
+  const MutantGuard guard("kTrustOldDisk");
   EXPECT_TRUE(an_old_copy_is_believed());
 }
 
@@ -123,7 +123,7 @@ bool an_old_copy_is_believed_after_a_restart() {
 }
 TEST(DiskEpochs, StoredEpochsOutliveTheProcess) {
   EXPECT_FALSE(an_old_copy_is_believed_after_a_restart());
-  const MutantGuard guard(Mutant::kForgetEpochs);
+  const MutantGuard guard("kForgetEpochs");
   EXPECT_TRUE(an_old_copy_is_believed_after_a_restart());
 }
 

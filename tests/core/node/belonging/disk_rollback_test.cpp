@@ -37,7 +37,7 @@ size_t disks_that_are_found_out() {
 }
 TEST(Scenario49OfDiskEpochs, ALeaderNoticesThatAcknowledgedEntriesAreMissing) {
   EXPECT_EQ(disks_that_are_found_out(), 1U);
-  const MutantGuard guard(Mutant::kTrustOldDisk);
+  const MutantGuard guard("kTrustOldDisk");
   EXPECT_EQ(disks_that_are_found_out(), 0U);
 }
 

@@ -161,7 +161,7 @@ bool campaigns_without_committed_entries() {
 }
 TEST(Elections, AreLeftToALinkedVoterThatHasMoreCommittedEntries) {
   EXPECT_FALSE(campaigns_without_committed_entries());
-  const MutantGuard guard(Mutant::kCampaignWithoutCommitted);
+  const MutantGuard guard("kCampaignWithoutCommitted");
   EXPECT_TRUE(campaigns_without_committed_entries());
 }
 

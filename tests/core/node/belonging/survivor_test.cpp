@@ -136,7 +136,7 @@ TEST(Survivor, ContinuesOnlyIfTheOtherVoterIsBackWithAnEmptyDisk) {
       << "the cluster may have continued with other members";
   for (const PeerIdentity& back : {new_disk(node_a::kCluster, false), new_disk({{5, 5}}, true), former})
     EXPECT_EQ(continues_at_ms(back, 0), -1);
-  const MutantGuard guard(Mutant::kSurviveSilence);
+  const MutantGuard guard("kSurviveSilence");
   EXPECT_EQ(continues_at_ms(former, 0), 1000);
 }
 

@@ -109,7 +109,7 @@ size_t records_after_a_lag_of(Duration time) {
 TEST(StateComparison, ANodeThatLagsIsAwaitedButNotForEver) {
   EXPECT_EQ(records_after_a_lag_of(limits::kLaggardPatience - 2s), 0U);
   EXPECT_EQ(records_after_a_lag_of(limits::kLaggardPatience + 5s), 2U);
-  const MutantGuard guard(Mutant::kDisputeWithoutLaggard);
+  const MutantGuard guard("kDisputeWithoutLaggard");
   EXPECT_EQ(records_after_a_lag_of(kInterval), 2U);
 }
 
@@ -149,7 +149,7 @@ Names rebuilt_a_second_time() {
 }
 TEST(StateComparison, ANodeIsRebuiltOnce) {
   EXPECT_EQ(rebuilt_a_second_time(), Names{});
-  const MutantGuard guard(Mutant::kRebuildAgain);
+  const MutantGuard guard("kRebuildAgain");
   EXPECT_EQ(rebuilt_a_second_time(), Names{"c"});
 }
 
@@ -181,7 +181,7 @@ TEST(StateComparison, ANodeThatComesBackDecidesADisputeButNobodyIsRebuilt) {
 }
 
 TEST(StateComparison, AMistakeOfAllNodesIsNoDifference) {
-  const MutantGuard guard(Mutant::kMisapplyPuts);
+  const MutantGuard guard("kMisapplyPuts");
   SmallCluster cluster;
   diverge(cluster, {});
   cluster.pass(kLongEnough);

@@ -123,7 +123,7 @@ TEST(NodeStatus, ASilentLeaderIsForgottenAfterOneTimeoutLostAfterTwoAndNotExpect
     EXPECT_EQ(std::tuple(info.cluster_id, info.last_term, info.last_index, info.committed),
               std::tuple(kCluster, Term{1}, Index{1}, Index{1}));
   }
-  const test::MutantGuard guard(Mutant::kVouchForEver);
+  const test::MutantGuard guard("kVouchForEver");
   EXPECT_TRUE(a->vouches(a.now()));
 }
 

@@ -154,7 +154,7 @@ TEST_F(IntakeTest, ALeaderDoesItsUpkeepWhileCommittedEntriesWait) {
   node.step(node_.now(), WriteDone{written_}, effects);
   ASSERT_LT(node.store().applied(), node.raft().commit());
   EXPECT_TRUE(node.knows_as_leader());
-  const test::MutantGuard guard(Mutant::kUpkeepOnlyWhenIdle);
+  const test::MutantGuard guard("kUpkeepOnlyWhenIdle");
   EXPECT_FALSE(node.knows_as_leader());
 }
 

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/base/mutant.h"
 #include "core/node/requests/pending_reads.h"
 #include "core/node/requests/pending_writes.h"
 #include "core/raft/limits.h"
@@ -40,7 +39,7 @@ class PendingWritesTest : public ::testing::Test {
  protected:
 #ifdef PATRONUS_MUTANTS
   // The active mutant is global, so every test resets it.
-  void TearDown() override { active_mutant.set(Mutant::kNone); }
+  void TearDown() override { set_mutant(""); }
 #endif
 };
 
@@ -55,7 +54,7 @@ TEST_F(PendingWritesTest, EachBootHasItsOwnNumbers) {
 #ifdef PATRONUS_MUTANTS
 // Without the protection, two boots use the same sequence numbers, and writes of the second look repeated.
 TEST_F(PendingWritesTest, TheMutantUsesNumbersTwice) {
-  active_mutant.set(Mutant::kSequenceFromZero);
+  set_mutant("kSequenceFromZero");
   EXPECT_EQ(PendingWrites(1).next_sequence(), PendingWrites(2).next_sequence());
 }
 #endif
@@ -260,7 +259,7 @@ TEST_F(FarReadsTest, AResponseServesItsOwnReadsAndEarlierOnes) {
 }
 
 TEST_F(FarReadsTest, TheMutantServesLaterOnesToo) {
-  const test::MutantGuard mutant(Mutant::kIndexForLaterReads);
+  const test::MutantGuard mutant("kIndexForLaterReads");
   reads_.answered(at(170), tickets_[0], Index{5});
   EXPECT_EQ(take_all_ready(reads_, 100), (std::vector<uint64_t>{1, 2, 3}));
 }

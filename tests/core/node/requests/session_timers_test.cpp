@@ -46,7 +46,7 @@ TEST(SessionTimers, AnExpiryIsProposedOnTimeAndRepeatedOnlyAfterAWhile) {
   EXPECT_TRUE(is_due(60'000));
   EXPECT_FALSE(is_due(60'000, std::nullopt));
   EXPECT_EQ(keeper.deadline(), Instant::never());
-  const test::MutantGuard guard(Mutant::kExpireByNextWrite);
+  const test::MutantGuard guard("kExpireByNextWrite");
   EXPECT_FALSE(is_due(90'000));
 }
 

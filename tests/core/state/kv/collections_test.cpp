@@ -281,7 +281,7 @@ void change_and_restart(uint64_t seed) {
 
 TEST(CollectionRows, FollowRandomCommands) {
   for (uint64_t seed = 0; seed < 8; ++seed) EXPECT_NO_THROW(change_and_restart(seed)) << seed;
-  EXPECT_TRUE(fails_with(Mutant::kForgetErasedElement, change_and_restart));
+  EXPECT_TRUE(fails_with("kForgetErasedElement", change_and_restart));
 }
 
 }  // namespace

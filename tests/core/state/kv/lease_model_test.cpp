@@ -179,11 +179,10 @@ void run_history(uint64_t seed) {
 RC_GTEST_PROP(LeaseModel, EveryWriteDoesWhatTheModelDoes, (uint64_t seed)) { run_history(seed); }
 
 TEST(LeaseModel, NoticesTheMutants) {
-  using enum Mutant;
-  for (const Mutant mutant :
-       {kForgetRenewal, kLastWaiterFirst, kWriteBeforeTaking, kSkipWaiter, kGrantHeldLock, kKeepPlaces,
-        kReleaseForOthers, kTokensByClock, kNoFencing, kKeepKeysOfLeases})
-    EXPECT_TRUE(fails_with(mutant, run_history)) << static_cast<int>(mutant);
+  for (const std::string_view mutant :
+       {"kForgetRenewal", "kLastWaiterFirst", "kWriteBeforeTaking", "kSkipWaiter", "kGrantHeldLock",
+        "kKeepPlaces", "kReleaseForOthers", "kTokensByClock", "kNoFencing", "kKeepKeysOfLeases"})
+    EXPECT_TRUE(fails_with(mutant, run_history)) << mutant;
 }
 
 // A cluster is lost twice. Each time it continues from a state that lacks the latest tokens, with a clock
@@ -205,7 +204,7 @@ bool tokens_grow_across_losses() {
 
 TEST(LeaseModel, FencingTokensGrowAcrossSeveralLostClusters) {
   EXPECT_TRUE(tokens_grow_across_losses());
-  const MutantGuard guard(Mutant::kRepeatLostTokens);
+  const MutantGuard guard("kRepeatLostTokens");
   EXPECT_FALSE(tokens_grow_across_losses());
 }
 

@@ -63,7 +63,7 @@ TEST_P(RedisUnits, ATransactionRunsOnlyIfItsWatchedKeyIsUnchanged) {
   EXPECT_EQ(run_watching(seen), "*-1");
   pass(5);
   EXPECT_EQ(run_watching(later), "*-1");
-  const MutantGuard guard(Mutant::kIgnoreWatched);
+  const MutantGuard guard("kIgnoreWatched");
   EXPECT_EQ(run_watching(later), "*2 :5 :6");
 }
 
@@ -73,7 +73,7 @@ TEST_P(RedisUnits, AScriptTakesEffectOnlyIfItsCallsGetTheSameReplies) {
   EXPECT_EQ(run("GETSET k 1"), "0");
   EXPECT_EQ(run_script(), ":7");
   EXPECT_EQ(run("GET k; PTTL k"), "*2 2 :400");
-  const MutantGuard guard(Mutant::kTrustScripts);
+  const MutantGuard guard("kTrustScripts");
   EXPECT_EQ(run_script(), ":7");
 }
 
@@ -89,7 +89,7 @@ TEST_P(RedisUnits, WhoHasWaitedLongestPopsFirst) {
   EXPECT_EQ(pop({1, 3}), "waits");
   EXPECT_EQ(pop({1, 3, true}), "*2 q c");
   run("RPUSH q d");
-  const MutantGuard guard(Mutant::kPopOutOfTurn);
+  const MutantGuard guard("kPopOutOfTurn");
   EXPECT_EQ(pop({1, 4}), "*2 q d");
 }
 
@@ -112,7 +112,7 @@ TEST_P(RedisUnits, WhatWasNotDeliveredReturns) {
   EXPECT_EQ(run("LRANGE q 0 -1"), "*2 c d");
   let_first_holder_end();
   EXPECT_EQ(run("LRANGE q 0 -1; ZSCORE z m"), "*2 *3 b c d 1.5");
-  const MutantGuard guard(Mutant::kLoseUndelivered);
+  const MutantGuard guard("kLoseUndelivered");
   pop({2, 1});
   write(RedisHolderOp{.holder = 2, .left = {1}});
   EXPECT_EQ(run("LLEN q"), ":2");

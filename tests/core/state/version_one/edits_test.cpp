@@ -108,7 +108,7 @@ TEST_F(Edits, ConditionsHoldOrNothingHappens) {
   first.value = Blob("2");
   EXPECT_EQ(one(first), (EditResult{EditOutcome::kUnmet, 0, Blob("1")}));
   EXPECT_EQ(value("k"), "1");
-  const test::MutantGuard guard(Mutant::kSetExisting);
+  const test::MutantGuard guard("kSetExisting");
   EXPECT_EQ(one(first).outcome, EditOutcome::kDone);
 }
 

@@ -82,7 +82,7 @@ TEST_F(Callers, ACopyIsToldSoOnceTheOriginalHasAnsweredAgain) {
 }
 
 TEST_F(Callers, WithoutTheCheckACopyIsHeard) {
-  const test::MutantGuard guard(Mutant::kTrustCallers);
+  const test::MutantGuard guard("kTrustCallers");
   (void)call(process_of_b(2));
   EXPECT_EQ(a.messages_from.size(), 2U);
 }

@@ -60,7 +60,7 @@ TEST_P(ListedPeer, PausesBetweenDialsGrowToALimitInEachOutage) {
     start_b();
     stop_b();
   }
-  const test::MutantGuard guard(Mutant::kDialSeldom);
+  const test::MutantGuard guard("kDialSeldom");
   EXPECT_GT(pauses().back(), limits::kRedialDelayMax);
 }
 

@@ -86,7 +86,7 @@ TEST_F(AccessTest, ATokenExpiresNoLaterThanAnyThatIsIssuedNow) {
   EXPECT_EQ(ask(token(key_, kLife + 5)), 200) << "nodes' notions of the time differ a little";
   const std::string late = token(key_, 10 * 24 * 3600);
   EXPECT_EQ(ask(late), 401);
-  const test::MutantGuard guard(Mutant::kTakeTokensOfWrongTime);
+  const test::MutantGuard guard("kTakeTokensOfWrongTime");
   EXPECT_EQ(ask(late), 200);
 }
 
@@ -172,7 +172,7 @@ TEST_F(AccessTest, ANodeSignsWithTheNewestKeyIfItHasTheSecret) {
            crypto_.verify(key.public_key, "text", crypto_.sign(signer->private_key, "text"));
   };
   for (int i = 0; i < 2; ++i) EXPECT_TRUE(signs_with_new_key());
-  const test::MutantGuard mutant(Mutant::kKeepSigner);
+  const test::MutantGuard mutant("kKeepSigner");
   EXPECT_FALSE(signs_with_new_key());
 }
 

@@ -41,7 +41,7 @@ TEST(AuditSearch, FindsTheMatchingRecordsInPagesOfAnySize) {
     EXPECT_EQ(objects("&action=session.open", limit), "v2 u1 v1 s ");
     EXPECT_EQ(objects("&user=v&action=session.open", limit), "v2 v1 ");
   }
-  const test::MutantGuard guard(Mutant::kRepeatLastOfPage);
+  const test::MutantGuard guard("kRepeatLastOfPage");
   EXPECT_NE(objects("&user=v", 2), "v1 v2 v1 ");
 }
 

@@ -143,7 +143,7 @@ TEST_F(BrowserSessions, ASessionShowsItsBrowserAndLastsAWeek) {
   EXPECT_EQ(time("expires_at") - time("created_at"), test::ApiNode::kHourMs * 7 * 24);
   EXPECT_NE(api_.ask("GET /api/v1/auth/sessions", "", own).json().serialize().find(session.serialize()),
             std::string::npos);
-  const test::MutantGuard mutant(Mutant::kLastProxyAlone);
+  const test::MutantGuard mutant("kLastProxyAlone");
   EXPECT_EQ(json::text_of(api_.ask(kMe, "", bearer(log_in(headers))).json().get("session"), "address"),
             "127.0.0.1");
 }

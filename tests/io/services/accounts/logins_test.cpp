@@ -361,7 +361,7 @@ TEST_F(RecoverUserTest, WithoutTheSecretNothingIsRevealedAndGuessesAreLimited) {
   EXPECT_EQ(ask(look, token(look, thief)), 429);
   EXPECT_EQ(user().password, old_);
   EXPECT_EQ(ask(change, token(change, api_.crypto)), 200) << "who has the secret need not wait";
-  const test::MutantGuard guard(Mutant::kRecoverWithoutSecret);
+  const test::MutantGuard guard("kRecoverWithoutSecret");
   EXPECT_EQ(ask(look, token(look, thief)), 200);
 }
 

@@ -72,7 +72,7 @@ TEST_F(ProgramTokens, ExpireAtTheirTimeInAnyZoneAndEndTheirWatches) {
     api_.node.pass(1ms);
     EXPECT_EQ(who_has(made).status, 401);
     {
-      const test::MutantGuard guard(Mutant::kTokenByLease);
+      const test::MutantGuard guard("kTokenByLease");
       EXPECT_EQ(who_has(made).status, 200);
     }
     std::string sent;

@@ -90,7 +90,7 @@ TEST(RepeatedRequests, CreateOneUser) {
   const test::ApiAnswer first = create();
   EXPECT_EQ(first.status, 201);
   EXPECT_EQ(create().body, first.body);
-  const test::MutantGuard mutant(Mutant::kForgetKeyedAnswers);
+  const test::MutantGuard mutant("kForgetKeyedAnswers");
   EXPECT_EQ(create().outcome(), "409 email_taken");
 }
 

@@ -74,7 +74,7 @@ TEST_F(AccessReview, AUsernameStaysAndIsNeverGivenToAnother) {
   as_admin("DELETE /api/v1/users/o");
   EXPECT_EQ(username_of("zoe@example.org"), "zoe-example");
   EXPECT_EQ(username_of("o@example.org"), "o-example");
-  const test::MutantGuard guard(Mutant::kReuseUsernames);
+  const test::MutantGuard guard("kReuseUsernames");
   EXPECT_EQ(username_of("zoe@other.org"), "zoe");
 }
 

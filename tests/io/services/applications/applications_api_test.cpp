@@ -222,7 +222,7 @@ TEST_F(ApplicationsTest, ACodeWorksOnce) {
   EXPECT_TRUE(first.header("Set-Cookie").starts_with(auth::kApplicationCookie));
   EXPECT_EQ(exchange(code, attempt_, "2").status, 403);
   EXPECT_EQ(exchange(code, attempt_, "1").status, 302) << "a load balancer repeats a request whose node died";
-  const test::MutantGuard guard(Mutant::kUseCodesTwice);
+  const test::MutantGuard guard("kUseCodesTwice");
   EXPECT_EQ(exchange(code, attempt_, "2").status, 302);
 }
 

@@ -82,7 +82,7 @@ TEST_F(PersonalTokens, OutliveALogoutButNotADisabledAccount) {
   ASSERT_EQ(as_user("POST /api/v1/auth/logout").status, 204);
   EXPECT_EQ(open("/help", token).status, 200);
   {
-    const test::MutantGuard guard(Mutant::kKeepPersonalTokens);
+    const test::MutantGuard guard("kKeepPersonalTokens");
     EXPECT_EQ(disable_for_a_moment(), 200);
   }
   EXPECT_EQ(disable_for_a_moment(), 401);

@@ -215,7 +215,7 @@ TEST_F(TargetArchivers, ABaseFollowsASwitchOfTheSecret) {
 }
 
 TEST_F(TargetArchivers, WithoutThatBaseOnlyTheOldSecretRestores) {
-  const test::MutantGuard guard(Mutant::kNoBaseAfterSwitch);
+  const test::MutantGuard guard("kNoBaseAfterSwitch");
   run(10s, true);
   write();
   keys_.insert(keys_.begin(), key_named('b'));

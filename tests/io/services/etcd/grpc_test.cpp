@@ -91,7 +91,7 @@ TEST_F(Grpc, ProgressIsToldOnlyWhenNoWatchLacksAChange) {
   ahead.send(R"({"progress_request":{}})", false);
   pass(limits::kWatchProgressInterval + 1s);
   EXPECT_EQ(said(ahead), R"({"created":true})") << "its client would resume before its own revision";
-  const test::MutantGuard mutant(Mutant::kProgressTooEarly);
+  const test::MutantGuard mutant("kProgressTooEarly");
   EXPECT_FALSE(is_progress_last());
 }
 
@@ -205,7 +205,7 @@ TEST_F(GrpcLocks, ARequestThatWasGivenUpLeavesThePlaceOfItsRepetition) {
   };
   (void)lock(1);
   EXPECT_TRUE(keeps_place(2));
-  const test::MutantGuard mutant(Mutant::kWithdrawRepeated);
+  const test::MutantGuard mutant("kWithdrawRepeated");
   EXPECT_FALSE(keeps_place(3));
 }
 

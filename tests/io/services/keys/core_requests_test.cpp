@@ -132,10 +132,10 @@ TEST_F(CoreRequests, AnIdempotencyKeyStandsForOneRequestOfOneUser) {
   for (const char* headers : {"Content-Type: text/plain\r\n", "Content-Type: text/html\r\n"})
     expect_new_hash({"PUT /api/v1/state/app/k", "x"}, headers);
   {
-    const test::MutantGuard mutant(Mutant::kKeyOfSession);
+    const test::MutantGuard mutant("kKeyOfSession");
     EXPECT_NE(key_of(batch()).user, "u");
   }
-  const test::MutantGuard mutant(Mutant::kKeyForAnyPath);
+  const test::MutantGuard mutant("kKeyForAnyPath");
   EXPECT_EQ(key_of({"DELETE /api/v1/sites/s"}).body_hash, key_of({"DELETE /api/v1/policies/p"}).body_hash);
 }
 

@@ -200,7 +200,7 @@ TEST_F(KeyRoundTrips, ARestoreBringsBackTheLifetimesOfTheSnapshot) {
   EXPECT_EQ(ttl("/lasting"), "null");
   EXPECT_EQ(ttl("/brief"), "30");
   EXPECT_EQ(ask("GET", "/watch?from_revision=" + revision).outcome(), "410 compacted");
-  const test::MutantGuard mutant(Mutant::kRestoreExpiring);
+  const test::MutantGuard mutant("kRestoreExpiring");
   restore("second");
   EXPECT_EQ(ttl("/brief"), "null");
 }

@@ -51,7 +51,7 @@ TEST(LockRequests, WaitingClientsGetTheLockInTurnAndOnlyItsHolderWrites) {
   }
   const ConnId polls = api.send("POST" + lock, waits);
   api.work();
-  const test::MutantGuard mutant(Mutant::kPollForLocks);
+  const test::MutantGuard mutant("kPollForLocks");
   EXPECT_EQ(api.ask("DELETE" + lock + "?fencing_token=" + token).status, 204);
   EXPECT_EQ(api.answer(polls).status, 0);
 }
@@ -68,7 +68,7 @@ int status_after_the_waiter_has_left() {
 
 TEST(LockRequests, AClientThatHasDisconnectedDoesNotGetTheLock) {
   EXPECT_EQ(status_after_the_waiter_has_left(), 200);
-  const test::MutantGuard mutant(Mutant::kLockForTheGone);
+  const test::MutantGuard mutant("kLockForTheGone");
   EXPECT_EQ(status_after_the_waiter_has_left(), 409);
 }
 

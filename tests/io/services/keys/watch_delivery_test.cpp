@@ -61,7 +61,7 @@ TEST_F(WatchDelivery, AChangeIsSentAtOnce) {
   (void)watch();
   const std::string revision = put("a");
   EXPECT_EQ(count(api_.output(conn_), "\nid: " + revision + "\n"), 1U);
-  const test::MutantGuard mutant(Mutant::kForgetLag);
+  const test::MutantGuard mutant("kForgetLag");
   (void)put("b");
   EXPECT_EQ(api_.output(conn_), "");
 }

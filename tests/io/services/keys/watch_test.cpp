@@ -48,7 +48,7 @@ TEST(Watch, IsRefusedIfChangesWereCompacted) {
   log.forget(Index{5}, Registry());
   EXPECT_EQ(std::get<Problem>(understand_watch(request({}, "4"), log, Index{9})).status, 410);
   EXPECT_TRUE(std::holds_alternative<WatchList>(understand_watch(request({}, "5"), log, Index{9})));
-  const test::MutantGuard mutant(Mutant::kIgnoreCompaction);
+  const test::MutantGuard mutant("kIgnoreCompaction");
   EXPECT_TRUE(std::holds_alternative<WatchList>(understand_watch(request({}, "4"), log, Index{9})));
 }
 

@@ -167,7 +167,7 @@ TEST_F(RedisServer, EachUnitOfTimeGivesTheSameExpiry) {
 TEST_F(RedisServer, ReadsAreLinearizable) {
   EXPECT_EQ(say("GET k"), kNil);
   EXPECT_EQ(consistency_, Consistency::kLinearizable);
-  const test::MutantGuard mutant(Mutant::kReadOwnState);
+  const test::MutantGuard mutant("kReadOwnState");
   EXPECT_EQ(say("GET k"), kNil);
   EXPECT_EQ(consistency_, Consistency::kStale);
 }

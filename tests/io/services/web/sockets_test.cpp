@@ -3,7 +3,6 @@
 
 #include <string>
 
-#include "core/base/mutant.h"
 #include "io/base/limits.h"
 #include "io/contract/limits.h"
 #include "io/services/web/limits.h"
@@ -130,7 +129,7 @@ TEST_F(SocketsTest, ATicketWorksOnce) {
   (void)open("events?ticket=" + ticket);
   EXPECT_EQ(status(), 401);
   {
-    const test::MutantGuard guard(Mutant::kUseCodesTwice);
+    const test::MutantGuard guard("kUseCodesTwice");
     (void)open("events?ticket=" + ticket);
     EXPECT_EQ(status(), 101);
   }

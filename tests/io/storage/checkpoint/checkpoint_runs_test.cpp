@@ -259,7 +259,7 @@ uint64_t file_size_after_abandoned_checkpoints() {
 }
 TEST(CheckpointRuns, OfAbandonedCheckpointsKeepNoSpace) {
   EXPECT_LT(file_size_after_abandoned_checkpoints(), 6 * kMiB);
-  const test::MutantGuard guard(Mutant::kKeepAbandonedRuns);
+  const test::MutantGuard guard("kKeepAbandonedRuns");
   EXPECT_GT(file_size_after_abandoned_checkpoints(), 6 * kMiB);
 }
 
@@ -291,9 +291,9 @@ bool holds_its_rows_in_the_middle_of_a_fold() {
 }
 TEST(CheckpointRuns, HoldTheNewestRowsInTheMiddleOfAFold) {
   EXPECT_TRUE(holds_its_rows_in_the_middle_of_a_fold());
-  for (const Mutant mutant : {Mutant::kOldestRunWins, Mutant::kFoldErasesUnread}) {
+  for (const std::string_view mutant : {"kOldestRunWins", "kFoldErasesUnread"}) {
     const test::MutantGuard guard(mutant);
-    EXPECT_FALSE(holds_its_rows_in_the_middle_of_a_fold()) << static_cast<int>(mutant);
+    EXPECT_FALSE(holds_its_rows_in_the_middle_of_a_fold()) << mutant;
   }
 }
 
@@ -309,7 +309,7 @@ TEST(CheckpointRuns, DetectAChangedValueByTheirChecksums) {
   test::put_file(path, bytes);
   CheckpointStore store = open(path);
   EXPECT_EQ(rows_unless_damaged(store), std::nullopt);
-  const test::MutantGuard guard(Mutant::kSkipRunChecksum);
+  const test::MutantGuard guard("kSkipRunChecksum");
   EXPECT_EQ(rows_unless_damaged(store), (Rows{{"key", "fake value"}}));
 }
 
@@ -354,7 +354,7 @@ bool holds_its_rows_after_a_fold_of_the_later_runs() {
 }
 TEST(CheckpointRuns, ThatAreTooManyAreFolded) {
   EXPECT_TRUE(holds_its_rows_after_a_fold_of_the_later_runs());
-  const test::MutantGuard guard(Mutant::kFoldDropsDeletions);
+  const test::MutantGuard guard("kFoldDropsDeletions");
   EXPECT_FALSE(holds_its_rows_after_a_fold_of_the_later_runs());
 }
 

@@ -242,7 +242,7 @@ TEST_F(TransferFiles, ADamagedCheckpointStoreGivesNoSnapshot) {
     EXPECT_TRUE(made.is(ErrorKind::kCorrupt)) << made.message();
     EXPECT_FALSE(fs::exists(taken().made));
     EXPECT_FALSE(fs::exists(taken().made + ".new"));
-    const test::MutantGuard guard(Mutant::kGiveUnchecked);
+    const test::MutantGuard guard("kGiveUnchecked");
     EXPECT_TRUE(write_transfer_copy(checkpoint_store, taken().arrived, [] { return false; }).ok());
   }
   ASSERT_TRUE(checkpoint_store.begin().ok() && checkpoint_store.write(rows).ok() &&

@@ -114,7 +114,7 @@ TEST(LoginGuard, WithholdsTheResultIfAnotherNodeHasUsedTheLastGuess) {
     return guard.end(kUser, kAddress, true, kStart + wait);
   };
   EXPECT_FALSE(tells_result());
-  const test::MutantGuard mutant(Mutant::kGuessesApart);
+  const test::MutantGuard mutant("kGuessesApart");
   EXPECT_TRUE(tells_result());
 }
 
