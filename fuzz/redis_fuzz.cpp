@@ -12,7 +12,6 @@
 #include "core/raft/configuration.h"
 #include "core/state/redis/hyperloglog.h"
 #include "core/state/store.h"
-#include "io/node/version_one/redis_writes.h"
 #include "io/protocols/resp/request_reader.h"
 
 namespace {
@@ -62,11 +61,6 @@ void try_command(const OwnedRequest& request, Store& store) {
   redis::pack(packed, request.words);
   const redis::Unit unit{0, Blob(packed)};
   require(apply_to(store, RedisOp{"redis", false, 3, {unit}}).units.size() == 1);
-  const redis::CommandInfo* info = redis::find_command(redis::Unpacker(packed).next());
-  if (info == nullptr || !info->has(redis::kWrites) || !info->takes(request.words.size())) return;
-  const auto edits = redis::edits_of(unit, kWallMs, false);
-  if (const auto* writes = std::get_if<std::vector<redis::Write>>(&edits))
-    require(apply_to(store, EditOp{"redis", writes->at(0).edits}).outcome == Outcome::kOk);
 }
 
 // Clients can store any bytes in a HyperLogLog.

@@ -45,7 +45,6 @@ struct WritesRefused {
 // These writes wait at the leader for scripts, so their node should go on waiting too.
 struct WritesDelayed {
   static constexpr uint8_t kTag = 26;
-  static constexpr protocol::Version kSince = protocol::kScriptTimes;
   std::vector<uint64_t> sequences;
 
   void serialize(auto& ar) { ar(sequences, limits::kWritesInFlightMax, 8); }
@@ -212,7 +211,6 @@ struct StateHash {
 // The sender's latest hashes, the oldest first (core/node/comparison/state_comparison.h).
 struct StateReport {
   static constexpr uint8_t kTag = 24;
-  static constexpr protocol::Version kSince = protocol::kComparison;
   std::vector<StateHash> hashes;
 
   void serialize(auto& ar) { ar(hashes, limits::kStateHashesMax, 24); }
@@ -234,7 +232,6 @@ struct TermStart {
 // An outline of the sender's log (core/node/belonging/log_comparison.h).
 struct LogReport {
   static constexpr uint8_t kTag = 25;
-  static constexpr protocol::Version kSince = protocol::kLogReports;
   Index commit;
   Term commit_term;
   bool leads = false;
@@ -253,7 +250,6 @@ struct LogReport {
 // Measures the link to the receiver, which responds at once (core/node/links/link_probes.h).
 struct LinkProbe {
   static constexpr uint8_t kTag = 27;
-  static constexpr protocol::Version kSince = protocol::kLinkProbes;
   int64_t sent_ns = 0;             // by the sender's monotonic clock
   std::vector<LinkRow> rows = {};  // the sender's own, and those of members that can't reach the receiver
 
@@ -264,14 +260,13 @@ struct LinkProbe {
 };
 struct LinkProbeResponse {
   static constexpr uint8_t kTag = 28;
-  static constexpr protocol::Version kSince = protocol::kLinkProbes;
   int64_t sent_ns = 0;  // of the probe
 
   void serialize(auto& ar) { ar(sent_ns); }
 };
 
-// Messages of consensus come first, in the order of RaftBody. One with a kSince is sent only to nodes that
-// speak that version.
+// Messages of consensus come first, in the order of RaftBody. A message that the previous release lacks
+// declares a kSince, and is sent only to nodes that speak that version.
 using MessageBody =
     std::variant<PreVoteRequest, PreVoteResponse, VoteRequest, VoteResponse, AppendRequest, AppendResponse,
                  Heartbeat, HeartbeatResponse, TimeoutNow, ForwardWrites, WritesRefused, ReadIndexRequest,

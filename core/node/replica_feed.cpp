@@ -41,7 +41,7 @@ void ReplicaFeed::step(Now now, Effects& out) {
   if (!raft_.is_leader() || (links_.empty() && store_.replicas().all().empty() && !raft_.has_observers()))
     return;
   follow_list(now, out);
-  if (now.mono >= next_review_ && node_.knows_as_leader() && store_.version() >= protocol::kReplicas)
+  if (now.mono >= next_review_ && node_.knows_as_leader() && store_.version() >= protocol::kPrevious)
     admit_and_forget(now, out);
 }
 

@@ -165,8 +165,7 @@ void Requests::report_delays(Now now, Effects& out) {
     const WritesDelayed delayed{std::move(sequences)};
     if (origin == origin_) on_delayed(now, delayed);
     for (const auto& [id, forwarder] : forwarders_) {
-      if (forwarder.origin == origin && store_.version() >= WritesDelayed::kSince)
-        node_.send(id, delayed, out);
+      if (forwarder.origin == origin) node_.send(id, delayed, out);
     }
   }
 }

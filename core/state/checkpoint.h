@@ -24,14 +24,14 @@ struct CheckpointEnd {
 inline void encode(Writer& out, const CheckpointEnd& end) {
   encode(out, end.base);
   out.u64(end.state_hash);
-  if (end.version > protocol::kOldest) out.u16(end.version);
+  out.u16(end.version);
 }
 [[nodiscard]] inline CheckpointEnd decode_checkpoint_end(Reader& in, bool has_version) {
   CheckpointEnd end;
   end.base = decode_base(in);
   end.state_hash = in.u64();
   if (has_version) end.version = in.u16();
-  if (has_version && end.version <= protocol::kOldest) in.fail();
+  if (has_version && end.version < protocol::kOldest) in.fail();
   return end;
 }
 

@@ -163,7 +163,7 @@ void Auditor::describe_command(const Command& command, const WriteResult& result
 
 void Auditor::describe_namespaces(const Store& state, model::LogEntry& to) {
   to.is_third = state.version() > protocol::kNamespaces;
-  to.is_fourth = state.version() >= protocol::kFastFailover;
+  to.is_fourth = state.version() >= protocol::kPrevious;
   to.is_upgraded = state.version() >= protocol::kNamespaces;
   for (const char* space : model::kSpaces) {
     const auto bytes = static_cast<int64_t>(state.kv().space(space).used_bytes());

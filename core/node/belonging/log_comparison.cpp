@@ -164,7 +164,6 @@ void LogComparison::step(Now now, Effects& out) {
   });
   next_report_ =
       now.mono + (node_.contradictions.empty() ? boot_.comparison_interval : limits::kContradictionInterval);
-  if (boot_.protocol < LogReport::kSince) return;
   LogReport report = own_report();
   for (const auto& [id, link] : node_.links) {
     if (!raft_.is_member(id, link.incarnation) && !link.cluster_id && !node_.contradictions.contains(id))

@@ -46,7 +46,7 @@ void StateComparison::on_report(Now now, const PeerMessage& event, StateReport&&
 
 void StateComparison::step(Now now, Effects& out) {
   if (boot_.is_replica) return;
-  if (now.mono >= next_report_ && boot_.protocol >= protocol::kComparison && node_.vouches(now)) {
+  if (now.mono >= next_report_ && node_.vouches(now)) {
     judge(now, out);
     next_report_ = now.mono + boot_.comparison_interval;
     if (undecided_since_) next_report_ = std::min(next_report_, now.mono + kUndecidedInterval);
@@ -94,7 +94,7 @@ bool StateComparison::awaits_voter(Now now, Index disputed) const {
          std::ranges::any_of(raft_.log().configuration().members, [&](const Member& member) {
            return member.state == MemberState::kVoter && !book_.has_told(member.id, disputed) &&
                   node_.reaches(member.id, member.incarnation) &&
-                  node_.links.at(member.id).protocol >= protocol::kComparison &&
+
                   (std::ranges::count(copiers, member.id) == 0 || MUTANT(kAwaitCopiedState));
          });
 }
@@ -145,7 +145,7 @@ Healing StateComparison::healing(const NodeId& id) const {
                                                                             : Healing::kWaits;
 }
 
-// At version 1 a full quota has no reserve.
+// The reserve of a full quota may be used up too.
 bool StateComparison::can_record(const Divergence& divergence) const {
   return store_.rooms().system >= limits::kKiB || is_recorded(store_, divergence);
 }
@@ -155,7 +155,7 @@ void StateComparison::record_once(Now now, const Divergence& divergence, Effects
     requests_.submit(now, record(divergence), limits::kDivergenceRetry, out);
 }
 
-// All who know write the record, since the leader may be of a version that doesn't compare.
+// All who know write the record, since the leader may be the node that differs.
 void StateComparison::record_and_heal(Now now, Effects& out) {
   next_proposal_ = now.mono + limits::kDivergenceRetry;
   if (node_.diverged_since) return;
@@ -183,9 +183,8 @@ void StateComparison::record_and_heal(Now now, Effects& out) {
     const bool is_due =
         is_recorded(store_, divergence) && now.mono - since >= boot_.leave_grace + limits::kLeaveMargin;
     if (!may_heal || !is_due || healing(id) != Healing::kRebuilds) continue;
-    const bool names_disk = store_.version() >= protocol::kComparison;
-    requests_.submit(now, MemberOp{ReinitNodeOp{id, names_disk ? member->incarnation : Incarnation{}}},
-                     limits::kDivergenceRetry, out);
+
+    requests_.submit(now, MemberOp{ReinitNodeOp{id, member->incarnation}}, limits::kDivergenceRetry, out);
     may_heal = false;
   }
 }

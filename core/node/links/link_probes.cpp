@@ -13,8 +13,7 @@ constexpr Duration kFirstHandRow = 2 * limits::kLinkProbeInterval;
 }  // namespace
 
 bool LinkProbes::is_active() const {
-  return boot_.protocol >= protocol::kLinkProbes && !boot_.is_replica && raft_.hard_state().cluster_id &&
-         !raft_.log().configuration().empty();
+  return !boot_.is_replica && raft_.hard_state().cluster_id && !raft_.log().configuration().empty();
 }
 
 Duration LinkProbes::silence() const { return std::max(raft_.contact_timeout(), limits::kLinkSilenceMin); }
@@ -88,14 +87,8 @@ LinkRow LinkProbes::own_row(Instant now) {
     row.handover_pause_ms = static_cast<uint32_t>(in_ms(pause->second - now));
   for (const Member& member : raft_.log().configuration().members) {
     if (member.id == boot_.id) continue;
-    const auto speaks = node_.protocols.find(member.incarnation);
-    if (speaks != node_.protocols.end() && speaks->second < protocol::kLinkProbes) {
-      meters_.erase(member.incarnation);
-      row.links.push_back({member.id});
-    } else {
-      const LinkMeter& meter = meters_.try_emplace(member.incarnation, now).first->second;
-      row.links.push_back(meter.report(member.id, now, silence()));
-    }
+    const LinkMeter& meter = meters_.try_emplace(member.incarnation, now).first->second;
+    row.links.push_back(meter.report(member.id, now, silence()));
   }
   return row;
 }

@@ -49,10 +49,9 @@ Work work_of_batch(const BatchOp& batch) {
   return parts * limits::kChangedKeyWork + limits::kDeletePrefixKeysMax * for_key_in_range;
 }
 
-// Scripts are charged once the leader has run them. A cluster without allowances takes all commands for small
-// ones, or it would commit them one at a time.
-Work work_of_commands(const RedisOp& op, protocol::Version version) {
-  if (op.has_scripts || version < protocol::kWorkAllowances) return op.units.size() * limits::kChangedKeyWork;
+// Scripts are charged once the leader has run them.
+Work work_of_commands(const RedisOp& op) {
+  if (op.has_scripts) return op.units.size() * limits::kChangedKeyWork;
   return op.allowance > 0 ? op.allowance : limits::kRedisWorkMax;
 }
 
@@ -91,9 +90,9 @@ bool is_remedy(std::string_view command) {
          std::get_if<RemoveApplicationOp>(std::get_if<ApplicationOp>(&op)) != nullptr;
 }
 
-Work expected_work(const WriteOp& op, size_t bytes, protocol::Version version) {
+Work expected_work(const WriteOp& op, size_t bytes) {
   const Work entry = limits::kRequestWork + bytes / kLoggedBytesPerWork;
-  if (const auto* commands = std::get_if<RedisOp>(&op)) return entry + work_of_commands(*commands, version);
+  if (const auto* commands = std::get_if<RedisOp>(&op)) return entry + work_of_commands(*commands);
   if (std::holds_alternative<StagePieceOp>(op)) return entry;
   if (std::holds_alternative<TableOp>(op))
     return entry + limits::kChangedRowWork + bytes * limits::kParsedByteWork;
@@ -102,20 +101,18 @@ Work expected_work(const WriteOp& op, size_t bytes, protocol::Version version) {
   if (const auto* batch = std::get_if<BatchOp>(&op)) return entry + work_of_batch(*batch);
   if (const auto* imported = std::get_if<ImportEtcdOp>(&op))
     return entry + (1 + imported->leases.size()) * limits::kChangedKeyWork;
-  const auto* edits = std::get_if<EditOp>(&op);
-  return entry + (edits != nullptr ? edits->edits.size() : 1) * limits::kChangedKeyWork;
+  return entry + limits::kChangedKeyWork;
 }
 
 Charge charge_of(const Command& command, size_t bytes, const Store& store) {
   if (std::get_if<StageRowsOp>(std::get_if<RestoreOp>(&command.op)) != nullptr)
     return {kRestoreAccount, limits::kRequestWork + bytes / kLoggedBytesPerWork};
   if (!command.authority) return {};
-  return {hash64(store.registry().application_of(command.authority->user)),
-          expected_work(command.op, bytes, store.version())};
+  return {hash64(store.registry().application_of(command.authority->user)), expected_work(command.op, bytes)};
 }
 
-uint32_t allowance_for(size_t words, size_t bytes, int short_entries, protocol::Version version) {
-  if (version < protocol::kWorkAllowances || short_entries >= 2) return 0;
+uint32_t allowance_for(size_t words, size_t bytes, int short_entries) {
+  if (short_entries >= 2) return 0;
   Work work = limits::kRedisAllowanceMin + words * limits::kRedisWordAllowance + 2 * work_of_bytes(bytes);
   work = short_entries == 0 ? CEILING(kFirstAllowance, work) : work + limits::kRedisSecondAllowance;
   return work < limits::kRedisWorkMax ? static_cast<uint32_t>(work) : 0;

@@ -23,13 +23,12 @@ inline constexpr uint64_t kRestoreAccount = 1;
 
 // The most that an operation on clients' keys or on tables can take; `bytes` is its size. 0 for all others,
 // such as logins, leases and administration: they are the reserve, and don't wait behind writes of keys.
-[[nodiscard]] Work expected_work(const WriteOp& op, size_t bytes, protocol::Version version);
+[[nodiscard]] Work expected_work(const WriteOp& op, size_t bytes);
 // The system's own writes belong to the reserve too.
 [[nodiscard]] Charge charge_of(const Command& command, size_t bytes, const Store& store);
 // The RedisOp::allowance for commands of this size. Nearly all do as much work as their words suggest. They
 // get more after an entry that has stopped short, and all that a command may do after two.
-[[nodiscard]] uint32_t allowance_for(size_t words, size_t bytes, int short_entries,
-                                     protocol::Version version);
+[[nodiscard]] uint32_t allowance_for(size_t words, size_t bytes, int short_entries);
 // True for a command that only deletes keys, takes access away, or changes the membership. A full disk must
 // not keep out its own remedies.
 [[nodiscard]] bool is_remedy(std::string_view command);

@@ -22,17 +22,15 @@ constexpr std::string_view kScriptTooLong =
 // A transaction may have many thousands of scripts.
 Duration Lane::time_limit() const {
   const Request& request = requests_.front();
-  const protocol::Version version = node_.store.version();
-  const size_t bytes =
-      version >= protocol::kScriptTimes ? request.units[request.finished].commands.size() : 0;
-  return scripts::time_limit(node_.store.registry(), application_, version) +
+  const size_t bytes = request.units[request.finished].commands.size();
+  return scripts::time_limit(node_.store.registry(), application_) +
          std::chrono::seconds(bytes / limits::kMiB);
 }
 
 uint32_t Lane::time_taken(Now now) const {
   const Duration took = std::min(now.mono - began_, time_limit());
   // A shorter time is mostly that of passing messages to the process and back.
-  if (in_ms(took) == 0 || node_.store.version() < protocol::kActivity) return 0;
+  if (in_ms(took) == 0) return 0;
   return static_cast<uint32_t>(took.count() / 1'000);
 }
 
@@ -55,8 +53,7 @@ Answer Lane::restart_unit() {
 
 // A reader's script can't be a long write, since that would make writers wait.
 Work Lane::work_max() const {
-  const bool may_be_long = node_.store.version() >= protocol::kLongWrites && !requests_.front().is_readers;
-  return may_be_long ? limits::kLongWorkMax : limits::kRedisWorkMax;
+  return requests_.front().is_readers ? limits::kRedisWorkMax : limits::kLongWorkMax;
 }
 
 std::optional<Answer> Lane::answer(const Question& question, std::string& why) {
@@ -92,8 +89,8 @@ std::optional<Answer> Lane::answer(const Question& question, std::string& why) {
     why = call_->context.work_max == limits::kLongWorkMax ? kScriptTooLong : redis::too_much_work();
     return std::nullopt;
   }
-  if (calls_.size() > calls_bytes_max(context->version)) {
-    why = too_large(context->version);
+  if (calls_.size() > limits::kRedisRequestBytesMax) {
+    why = kTooLarge;
     return std::nullopt;
   }
   drop_replaced(*keys_, tidy_);
@@ -160,11 +157,11 @@ Lane::Next Lane::finish(Now now, Done&& done, Effects& out) {
                                     : unit_with(std::move(calls_.append(done.calls)), done.replies_hash,
                                                 std::move(done.reply));
     const size_t bytes = std::max(unit.commands.size(), unit.ran->reply.size());
-    const bool may_be_staged = context->version >= protocol::kLongWrites && !done.is_void;
+    const bool may_be_staged = !done.is_void;
     const bool is_too_large = may_be_staged
                                   ? bytes > limits::kRedisRequestBytesMax
                                   : bytes > limits::kRedisCommandBytesMax || unit.bytes() > kUnitsBytesMax;
-    if (is_too_large) unit = failed_unit(too_large(context->version));
+    if (is_too_large) unit = failed_unit(kTooLarge);
     unit.ran->took_us = time_taken(now);
     const bool needs_pieces = may_be_staged && !is_too_large &&
                               (!is_short || due_ != Instant::never() || UnitPieces::are_needed(bytes) ||

@@ -29,31 +29,16 @@ inline constexpr Duration kScriptAheadMax = std::chrono::milliseconds(kStagedReq
 // A leader says so often which writes wait for scripts, and their nodes believe it for so long.
 inline constexpr Duration kDelayReportInterval = std::chrono::milliseconds(250);
 inline constexpr Duration kWriteDelayMax = 2 * std::chrono::seconds(kScriptSecondsMax) + kLongWritePatience;
-// Below protocol::kScriptTimes it can't say so, and they must get their turn within the request timeout.
-inline constexpr Duration kUnreportedScriptTime = std::chrono::seconds(2);
 
 }  // namespace patronus::limits
 
 namespace patronus::scripts {
 
-// How many bytes a unit's calls may have, and its reply after calls of this size.
-[[nodiscard]] constexpr size_t calls_bytes_max(protocol::Version version) {
-  return version >= protocol::kLongWrites ? limits::kRedisRequestBytesMax : limits::kRedisCommandBytesMax;
-}
-[[nodiscard]] constexpr size_t reply_bytes_max(protocol::Version version, size_t calls_bytes) {
-  return calls_bytes_max(version) - (version >= protocol::kLongWrites ? 0 : calls_bytes);
-}
-[[nodiscard]] constexpr std::string_view too_large(protocol::Version version) {
-  return version >= protocol::kLongWrites
-             ? "ERR a script's calls and its reply have at most 32 MiB each, so nothing was done"
-             : "ERR a script's calls and its reply have at most 1.5 MiB together until the upgrade of all "
-               "nodes is finished, so nothing was done";
-}
+inline constexpr std::string_view kTooLarge =
+    "ERR a script's calls and its reply have at most 32 MiB each, so nothing was done";
 
 // How long a script may run whose database 0 is this namespace.
-[[nodiscard]] inline Duration time_limit(const Registry& registry, std::string_view first_namespace,
-                                         protocol::Version version) {
-  if (version < protocol::kScriptTimes) return limits::kUnreportedScriptTime;
+[[nodiscard]] inline Duration time_limit(const Registry& registry, std::string_view first_namespace) {
   const Application* owner = registry.application(registry.owner_of(first_namespace));
   return std::chrono::seconds(owner != nullptr ? owner->script_seconds.value_or(limits::kScriptSeconds)
                                                : limits::kScriptSeconds);

@@ -69,7 +69,7 @@ struct Job {
   std::string open_space = {};  // redis::Context::open_space, in which the keys are
   std::vector<KnownKey> keys = {};
   std::vector<JobUnit> units = {};
-  protocol::Version version = protocol::kCollections;  // of the cluster
+  protocol::Version version = protocol::kPrevious;  // of the cluster
 
   void serialize(auto& ar) {
     ar(caller, limits::kAccountIdBytesMax);

@@ -38,11 +38,6 @@ inline constexpr KeyPositions kAllKeys{1, -1, 1};
 
 inline constexpr protocol::Version kSince2 = protocol::kCollections;
 
-// A cluster of version 1 has no commands in its log, and reads as one of version 2 does.
-[[nodiscard]] constexpr protocol::Version version_of_reads(protocol::Version cluster) {
-  return std::max(cluster, kSince2);
-}
-
 struct CommandInfo {
   // In lower case; a subcommand follows after '|'. Those that begin with '@' are not for clients.
   std::string_view name;

@@ -98,7 +98,7 @@ struct TokenCertificate {
   std::string key = {};
 
   Object table() {
-    return {{"key", key, since(protocol::kNamespaces, text(limits::kKeyNameBytes, limits::kKeyNameBytes)),
+    return {{"key", key, text(limits::kKeyNameBytes, limits::kKeyNameBytes),
              "SHA-256 hash of the certificate's public key bits, in lower-case hexadecimal."}};
   }
 };

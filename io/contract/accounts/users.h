@@ -15,8 +15,7 @@ namespace patronus::contract {
 
 inline constexpr Schema kNewEmail = text(1, limits::kEmailBytesMax);
 inline constexpr Schema kUserName = text(1, limits::kUserNameBytesMax);
-inline constexpr Schema kNewUsername =
-    since(protocol::kUsernames, optional(text(1, limits::kUsernameBytesMax)));
+inline constexpr Schema kNewUsername = optional(text(1, limits::kUsernameBytesMax));
 inline constexpr Schema kNewRole{.choices = kRole.choices, .min = 1, .max = 16};
 inline constexpr Schema kLinkLife = defaulted(integer(1, limits::kInvitationSecondsMax));
 inline constexpr Schema kUserIds = list_of(text(1, limits::kAccountIdBytesMax), limits::kUsersMax);
@@ -42,8 +41,7 @@ struct User {
         {{"id", id},
          {"email", email},
          {"name", name},
-         {"username", username, kOrNull,
-          "Passed to applications as Remote-Username. null until the cluster upgrade has finished."},
+         {"username", username, kOrNull, "Passed to applications as Remote-Username."},
          {"role", role, kRole},
          {"groups", groups, kLater, "The names of the user's groups."},
          {"disabled", disabled},

@@ -55,7 +55,6 @@ struct AcmeWanted {
   std::string eab_key = {};
 
   Object table() {
-    constexpr auto kNew = [](Schema schema) { return since(protocol::kAcmeOptions, optional(schema)); };
     return {
         {"email", email, optional(text(3, limits::kJoinNameBytesMax)),
          "Email address for the ACME account. Required for the initial setup."},
@@ -67,19 +66,19 @@ struct AcmeWanted {
         {"agree_terms", agree_terms, kOptional,
          "Accept the CA's terms of service. Required when the directory changes."},
         {"renew", renew, kOptional, "Obtain a new certificate regardless of when the current one expires."},
-        {"dns_provider", dns_provider, kNew(text(limits::kJoinNameBytesMax)),
+        {"dns_provider", dns_provider, optional(text(limits::kJoinNameBytesMax)),
          "The lego DNS provider code for DNS-01. If empty, HTTP-01 is used. Setting it also replaces "
          "dns_settings and dns_resolvers."},
         {"dns_settings", dns_settings,
-         kNew(list_of(text(limits::kAcmeSecretsBytesMax), limits::kAcmeDnsSettingsMax)),
+         optional(list_of(text(limits::kAcmeSecretsBytesMax), limits::kAcmeDnsSettingsMax)),
          "The provider's variables, each as NAME=VALUE. They are never returned to users."},
         {"dns_resolvers", dns_resolvers,
-         kNew(list_of(text(1, limits::kJoinNameBytesMax), limits::kAcmeDnsResolversMax)),
+         optional(list_of(text(1, limits::kJoinNameBytesMax), limits::kAcmeDnsResolversMax)),
          "Name servers that resolve the public zone, as host or host:port. Defaults to each load balancer's "
          "own resolvers."},
-        {"eab_kid", eab_kid, kNew(text(limits::kJoinNameBytesMax)),
+        {"eab_kid", eab_kid, optional(text(limits::kJoinNameBytesMax)),
          "The key ID for external account binding. Changing the directory clears the binding."},
-        {"eab_key", eab_key, kNew(text(limits::kAcmeUrlBytesMax)),
+        {"eab_key", eab_key, optional(text(limits::kAcmeUrlBytesMax)),
          "The base64url-encoded HMAC key for external account binding."}};
   }
 };

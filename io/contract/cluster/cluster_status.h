@@ -11,7 +11,7 @@
 namespace patronus::contract {
 
 // Whether a write would be accepted now, and if not, why.
-enum class WriteService : uint8_t { kServed, kNoLeader, kNoQuorum, kDisksFull };
+enum class WriteService : uint8_t { kServed, kNoLeader, kNoQuorum, kDisksFull, kUpgradePending };
 
 struct ZoneView {
   std::string name = {};
@@ -69,7 +69,7 @@ struct PublicStatus {
             {"degraded", degraded, kOptional,
              "True if a node is down, draining, diverged or not yet a voter, or has a full or slow disk or "
              "faulty links; if no further node failure can be tolerated; or if the quota is exhausted."},
-            {"writes", writes, one_of("served no_leader no_quorum disks_full"),
+            {"writes", writes, one_of("served no_leader no_quorum disks_full upgrade_pending"),
              "Whether writes are available and, if not, why."},
             {"term", term},
             {"waits_for", waits_for, kOptional},

@@ -19,15 +19,15 @@ struct InvitationWanted {
   std::optional<uint64_t> expires_in_seconds = {};
 
   Object table() {
-    return {{"kind", kind, since(protocol::kBalancers, optional(kInvitationKind)),
-             "A node token (the default) also allows load balancers to join. A balancer token never gives "
-             "access to the cluster secret."},
-            {"count", count, since(protocol::kBalancers, optional(integer(1, limits::kJoinCountMax, 1))),
-             "Number of machines that can join with the token."},
-            {"expires_in_seconds", expires_in_seconds,
-             since(protocol::kBalancers, optional(integer(in_ms(limits::kJoinTokenLifeMin) / 1000,
-                                                          in_ms(limits::kJoinTokenLifeMax) / 1000,
-                                                          in_ms(limits::kJoinTokenLife) / 1000)))}};
+    return {
+        {"kind", kind, optional(kInvitationKind),
+         "A node token (the default) also allows load balancers to join. A balancer token never gives "
+         "access to the cluster secret."},
+        {"count", count, optional(integer(1, limits::kJoinCountMax, 1)),
+         "Number of machines that can join with the token."},
+        {"expires_in_seconds", expires_in_seconds,
+         optional(integer(in_ms(limits::kJoinTokenLifeMin) / 1000, in_ms(limits::kJoinTokenLifeMax) / 1000,
+                          in_ms(limits::kJoinTokenLife) / 1000))}};
   }
 };
 
@@ -73,8 +73,7 @@ struct JoinRequest {
              "Host names and addresses that clients use to reach the machine."},
             {"certificate_request", certificate_request, text(limits::kJoinRecordBytesMax),
              "PEM-encoded PKCS #10 request."},
-            {"served_redis_port", served_redis_port,
-             since(protocol::kApplications, optional(integer(0, UINT16_MAX))),
+            {"served_redis_port", served_redis_port, optional(integer(0, UINT16_MAX)),
              "With certificate: the port on which the load balancer serves Redis clients over TLS, or 0 for "
              "none."}};
   }

@@ -9,6 +9,14 @@
 
 namespace patronus::contract {
 
+// Why a cluster below protocol::kPrevious serves no clients, and what helps.
+[[nodiscard]] inline std::string version_too_old(protocol::Version cluster) {
+  return "the cluster is at version " + std::to_string(cluster) + " and serves clients from version " +
+         std::to_string(protocol::kPrevious) +
+         " on. Start every member with this release, or remove the lost ones with `patronusctl node remove`; "
+         "if the version is held, run `patronusctl upgrade finish`";
+}
+
 struct Speaker {
   std::string id = {};
   std::string program = {};

@@ -67,9 +67,7 @@ ChecklistItem failover_item(const Installation& all) {
     if (!slow) return done_item("fast");
     return {"", false, "fast, but " + *slow, "patronusctl config set failover standard", true};
   }
-  if (contract::count_voters(all.status.nodes) < kProductionVoters ||
-      all.status.cluster_version < protocol::kFastFailover)
-    return done_item("standard");
+  if (contract::count_voters(all.status.nodes) < kProductionVoters) return done_item("standard");
   if (const std::optional<std::string> doubt = doubt_about_fast_failover(all.status))
     return done_item("standard; fast is not recommended because " + *doubt);
   return {"", true,
@@ -270,8 +268,7 @@ ChecklistItem authority_item(const Installation& all) {
 
 std::optional<NodeId> first_node(const contract::ClusterStatus& status,
                                  const std::function<std::optional<bool>(const NodeId&)>& is_first) {
-  // The nodes of release 0.3.0, which has the version of kBalancers, don't report it.
-  bool have_all_reported = status.cluster_version > protocol::kBalancers;
+  bool have_all_reported = true;
   for (const contract::NodeView& node : status.nodes) {
     if (node.is_replica()) continue;
     const std::optional<bool> reported = is_first(node.id);

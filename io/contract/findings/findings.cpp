@@ -36,8 +36,7 @@ std::string component_remedy(const std::string& component, const std::string& no
       {"keys",
        "set PATRONUS_CLUSTER_SECRET to the same value as on the other nodes, then reload or restart the "
        "node"},
-      {"admission",
-       "check that the voters can reach the node's peer address and that the cluster upgrade has finished"},
+      {"admission", "check that the voters can reach the node's peer address"},
       {"clients",
        "investigate the client's high usage (for an application, `patronusctl app clients NAME` lists its "
        "connections), or raise the reported limit, if any"}};
@@ -158,6 +157,14 @@ class Diagnosis {
       healthy = healthy || one.status->healthy;
     }
     if (healthy || answering == 0) return;
+    for (const Examined& one : examined_) {
+      if (!one.status || one.status->writes != contract::WriteService::kUpgradePending) continue;
+      return add(Severity::kCritical, "upgrade_pending", "",
+                 "the cluster serves no clients until its upgrade is finished",
+                 {"start every member with this release, or remove the lost ones with `patronusctl node "
+                  "remove`. To see what the upgrade is waiting for, run",
+                  "patronusctl upgrade status"});
+    }
     has_leader_ = false;
     if (is_contradicted_) return;
     const bool is_full = std::any_of(examined_.begin(), examined_.end(), [](const Examined& one) {
@@ -262,6 +269,7 @@ class Diagnosis {
     const bool is_named =
         std::ranges::any_of(findings_, [](const Finding& found) { return found.code == "log_contradicted"; });
     if (is_named && (component == "log" || component == "leader")) return true;
+    if (component == "version") return true;
     if (component == "leader" && (!has_leader_ || (one.status && !has_cluster(one)))) return true;
     const contract::NodeView* member = listed(one.node);
     if (member == nullptr) return false;

@@ -31,7 +31,7 @@ Help help_for_state(const std::string& code, const std::string& node) {
         "patronusd binary, then run",
         reinit};
   return {
-      "start the nodes that are down and upgrade any that don't support state comparison, so that a majority "
+      "start the nodes that are down, so that a majority "
       "can identify the diverged node. Otherwise, save a snapshot on each node and decide which is correct. "
       "If this node is wrong, run",
       reinit, true};

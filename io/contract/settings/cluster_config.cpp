@@ -68,9 +68,9 @@ std::vector<SharedSetting> shared_rows() {
                {std::string(kFactorRolesSetting),
                 "Comma-separated list of roles that require a second factor.", check_roles},
                {std::string(kScriptsSetting), "Whether Redis clients can run Lua scripts: on or off.",
-                check_switch, "on", protocol::kScriptSwitch},
+                check_switch, "on"},
                {std::string(kTxnOpsSetting), "Maximum number of operations in an etcd transaction.",
-                check_txn_ops, std::to_string(limits::kBatchOpsMax), protocol::kLargeBatches}});
+                check_txn_ops, std::to_string(limits::kBatchOpsMax)}});
   return rows;
 }
 

@@ -23,23 +23,17 @@ void complete_replica(Reading& in, Config& config) {
              "does not list any other nodes; a replica needs the addresses of the cluster's voters");
   if (config.restore)
     in.wrong("RESTORE", config.restore->at, "is not supported on a replica; remove the setting");
-  if (config.protocol_max < protocol::kReplicas)
-    in.wrong("PROTOCOL_MAX", in.text("PROTOCOL_MAX", ""),
-             "is too old to support replicas; remove the setting");
 }
 
 void read_protocol_max(Reading& in, Config& config) {
   const std::string text = in.text("PROTOCOL_MAX", std::to_string(config.protocol_max));
   protocol::Version version = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), version);
-  if (error != std::errc() || end != text.data() + text.size() || version < protocol::kOldest) {
+  if (error != std::errc() || end != text.data() + text.size() || version < protocol::kPrevious) {
     in.wrong("PROTOCOL_MAX", text,
-             "is not a valid version; expected " + std::to_string(protocol::kOldest) + " to " +
-                 std::to_string(protocol::kNewest));
-  } else if (version > protocol::kNewest && version <= protocol::kLastOfFirstRelease) {
-    in.warn("PROTOCOL_MAX", text,
-            "refers to the first release, and downgrading to it is not possible; the setting has no effect, "
-            "so remove it");
+             "is not a cluster version that this release can be held at; expected " +
+                 std::to_string(protocol::kPrevious) + " or " + std::to_string(protocol::kNewest) +
+                 ", or remove the setting");
   } else {
     config.protocol_max = std::min(version, protocol::kNewest);
   }

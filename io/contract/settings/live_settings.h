@@ -57,23 +57,19 @@ struct LiveSettings {
   }
 
   SettingTable failover_rows() {
-    SettingTable rows{
+    return {
         {"FAILOVER", setting::either(has_fast_failover, "standard", "fast"),
          "failover speed when a host stops responding: standard takes five seconds, fast about one second"}};
-    rows.front().since = protocol::kFastFailover;
-    return rows;
   }
 
   SettingTable probe_rows() {
-    SettingTable rows{{"PROBE_RATE", setting::number(probe_rate, 100, 20'000),
-                       "maximum number of probes per second per node; with more uplinks and paths, each is "
-                       "probed less often"}};
-    rows.front().since = protocol::kSiteRouting;
-    return rows;
+    return {{"PROBE_RATE", setting::number(probe_rate, 100, 20'000),
+             "maximum number of probes per second per node; with more uplinks and paths, each is "
+             "probed less often"}};
   }
 
   SettingTable listener_rows() {
-    SettingTable rows{
+    return {
         {"REDIS_LISTENER", listener(redis_port, kUsualRedisPort),
          "if on, the node serves Redis clients on port 6379 of its HTTPS address, unless PATRONUS_REDIS_ADDR "
          "is set"},
@@ -85,8 +81,6 @@ struct LiveSettings {
         {"ETCD_URL", url_of_etcd(),
          "etcd URL to advertise to applications, such as https://dashboard.example.org:2379"},
     };
-    for (Setting& row : rows) row.since = protocol::kApplications;
-    return rows;
   }
 
   SettingTable election_rows() {

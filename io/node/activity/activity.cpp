@@ -134,7 +134,7 @@ std::vector<NodeId> Activity::others() const {
 }
 
 bool Activity::send(const NodeId& to, std::string_view bytes) {
-  if (!relay_ || gateway_.store().version() < protocol::kActivity) return false;
+  if (!relay_) return false;
   gateway_.meter().add(limits::kRequestWork + work_of_bytes(bytes.size()));
   // Replicas have no links to each other.
   const auto& replicas = gateway_.store().replicas().all();

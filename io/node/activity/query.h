@@ -24,7 +24,7 @@ enum class Topic : uint8_t {
   kRedisRedirect,     // a client redirects its invalidations to the target
   kRedisEndRedirect,  // and no longer does
   kRedisTargets,      // which of the targets still get them
-  kRedisCursor,       // the place of a cursor of SCAN; from protocol::kRedis74 on
+  kRedisCursor,       // the place of a cursor of SCAN
 };
 
 // CLIENT TRACKING with REDIRECT to a client at another node (io/services/redis/redirects.cpp).

@@ -129,7 +129,7 @@ void Dispatcher::run(Waiting&& waiting, api::Call&& call, Now now) {
   }
   call.cluster_version = gateway_.store().version();
   if (call.cluster_version < operation.since)
-    return take_step(id, std::move(waiting), api::upgrade_pending(), now);
+    return take_step(id, std::move(waiting), api::upgrade_pending(call.cluster_version), now);
   if (MUTANT(kFailKeyRequests) && operation.path.starts_with("/api/v1/state/"))
     return answer(waiting, http::Response{.status = 500, .headers = {}, .body = {}}, now);
   const Work work_before = gateway_.meter().done();

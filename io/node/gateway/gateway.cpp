@@ -12,7 +12,6 @@
 #include "io/base/limits.h"
 #include "io/contract/settings/live_settings.h"
 #include "io/node/limits.h"
-#include "io/node/version_one/refusals.h"
 
 namespace patronus {
 namespace {
@@ -98,7 +97,7 @@ void Gateway::submit_counted(Asker asker, ClientWrite&& write, const std::string
   Pending& pending = take_place(asker);
   WriteQueue::Claim& claim = pending.claim;
   claim.bytes = bytes + memory_of_steps(write.op);
-  claim.work = expected_work(write.op, bytes, store().version());
+  claim.work = expected_work(write.op, bytes);
   claim.account = application_of(user);
   if (claim.work == 0) claim.account += " reserve";
   forget_removed_limit(work_limits_, store(), claim.account);
@@ -192,9 +191,6 @@ Gateway::Pending& Gateway::take_place(Asker asker) {
 }
 
 void Gateway::ask(RequestId id, CoreRequest&& request, Now now, Duration patience) {
-  const auto* write = std::get_if<ClientWrite>(&request);
-  if (write != nullptr && version_one::has_binary_key(store(), write->op))
-    return answered(id, refused(Outcome::kTooOld), now);
   std::visit(
       [&](auto& concrete) {
         concrete.request = id;

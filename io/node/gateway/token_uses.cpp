@@ -37,7 +37,6 @@ bool TokenUses::may_propose(std::string name, int64_t wall_ms) {
 
 std::optional<BatchOp> TokenUses::take_write(const StateView& store, int64_t wall_ms) {
   std::erase_if(uses_, [&](const auto& use) { return store.api_token(use.first) == nullptr; });
-  if (store.version() < protocol::kNamespaces) return std::nullopt;
   BatchOp op{std::string(kTokenUseNamespace), {}, {}, std::nullopt};
   for (auto& [id, use] : uses_) {
     // A write may be lost or refused, for example because the quota is full.

@@ -5,7 +5,6 @@
 namespace patronus::api {
 
 std::string inviter_for(const StateView& store, const Caller& caller) {
-  if (store.version() < protocol::kWholeRemovals) return {};
   std::string_view id = caller.user;
   for (size_t left = store.registry().tokens().size(); left > 0 && store.api_token(id) != nullptr; --left)
     id = store.api_token(id)->created_by;

@@ -50,8 +50,7 @@ bool needs_no_password(const Remote& remote) {
 }
 
 std::optional<BatchOp> missing_no_password_token(const StateView& state, int64_t wall_ms) {
-  if (state.api_token(kNoPasswordToken) != nullptr || state.version() < protocol::kEtcdClients)
-    return std::nullopt;
+  if (state.api_token(kNoPasswordToken) != nullptr) return std::nullopt;
   ApiToken token;
   token.name = kNoPasswordToken;
   token.role = UserRole::kOperator;

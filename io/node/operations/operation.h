@@ -125,9 +125,11 @@ struct Operation {
   Programs programs = Programs::kByNamespace;
   bool in_etcd_namespace = false;  // it concerns that of the caller, and the path names none
   Freshness freshness = Freshness::kAny;
-  protocol::Version since = 0;  // while the cluster's version is lower, it is refused with upgrade_pending
-  bool writes = false;          // to the log; such requests count for the user's share of pending writes
-  bool is_exact = false;        // other spellings and methods lead to the next template that matches
+  // While the cluster's version is lower, it is refused with upgrade_pending. kOldest is only for what an
+  // operator needs to bring an old cluster up to date.
+  protocol::Version since = protocol::kPrevious;
+  bool writes = false;    // to the log; such requests count for the user's share of pending writes
+  bool is_exact = false;  // other spellings and methods lead to the next template that matches
   bool ignores_query = route.translate != nullptr;  // unknown parameters are not refused
   bool is_diagnostic = false;                       // also takes the credentials of identify_in_outage()
   bool has_head = true;                             // for GET

@@ -7,6 +7,7 @@
 #include <ctime>
 
 #include "core/base/limits.h"
+#include "io/contract/cluster/upgrade.h"
 
 namespace patronus::api {
 namespace {
@@ -48,7 +49,10 @@ std::string etag(Index revision) {
   return {text.data(), end};
 }
 
-Problem upgrade_pending() {
+Problem upgrade_pending(protocol::Version cluster) {
+  // This is temporary in a new cluster, and on a node that is catching up.
+  if (cluster < protocol::kPrevious)
+    return Problem::unavailable("upgrade_pending", contract::version_too_old(cluster));
   return Problem::conflict("upgrade_pending",
                            "not every node supports this feature yet; finish upgrading all nodes first");
 }

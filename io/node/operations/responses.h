@@ -23,7 +23,7 @@ template <typename Body>
 [[nodiscard]] std::string etag(Index revision);
 
 // For a request that needs a higher version than the cluster has.
-[[nodiscard]] Problem upgrade_pending();
+[[nodiscard]] Problem upgrade_pending(protocol::Version cluster = protocol::kPrevious);
 // The error response for failures that any write can have.
 [[nodiscard]] Problem write_problem(const WriteResult& result);
 

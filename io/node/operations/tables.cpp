@@ -20,28 +20,24 @@ Problem no_such(std::string_view what) {
   return Problem::not_found("not_found", "no such " + std::string(what));
 }
 
-Problem limit_problem(TableLimit limit, const TableLimits& most) {
-  const auto beyond = [](size_t present, size_t newest, const char* what) {
-    return Problem::insufficient_storage(
-        "limit_reached",
-        "a cluster can have at most " + std::to_string(present) + " " + what +
-            (present == newest ? ""
-                               : "; cluster version " + std::to_string(protocol::kSiteRouting) +
-                                     " raises the limit to " + std::to_string(newest)));
+Problem limit_problem(TableLimit limit) {
+  const auto beyond = [](size_t most, const char* what) {
+    return Problem::insufficient_storage("limit_reached",
+                                         "a cluster can have at most " + std::to_string(most) + " " + what);
   };
-  constexpr TableLimits kNewest;
+  constexpr TableLimits kMost;
   switch (limit) {
     case TableLimit::kSites:
-      return beyond(most.sites, kNewest.sites, "sites");
+      return beyond(kMost.sites, "sites");
     case TableLimit::kEndpoints:
-      return beyond(most.endpoints, kNewest.endpoints, "uplinks across all sites");
+      return beyond(kMost.endpoints, "uplinks across all sites");
     case TableLimit::kPolicies:
-      return beyond(most.policies, kNewest.policies, "policies");
+      return beyond(kMost.policies, "policies");
     case TableLimit::kPairs:
-      return beyond(most.pairs, kNewest.pairs, "pairs (one per policy and source site)");
+      return beyond(kMost.pairs, "pairs (one per policy and source site)");
     case TableLimit::kPaths:
       return beyond(
-          most.paths, kNewest.paths,
+          kMost.paths,
           "paths (one per combination of source and destination uplink for sites that share a policy)");
     case TableLimit::kUnnamed:
       break;
@@ -69,8 +65,7 @@ Problem table_problem(const std::string& what, const WriteResult& result) {
       return Problem::invalid("no_such_site",
                               "source_site and destination_site must be IDs of existing sites");
     case Outcome::kLimitReached:
-      // Only clusters with the newest limits name one.
-      return limit_problem(static_cast<TableLimit>(result.number), TableLimits{});
+      return limit_problem(static_cast<TableLimit>(result.number));
     default:
       return write_problem(result);
   }

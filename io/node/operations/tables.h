@@ -77,8 +77,8 @@ template <typename Service>
 
 // The error response for a failed write to a "site" or "policy".
 [[nodiscard]] Problem table_problem(const std::string& what, const WriteResult& result);
-// For a write that would exceed this limit of a cluster with these limits.
-[[nodiscard]] Problem limit_problem(TableLimit limit, const TableLimits& most);
+// For a write that would exceed this limit.
+[[nodiscard]] Problem limit_problem(TableLimit limit);
 // An object with its ETag.
 [[nodiscard]] http::Response object_response(int status, std::string body, Index mod_revision);
 

@@ -8,6 +8,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/limits.h"
 #include "io/base/limits.h"
+#include "io/base/version.h"
 #include "io/node/peers/limits.h"
 
 namespace patronus::peer {
@@ -62,7 +63,7 @@ void Session::queue_hello() {
     out.u64(self_.epoch);
     out.u32(static_cast<uint32_t>(self_.processes.size()));
     for (const uint64_t process : self_.processes) out.u64(process);
-    if (self_.protocol >= protocol::kReplicas) out.boolean(self_.is_replica);
+    out.boolean(self_.is_replica);
     // A later version adds its fields here. This one skips them.
   });
 }
@@ -152,9 +153,11 @@ void Session::on_hello(std::string_view payload) {
   }
   PeerIdentity peer;
   peer.protocol = in.u16();
-  if (peer.protocol < protocol::kOldest) {
-    fail("uses protocol version " + std::to_string(peer.protocol) + ", but this node requires " +
-         std::to_string(protocol::kOldest) + " or later; upgrade that node first");
+  if (peer.protocol < protocol::kPrevious) {
+    fail("supports only cluster version " + std::to_string(peer.protocol) +
+         ", but this node needs peers with version " + std::to_string(protocol::kPrevious) +
+         " or later. Either upgrade the whole cluster to release " + kPreviousRelease +
+         " first, or stop all nodes and start them all with this release");
     return;
   }
   peer.id = in.text(limits::kNodeIdBytesMax);
@@ -171,7 +174,7 @@ void Session::on_hello(std::string_view payload) {
     peer.former.push_back(decode<ClusterId>(in));
   peer.epoch = in.u64();
   for (size_t n = in.count(limits::kEpochProcessesMax, 8); n > 0; --n) peer.processes.push_back(in.u64());
-  if (peer.protocol >= protocol::kReplicas) peer.is_replica = in.boolean();
+  peer.is_replica = in.boolean();
   // Later versions may say more.
   const bool is_readable = peer.protocol > protocol::kNewest ? in.ok() : in.done();
   if (!is_readable || !is_node_id(peer.id) || !peer.incarnation) {
@@ -180,9 +183,6 @@ void Session::on_hello(std::string_view payload) {
     fail("expected node " + wanted + ", but this is node " + self_.id);
   } else if (!expected_.empty() && peer.id != expected_) {
     fail("is node " + peer.id + ", not the expected node " + expected_);
-  } else if (self_.is_replica && peer.protocol < protocol::kReplicas) {
-    // It would take this node for an empty one, and make it a voter.
-    fail("does not support read replicas; finish upgrading the voters first");
   } else if (peer.id == self_.id) {
     meet_namesake(peer);
   } else if (peer.cluster_id && self_.cluster_id && peer.cluster_id != self_.cluster_id) {
@@ -204,7 +204,6 @@ void Session::on_refusal(std::string_view payload) {
 
 void Session::refuse(Refusal why, std::string_view text) {
   output_.clear();
-  if (std::min(self_.protocol, peer_->protocol) < protocol::kRefusals) return;
   frame(FrameType::kRefusal, [&](std::string& bytes) {
     Writer out(bytes);
     out.u8(static_cast<uint8_t>(why));

@@ -65,7 +65,7 @@ class Session {
   bool said_goodbye() const { return said_goodbye_; }
 
   // The accepting end tells the other one why it closes the connection, instead of a hello that it hasn't
-  // sent yet. Nodes of earlier versions are told nothing.
+  // sent yet.
   void refuse(Refusal why, std::string_view text);
   // After a failure: why the other end has refused this node. failure() has its text.
   std::optional<Refusal> refusal() const { return refusal_; }

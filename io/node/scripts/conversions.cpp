@@ -122,7 +122,7 @@ class LuaToReply {
       write(depth);
     }
     lua_settop(lua_, below);
-    if (bytes_.size() > bytes_max_) stop_run(lua_, running(lua_).calls->too_large());
+    if (bytes_.size() > bytes_max_) stop_run(lua_, kTooLarge);
   }
 
  private:

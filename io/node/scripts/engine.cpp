@@ -52,7 +52,6 @@ void Engine::serve() {
 
 bool Engine::run(const Job& job) {
   if (job.forgets) loaded_.clear();
-  if (std::exchange(version_, job.version) != job.version) callers_.clear();
   KnownKeys known(job);
   for (const JobUnit& unit : job.units) {
     std::optional<Done> done = run_unit(job, unit, known);
@@ -107,7 +106,7 @@ void Engine::run_commands(Task& task) {
     } else {
       evaluate(task, words, command->name);
     }
-    if (task.reply.size() > task.calls.room()) throw Stop{task.calls.too_large()};
+    if (task.reply.size() > limits::kRedisRequestBytesMax) throw Stop{kTooLarge};
     if (!task.unit.is_transaction) break;
   }
 }
@@ -197,7 +196,7 @@ Interpreter& Engine::interpreter(const Job& job) {
     callers_.splice(callers_.begin(), callers_, found);
   } else {
     const uint64_t seed = hash64(job.caller, static_cast<uint64_t>(job.now.wall_ms));
-    callers_.push_front({job.caller, std::make_unique<Interpreter>(seed, job.version)});
+    callers_.push_front({job.caller, std::make_unique<Interpreter>(seed)});
   }
   return *callers_.front().interpreter;
 }

@@ -66,10 +66,10 @@ class Engine {
   void drop_old_interpreters();
 
   Channel& channel_;
-  std::list<Caller> callers_;      // the latest first
-  std::set<std::string> loaded_;   // digests that were seen to exist, with their applications and callers
-  protocol::Version version_ = 0;  // of the cluster, for which the interpreters were made
-  int64_t defers_from_ms_ = 0;     // a lease time
+  std::list<Caller> callers_;     // the latest first
+  std::set<std::string> loaded_;  // digests that were seen to exist, with their applications and callers
+
+  int64_t defers_from_ms_ = 0;  // a lease time
 };
 
 }  // namespace patronus::scripts

@@ -97,12 +97,11 @@ void Interpreter::protect(Work work) {
   if (status != 0) throw Stop{"ERR the interpreter of scripts has failed, so nothing was done"};
 }
 
-Interpreter::Interpreter(uint64_t seed, protocol::Version version)
-    : lua_(lua_newstate(allocate_for_lua, &running_), lua_close) {
+Interpreter::Interpreter(uint64_t seed) : lua_(lua_newstate(allocate_for_lua, &running_), lua_close) {
   if (!lua_) throw Stop{kTooMuchMemory};
   running_.random = seed;
   protect([&](lua_State* lua) {
-    open_sandbox(lua, version);
+    open_sandbox(lua);
     view_ = luaL_ref(lua, LUA_REGISTRYINDEX);
     lua_pushvalue(lua, LUA_GLOBALSINDEX);
     globals_ = luaL_ref(lua, LUA_REGISTRYINDEX);
@@ -197,7 +196,7 @@ void Interpreter::run(const Invocation& invocation, Transcript& calls, std::stri
     const bool has_failed = lua_pcall(lua, 0, 1, -2) != 0;
     pass_stop_on(lua);
     has_failed ? out.error(error_on_top(lua, invocation.digest))
-               : pop_reply(lua, reply, invocation.protocol, calls.room());
+               : pop_reply(lua, reply, invocation.protocol, limits::kRedisRequestBytesMax);
   });
 }
 

@@ -7,8 +7,6 @@
 #include <lua.hpp>
 #include <string_view>
 
-#include "core/base/protocol.h"
-
 namespace patronus::scripts {
 
 class Transcript;
@@ -98,7 +96,7 @@ inline int push_field(lua_State* lua, const char* name) {
 }
 
 // Each sets the global variable of its name.
-void open_redis(lua_State* lua, protocol::Version version);
+void open_redis(lua_State* lua);
 void open_cmsgpack(lua_State* lua);
 void open_struct(lua_State* lua);
 

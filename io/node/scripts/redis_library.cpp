@@ -3,7 +3,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/protocol.h"
 #include "core/state/redis/commands.h"
 #include "core/state/redis/deliveries.h"
 #include "core/state/redis/text.h"
@@ -49,26 +48,6 @@ std::string_view read_words(lua_State* lua, std::vector<std::string_view>& words
   return {};
 }
 
-bool has_block_option(redis::Words words) {
-  for (size_t i = 1; i < words.size() && !redis::is_word(words[i], "streams"); i += 2) {
-    if (redis::is_word(words[i], "block")) return true;
-  }
-  return false;
-}
-
-// As in Redis 7.0. Later releases run a blocking command as in a transaction, where it doesn't wait.
-std::string_view check_blocking(redis::Words words, const redis::CommandInfo& command) {
-  if (command.name == "xreadgroup") {
-    if (redis::GroupRead::of(words).timeout_ms)
-      return "ERR xreadgroup command is not allowed with BLOCK option from scripts";
-  } else if (command.has(redis::kBlocks | redis::kWrites) && !command.name.ends_with("mpop")) {
-    return kNotAllowed;  // Redis lets BLMPOP and BZMPOP through, which then don't wait
-  }
-  if (command.name == "xread" && has_block_option(words))
-    return "ERR xread command is not allowed with BLOCK option from scripts";
-  return {};
-}
-
 // Empty if the script may run the command.
 std::string_view refusal(redis::Words words, const redis::CommandInfo* command, const Running& run) {
   if (command == nullptr || command->is_internal()) {
@@ -79,9 +58,6 @@ std::string_view refusal(redis::Words words, const redis::CommandInfo* command, 
   }
   if (!command->takes(words.size())) return "ERR Wrong number of args calling Redis command from script";
   if (command->has(redis::kNotInScripts)) return kNotAllowed;
-  if (run.calls->version() < protocol::kRedis74) {
-    if (const std::string_view error = check_blocking(words, *command); !error.empty()) return error;
-  }
   if (run.is_read_only && command->has(redis::kWrites))
     return "ERR Write commands are not allowed from read-only scripts.";
   return {};
@@ -94,15 +70,14 @@ bool run_command(lua_State* lua, bool expects_errors) {
   std::vector<std::string_view> words;
   std::string_view error = read_words(lua, words);
   const redis::CommandInfo* command = error.empty() ? redis::find_command(words) : nullptr;
-  if (command != nullptr && command->since > redis::version_of_reads(run.calls->version())) command = nullptr;
+  if (command != nullptr && command->since > run.calls->version()) command = nullptr;
   if (error.empty()) error = refusal(words, command, run);
   if (!error.empty()) {
     push_error(lua, error);
     return false;
   }
   // Each step of a scan is a round trip to the leader. A COUNT of the script comes later, and replaces this.
-  if (command->name == "scan" && run.calls->version() >= protocol::kScriptTimes)
-    words.insert(words.begin() + 2, {"count", kScannedByDefault});
+  if (command->name == "scan") words.insert(words.begin() + 2, {"count", kScannedByDefault});
   const bool is_unread = !expects_errors && command->has(redis::kWrites) && run.unread->has_present_call(lua);
   std::string_view reply;
   try {
@@ -189,7 +164,7 @@ int redis_replicate_commands(lua_State* lua) {
 
 }  // namespace
 
-void open_redis(lua_State* lua, protocol::Version version) {
+void open_redis(lua_State* lua) {
   static constexpr luaL_Reg kFunctions[] = {{"call", redis_call},
                                             {"pcall", redis_pcall},
                                             {"sha1hex", redis_sha1hex},
@@ -208,10 +183,9 @@ void open_redis(lua_State* lua, protocol::Version version) {
     lua_pushinteger(lua, number);
     lua_setfield(lua, -2, name);
   }
-  const bool is_74 = version >= protocol::kRedis74;
-  lua_pushinteger(lua, is_74 ? 0x070400 : 0x07000f);
+  lua_pushinteger(lua, 0x070400);
   lua_setfield(lua, -2, "REDIS_VERSION_NUM");
-  push_text(lua, is_74 ? "7.4.0" : "7.0.15");
+  push_text(lua, "7.4.0");
   lua_setfield(lua, -2, "REDIS_VERSION");
   lua_pop(lua, 1);
 }

@@ -167,7 +167,7 @@ constexpr StandIn kStandIns[] = {{"_G", "dofile", nullptr},
                                  {"math", "random", draw_random},
                                  {"math", "randomseed", seed_random}};
 
-void open_libraries(lua_State* lua, protocol::Version version) {
+void open_libraries(lua_State* lua) {
   for (const lua_CFunction open : {luaopen_base, luaopen_table, luaopen_string, luaopen_math, luaopen_bit}) {
     lua_pushcfunction(lua, open);
     lua_call(lua, 0, 0);
@@ -175,7 +175,7 @@ void open_libraries(lua_State* lua, protocol::Version version) {
   lua_pushcfunction(lua, luaopen_cjson);
   lua_call(lua, 0, 1);
   lua_setglobal(lua, "cjson");
-  open_redis(lua, version);
+  open_redis(lua);
   open_cmsgpack(lua);
   open_struct(lua);
   for (const StandIn& one : kStandIns) {
@@ -193,8 +193,8 @@ void open_libraries(lua_State* lua, protocol::Version version) {
 
 }  // namespace
 
-void open_sandbox(lua_State* lua, protocol::Version version) {
-  open_libraries(lua, version);
+void open_sandbox(lua_State* lua) {
+  open_libraries(lua);
   lua_pushboolean(lua, 0);
   const int shown = lua_gettop(lua);
   lua_newtable(lua);
@@ -206,13 +206,11 @@ void open_sandbox(lua_State* lua, protocol::Version version) {
     make_view(lua, shown);
     lua_setglobal(lua, name);
   }
-  if (version >= protocol::kRedis74) {
-    lua_createtable(lua, 0, 1);
-    lua_pushcfunction(lua, read_cpu_time);
-    lua_setfield(lua, -2, "clock");
-    make_view(lua, shown);
-    lua_setglobal(lua, "os");
-  }
+  lua_createtable(lua, 0, 1);
+  lua_pushcfunction(lua, read_cpu_time);
+  lua_setfield(lua, -2, "clock");
+  make_view(lua, shown);
+  lua_setglobal(lua, "os");
   // The metatable of strings leads to the library `string`.
   push_text(lua, "");
   lua_getmetatable(lua, -1);

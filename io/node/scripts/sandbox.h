@@ -9,7 +9,7 @@ namespace patronus::scripts {
 
 // Fills the interpreter's global table, and pushes an empty one through which scripts read it. `version` is
 // the cluster's.
-void open_sandbox(lua_State* lua, protocol::Version version);
+void open_sandbox(lua_State* lua);
 // Pushes a function, or an error and returns false. Bytecode is refused, since Lua doesn't check it.
 [[nodiscard]] bool load_source(lua_State* lua, std::string_view text, const char* name);
 

@@ -78,19 +78,19 @@ void Transcript::use_database(int64_t number) {
 
 Done Transcript::finish(std::string&& reply) {
   if (!unread_.empty()) ask_leader();
-  if (reply.size() > room()) throw Stop{too_large()};
+  if (reply.size() > limits::kRedisRequestBytesMax) throw Stop{kTooLarge};
   return {std::move(untold_), hash_, std::move(reply)};
 }
 
 void Transcript::note(redis::Words words) {
   // Many words may be one large string of Lua, so they are measured before they are copied.
-  const size_t left = calls_bytes_max(job_.version) - bytes_;
+  const size_t left = limits::kRedisRequestBytesMax - bytes_;
   size_t size = 0;
   for (const std::string_view word : words) size += word.size();
-  if (size > left) throw Stop{too_large()};
+  if (size > left) throw Stop{kTooLarge};
   const size_t start = untold_.size();
   redis::pack(untold_, words);
-  if (untold_.size() - start > left) throw Stop{too_large()};
+  if (untold_.size() - start > left) throw Stop{kTooLarge};
   bytes_ += untold_.size() - start;
   ++untold_calls_;
 }

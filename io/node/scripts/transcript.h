@@ -42,10 +42,6 @@ class Transcript {
 
   [[nodiscard]] protocol::Version version() const { return job_.version; }  // of the cluster
 
-  // How large the reply for the client may be.
-  [[nodiscard]] size_t room() const { return reply_bytes_max(job_.version, bytes_); }
-  // The error for calls or a reply that are larger than they may be.
-  [[nodiscard]] std::string_view too_large() const { return scripts::too_large(job_.version); }
   // The leader has gone, or has sent something else than an answer.
   [[nodiscard]] bool is_cut() const { return is_cut_; }
   // A deferred call has not succeeded. The unit must run again, without deferring any.

@@ -301,6 +301,8 @@ void Driver::submit(WriteOp&& op, Duration patience) {
 }
 
 void Driver::write_own(WriteOp&& op) {
+  // Until the cluster serves clients, only logins need a duty's writes.
+  if (node_.store().version() < protocol::kPrevious && !std::holds_alternative<AccountOp>(op)) return;
   step(ClientWrite{RequestId{}, std::move(op), std::nullopt, now_.mono + limits::kExpiryRetry, std::nullopt});
 }
 

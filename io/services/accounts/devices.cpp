@@ -65,7 +65,6 @@ ClientWrite write_of_device(const std::string& code, const DeviceLogin& login, I
 Step begin_device_login(AccountService& node, Call& call, Now now) {
   if (auto problem = no_body(call.request)) return std::move(*problem);
   if (auto problem = refuse_login(node, call.request)) return std::move(*problem);
-  if (node.state.version() < protocol::kCompanyLogin) return upgrade_pending();
   if (node.state.kv().count(kDeviceCodes) >= limits::kDeviceCodesMax)
     return Problem::unavailable("busy", "too many logins are awaiting confirmation");
   const std::string secret = auth::new_id(node.crypto);
@@ -148,6 +147,7 @@ const Operation kDeviceOperations[] = {
      .id = "beginDeviceLogin",
      .summary = "Start a device login for a user to confirm in a browser",
      .freshness = Freshness::kCaughtUp,
+     .since = protocol::kOldest,
      .writes = true,
      .results = {{201, "Started."}},
      .errors = {403, 409},
@@ -159,6 +159,7 @@ const Operation kDeviceOperations[] = {
      .need = Need::kMember,
      .programs = Programs::kNone,
      .freshness = Freshness::kCaughtUp,
+     .since = protocol::kOldest,
      .results = {{200, "The client requesting the login."}},
      .errors = {404, 409, 429},
      .handler = look_at_device<false>},
@@ -169,6 +170,7 @@ const Operation kDeviceOperations[] = {
      .need = Need::kMember,
      .programs = Programs::kNone,
      .freshness = Freshness::kCaughtUp,
+     .since = protocol::kOldest,
      .writes = true,
      .results = {{200, "The client requesting the login."}},
      .errors = {404, 409},
@@ -178,6 +180,7 @@ const Operation kDeviceOperations[] = {
      .summary = "Exchange a confirmed device code for a session (single use)",
      .description = "The new session can't outlive the maximum lifetime of the confirming session.",
      .freshness = Freshness::kCaughtUp,
+     .since = protocol::kOldest,
      .writes = true,
      .results = {{200, "Same as the login response.", {{"Set-Cookie"}}},
                  {204, "Not confirmed yet; poll again in one second."}},

@@ -126,7 +126,6 @@ Step replace_group(AccountService& node, Call& call, Now) {
   const StateView& store = node.state;
   const std::string& name = call.request.path_param("name");
   if (const auto fault = group_name_fault(name)) return Problem::invalid("invalid_group", *fault);
-  if (store.version() < protocol::kNamespaces) return upgrade_pending();
   contract::GroupChange body;
   Group group;
   const auto check = [&](json::Fields& in) {
@@ -168,7 +167,6 @@ const Operation kGroupOperations[] = {
      .summary = "Create a group",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .since = protocol::kNamespaces,
      .writes = true,
      .headers = {kIdempotencyKey},
      .body = {.schema = object<contract::NewGroup>(), .is_large = true},

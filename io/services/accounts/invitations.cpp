@@ -22,7 +22,6 @@ namespace {
 // Idempotency-Key, since the log must not have the token.
 Step issue_invitation(AccountService& node, const Call& call, const std::string& user_id, int64_t seconds,
                       Now now, const auto& op_with) {
-  if (node.state.version() < protocol::kInvitations) return upgrade_pending();
   const int64_t expires_ms = node.cluster_stamp(now).wall_ms + seconds * 1000;
   auth::Invitation made =
       auth::make_invitation(user_id, expires_ms, node.crypto, inviter_for(node.state, *call.caller));

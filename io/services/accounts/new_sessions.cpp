@@ -58,7 +58,6 @@ std::optional<Problem> refuse_login(AccountService& node, const http::Request& r
 
 std::optional<Problem> refuse_old_login(const AccountService& node, const Caller& caller, Now now) {
   const StateView& store = node.state;
-  if (store.version() < protocol::kCompanyLogin) return upgrade_pending();
   if (caller.is_program()) return std::nullopt;
   const int64_t age_ms =
       node.cluster_stamp(now).wall_ms - store.accounts().session_view(caller.session)->created_wall_ms;

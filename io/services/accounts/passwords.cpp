@@ -173,6 +173,7 @@ const Operation kPasswordOperations[] = {
      .description =
          "Requires Authorization: Setup TOKEN. Nodes print the token until the first user is created.",
      .freshness = Freshness::kCaughtUp,
+     .since = protocol::kOldest,
      .writes = true,
      .results = {{201, "Created."}},
      .errors = {401, 409},
@@ -185,6 +186,7 @@ const Operation kPasswordOperations[] = {
                     "only returns the user. Otherwise it also requires the user's current mod_revision, "
                     "removes the user's second factors and revokes all of their sessions.",
      .freshness = Freshness::kCaughtUp,
+     .since = protocol::kOldest,
      .writes = true,
      .results = {{200, "The user."}},
      .errors = {401, 404, 409, 412},

@@ -92,10 +92,10 @@ Problem ask_for_factor(const Factors& factors) {
 Step get_login_methods(AccountService& node, Call&, Now) {
   const std::string& url = node.logins.settings().public_url;
   const std::optional<ProviderSetup> setup = provider_setup(node.state);
-  const bool has_passkeys = auth::relying_party(url) && node.state.version() >= protocol::kCompanyLogin;
+
   return respond_with(
       contract::LoginMethods{.public_url = url,
-                             .passkeys = has_passkeys,
+                             .passkeys = auth::relying_party(url).has_value(),
                              .provider = setup && !url.empty() ? setup->settings.shown_name() : ""});
 }
 
@@ -126,12 +126,14 @@ const Operation kProofOperations[] = {
      .id = "loginMethods",
      .summary = "List the available login methods other than passwords",
      .freshness = Freshness::kOwn,
+     .since = protocol::kOldest,
      .results = {{200, "The login methods."}},
      .handler = get_login_methods},
     {.route = contract::kBeginPasskeyLogin,
      .id = "passkeyChallenge",
      .summary = "Create a single-use challenge for a passkey login",
      .freshness = Freshness::kCaughtUp,
+     .since = protocol::kOldest,
      .results = {{200, "The options for navigator.credentials.get()."}},
      .errors = {409},
      .handler = make_passkey_challenge},
@@ -139,6 +141,7 @@ const Operation kProofOperations[] = {
      .id = "passkeyLogin",
      .summary = "Log in with a passkey, without a password",
      .freshness = Freshness::kCaughtUp,
+     .since = protocol::kOldest,
      .writes = true,
      .results = {{200, "Same as the login response.", {{"Set-Cookie"}}}},
      .errors = {401, 403},

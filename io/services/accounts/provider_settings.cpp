@@ -117,8 +117,6 @@ Step change_provider(AccountService& node, Call& call, Now) {
   const auto read = [&](json::Fields& in) { read_provider_change(node, in, setup, names); };
   constexpr BodyLimits kMost{limits::kProviderSettingsBytesMax / 2, 8 * limits::kProviderListMax};
   if (contract::Nothing none; auto problem = read_into(none, call, read, kMost)) return std::move(*problem);
-  if (setup.settings.email_claim != "email" && node.state.version() < protocol::kEmailClaims)
-    return upgrade_pending();
   const BatchOp op = provider_batch(setup, std::move(names));
   if (op.then.front().value.size() > limits::kProviderSettingsBytesMax)
     return Problem::too_large("body_too_large",
@@ -147,7 +145,6 @@ const Operation kProviderSettingsOperations[] = {
          "Set or update the provider settings; omitted fields are unchanged, and null restores the default",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .since = protocol::kCompanyLogin,
      .writes = true,
      .body = {.schema = object<contract::SsoChange>(), .is_large = true},
      .results = {{200, "The settings.", {kEtag}}},

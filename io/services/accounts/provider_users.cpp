@@ -124,8 +124,10 @@ Step enter_by_provider(AccountService& node, const Visitor& visitor, const Provi
                        email_to_store(accounts, person.email),
                        person.name,
                        role_to_set(settings, person, user)};
-  op.is_email_doubtful = person.is_email_doubtful && node.state.version() >= protocol::kUsernames;
-  arrival.has_factor = person.has_factor && node.state.version() >= protocol::kLoginConditions;
+  // An administrator must be able to log in to a cluster whose version can't store these yet.
+  const bool is_current = node.state.version() >= protocol::kPrevious;
+  op.is_email_doubtful = person.is_email_doubtful && is_current;
+  arrival.has_factor = person.has_factor && is_current;
   if (user != nullptr) arrival.user_id = user->id;
   if (user != nullptr && user->login.provider == op.account && user->email == op.email &&
       user->name == op.name && op.role.value_or(user->role) == user->role) {

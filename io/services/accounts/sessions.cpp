@@ -69,6 +69,7 @@ const Operation kSessionOperations[] = {
      .summary = "Get the caller's identity",
      .need = Need::kMember,
      .programs = Programs::kAll,
+     .since = protocol::kOldest,
      .precedes_factor = true,
      .results = {{200, "The user and session, or the API token."}},
      .handler = get_me},

@@ -103,13 +103,7 @@ Step create_token(AccountService& node, Call& call, Now now) {
                                                     " API tokens has been reached; revoke unused tokens");
   }
   const UserRole role = *role_of(wanted.role);
-  // A node of version 1 would store such a token, but could not decode it.
-  if (role == UserRole::kMember || !wanted.redis_namespace.empty() || !wanted.etcd_namespace.empty()) {
-    if (node.state.version() < protocol::kNamespaces) return upgrade_pending();
-  }
-  const bool knows_hosts = node.state.version() >= protocol::kTokenHosts;
-  if (wanted.hosts && !knows_hosts) return upgrade_pending();
-  if (role == UserRole::kMember && knows_hosts && !wanted.hosts) wanted.hosts.emplace();
+  if (role == UserRole::kMember && !wanted.hosts) wanted.hosts.emplace();
   const ApiToken token{std::move(wanted.name),
                        role,
                        std::move(wanted.namespaces),

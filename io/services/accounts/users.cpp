@@ -102,7 +102,6 @@ Step delete_user(AccountService& node, Call& call, Now) {
     if (auto last = refuse_unseen_last_admin(node.state, *user)) return std::move(*last);
   }
   const bool revokes_tokens = TRY(flag(call.request, "revoke_tokens"));
-  if (revokes_tokens && call.cluster_version < protocol::kWholeRemovals) return upgrade_pending();
   return by.write(DeleteUserOp{id, expected, revokes_tokens}, UserRole::kAdmin, empty_result);
 }
 

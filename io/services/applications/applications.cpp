@@ -217,8 +217,6 @@ Step add_application(View& node, Call& call, Now now) {
   if (auto problem =
           check_namespaces(node.state, name, application, given.take_over ? Claim::kInUse : Claim::kUnused))
     return *problem;
-  if (has_later_features(application.hosts) && call.cluster_version < protocol::kLoginConditions)
-    return upgrade_pending();
   contract::ApplicationToken shown{.name = name, .warnings = exposures_of(node.state, name, application)};
   NamedToken token = issue_token(node, *call.caller, application, first_token(name), shown, now);
   ApplicationOp op = PutApplicationOp{name, std::move(application), Index{}, std::move(token)};
@@ -255,8 +253,6 @@ Step set_application(View& node, Call& call, Now) {
   };
   if (auto problem = read_into(body, call, check, kApplicationBody)) return *problem;
   if (auto problem = check_namespaces(node.state, name, application, Claim::kUnused)) return *problem;
-  if (has_later_features(application.hosts) && call.cluster_version < protocol::kLoginConditions)
-    return upgrade_pending();
   return write_application(node, call, application, expected.value_or(present));
 }
 
@@ -364,7 +360,6 @@ const Operation kApplicationObjectOperations[] = {
      .summary = "Create an application and its token",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .since = protocol::kApplications,
      .writes = true,
      .body = {.schema = object<contract::NewApplication>(), .is_large = true},
      .results = {{201, "The application's token. The secret is shown only once."}},
@@ -385,7 +380,6 @@ const Operation kApplicationObjectOperations[] = {
          "Replace an application's settings; omitted fields revert to their defaults, except redis and etcd",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .since = protocol::kApplications,
      .writes = true,
      .headers = {kIfMatch, kIdempotencyKey},
      .body = {.schema = object<contract::Replacement<contract::Application>>(), .is_large = true},
@@ -398,7 +392,6 @@ const Operation kApplicationObjectOperations[] = {
                 "namespaces",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .since = protocol::kApplications,
      .writes = true,
      .headers = {kIfMatch, kIdempotencyKey},
      .results = {{200, "Deleted."}},
@@ -412,7 +405,6 @@ const Operation kApplicationObjectOperations[] = {
                     "remain valid during the overlap. The application's expired tokens are deleted.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .since = protocol::kApplications,
      .writes = true,
      .body = {.schema = object<contract::Rotation>(), .is_optional = true},
      .results = {{201, "The new token. Its secret is shown only once."}},
@@ -425,7 +417,6 @@ const Operation kApplicationObjectOperations[] = {
          "Tokens, keys and namespace settings are preserved. Namespaces without settings become private.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .since = protocol::kApplications,
      .writes = true,
      .results = {{200, "The application, even if it was already adopted.", {kEtag}}},
      .errors = {404, 409, 412, 422},

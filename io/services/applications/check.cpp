@@ -131,8 +131,7 @@ bool takes_personal_tokens(const View& node, const http::Request& request, const
   const std::string* agent = request.header("user-agent");
   const bool is_browser =
       request.header("sec-fetch-site") != nullptr || (agent != nullptr && agent->starts_with("Mozilla/"));
-  return !is_browser && node.state.version() >= protocol::kPersonalTokens &&
-         node.state.registry().login_host(host) != nullptr;
+  return !is_browser && node.state.registry().login_host(host) != nullptr;
 }
 
 // Only a browser that opens a page gets the cookie with which a login begins. That tells load balancers when
@@ -213,8 +212,7 @@ RequestFacts facts_of(const http::Request& request) {
 // The record of a user's use that is due; nullopt if the state has a recent one.
 std::optional<UseApplicationOp> due_use(View& node, const Caller& caller, const Visit& visit, Now now) {
   const std::string application(node.state.registry().application_at(visit.host));
-  if (caller.is_program() || application.empty() || node.state.version() < protocol::kPersonalTokens)
-    return std::nullopt;
+  if (caller.is_program() || application.empty()) return std::nullopt;
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
   const auto is_old = [&](int64_t ms) {
     return std::abs(now_ms - ms) >= in_ms(limits::kApplicationUsePrecision);

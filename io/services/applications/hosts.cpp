@@ -158,15 +158,6 @@ std::vector<LoginHost> check_hosts(json::Fields& in, const View& node, const std
   return hosts;
 }
 
-bool has_later_features(const std::vector<LoginHost>& hosts) {
-  return std::ranges::any_of(hosts, [](const LoginHost& host) {
-    return std::ranges::any_of(host.rules,
-                               [](const LoginRule& rule) { return rule.conditions != LoginConditions{}; }) ||
-           std::ranges::any_of(host.upstreams,
-                               [](const std::string& one) { return one.find("://") != std::string::npos; });
-  });
-}
-
 contract::LoginRule rule_body(const LoginRule& rule) {
   contract::LoginRule body{rule.path, rule.is_public, std::string(role_text(rule.role)), rule.groups};
   if (rule.conditions == LoginConditions{}) return body;

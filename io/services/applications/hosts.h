@@ -15,9 +15,6 @@ namespace patronus::api {
 [[nodiscard]] std::vector<LoginHost> check_hosts(json::Fields& in, const View& node, const std::string& name,
                                                  const std::vector<contract::LoginHost>& given);
 
-// Whether they need protocol::kLoginConditions.
-[[nodiscard]] bool has_later_features(const std::vector<LoginHost>& hosts);
-
 [[nodiscard]] contract::LoginRule rule_body(const LoginRule& rule);
 [[nodiscard]] std::vector<contract::LoginHost> hosts_body(const std::vector<LoginHost>& hosts);
 

@@ -95,7 +95,6 @@ Step use_code(const View& node, const std::string& code, const std::string& requ
 // The browser gets its cookie only after the audit log has the login.
 Step record_login(const View& node, const Call& call, const std::string& user, const std::string& host,
                   const http::Response& response) {
-  if (node.state.version() < protocol::kPersonalTokens) return response;
   ClientWrite write;
   write.op = AccountOp{UseApplicationOp{
       user, std::string(node.state.registry().application_at(host)), host,

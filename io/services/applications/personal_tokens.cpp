@@ -141,7 +141,6 @@ const Operation kPersonalTokenOperations[] = {
      .need = Need::kMember,
      .programs = Programs::kNone,
      .freshness = Freshness::kCaughtUp,
-     .since = protocol::kPersonalTokens,
      .writes = true,
      .results = {{201, "The token. Its secret is shown only once."}},
      .errors = {409},

@@ -41,8 +41,7 @@ void follow_archive(BackupService& node, ArchivedThrough& told, DutyHost& host, 
        .secret = node.crypto.record().active,
        .now = now.mono,
        .cluster_time = core.cluster_stamp(now),
-       .is_alone = log.configuration().members.size() == 1,
-       .version = store.version()});
+       .is_alone = log.configuration().members.size() == 1});
   for (BatchOp& write : archiver.take_writes()) host.write_own(std::move(write));
   const ArchivedThrough through{archiver.needs_log_after(log), archiver.stored_needs(log)};
   const bool waits_anew = !through.needed.empty() && through.needed != told.needed;

@@ -37,7 +37,7 @@ Problem not_in_snapshot(const std::string& what) {
 
 }  // namespace
 
-Checked<RestoreSelection> selection_of(const contract::RestoreRequest& request, const StateView& store) {
+Checked<RestoreSelection> selection_of(const contract::RestoreRequest& request) {
   const auto invalid = [](std::string why) { return Problem::invalid("bad_selection", std::move(why)); };
   if (request.namespaces && request.app) return invalid("specify either namespaces or app, not both");
   if (request.namespaces && request.namespaces->empty())
@@ -49,12 +49,7 @@ Checked<RestoreSelection> selection_of(const contract::RestoreRequest& request, 
   for (const std::string& ns : request.namespaces.value_or(std::vector<std::string>{}))
     selection.push_back({ns, request.as.value_or(ns)});
   if (auto fault = selection_fault(selection)) return invalid(std::move(*fault));
-  if (selection.empty() || store.version() >= protocol::kPartialRestores) return selection;
-  return Problem::conflict("upgrade_pending", "restoring individual namespaces requires cluster version " +
-                                                  std::to_string(protocol::kPartialRestores) +
-                                                  ", but this cluster is at version " +
-                                                  std::to_string(store.version()) +
-                                                  "; finish upgrading all nodes first");
+  return selection;
 }
 
 Checked<RestoreSelection> selection_in(const contract::RestoreRequest& request,

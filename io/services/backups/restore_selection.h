@@ -14,7 +14,7 @@
 namespace patronus::api {
 
 // Empty if the request is for everything. Of an application it has only the first namespace.
-Checked<RestoreSelection> selection_of(const contract::RestoreRequest& request, const StateView& store);
+Checked<RestoreSelection> selection_of(const contract::RestoreRequest& request);
 // The namespaces that the application had in the snapshot. If their keys `are_counted`, it leaves out the
 // empty ones that another application has now, and refuses the others.
 Checked<RestoreSelection> selection_in(const contract::RestoreRequest& request,

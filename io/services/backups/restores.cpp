@@ -70,7 +70,7 @@ std::optional<Problem> RestoreHandler::begin(const Call& call, Now now) {
   if (auto wrong = read_into(wish, call, nullptr, {limits::kOperatorBodyBytesMax})) return wrong;
   if (!is_snapshot_id(wish.id)) return Problem::invalid("bad_snapshot", "id is not a valid snapshot name");
   if (auto wrong = obstacle(now)) return wrong;
-  RestoreSelection selection = TRY(selection_of(wish, node_.store()));
+  RestoreSelection selection = TRY(selection_of(wish));
   asked_ = Asked{call.id, call.origin, *call.caller, std::move(wish)};
   target_ = {node_.store().version(),
              std::make_shared<const std::vector<LeaseId>>(node_.store().leases().all()),
@@ -234,7 +234,7 @@ http::Response RestoreHandler::dry_run(const SnapshotContent& content, Now now) 
       .sites_now = node_.store().tables().sites().size(),
       .policies_now = node_.store().tables().policies().size(),
       .replaces_tables = true,
-      .restores_settings = target_.version >= protocol::kRestoredSettings,
+      .restores_settings = true,
       // The caller's own session is kept.
       .sessions_end = asked_->wish.keep_sessions || sessions == 0 ? 0 : sessions - 1};
   put_left_out(plan, content.left_out);
@@ -254,9 +254,8 @@ void RestoreHandler::start(const SnapshotContent& content, Now now) {
   const BeginRestoreOp begun{id,           content.snapshot.index, content.snapshot.hash, content.cluster,
                              content.rows, target_.selection};
   const bool is_whole = target_.selection.empty();
-  const FinishRestoreOp finish{
-      id, content.rows, content.rows_hash, is_whole && !asked_->wish.keep_sessions,
-      is_whole && target_.version >= protocol::kOwnQuotaRestores ? content.quota : 0};
+  const FinishRestoreOp finish{id, content.rows, content.rows_hash, is_whole && !asked_->wish.keep_sessions,
+                               is_whole ? content.quota : 0};
   run_.emplace(begun, finish, now.mono);
   reading_begun_ = false;
   const std::string rest = is_whole ? ", " + std::to_string(content.sites) + " sites and " +

@@ -36,7 +36,6 @@ struct ArchivedNode {
   Instant now;
   Stamp cluster_time;
   bool is_alone = false;  // it is the only voter
-  protocol::Version version = protocol::kNewest;
 };
 
 class TargetArchiver {

@@ -62,7 +62,7 @@ std::optional<archive::Task> TargetArchiver::next_upkeep(const ArchivedNode& nod
     bulk_ = Bulk::kPrune;
     return archive::Prune{node.cluster_time, watch_.retention(), pace_.part_bytes};
   }
-  if (node.now >= next_merge_ && node.version >= protocol::kMergedSegments) {
+  if (node.now >= next_merge_) {
     bulk_ = Bulk::kMerge;
     return archive::Merge{node.cluster_time, merge_folder_, pace_.merging};
   }

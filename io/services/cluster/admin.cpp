@@ -211,6 +211,7 @@ const Operation kAdminOperations[] = {
      .summary = "Get this node's recovery information for a cluster that may have lost quorum",
      .description = "Requires Authorization: Recovery TOKEN, which `patronusctl node recover` derives from "
                     "the cluster secret, because users can't be authenticated without a quorum.",
+     .since = protocol::kOldest,
      .results = {{200, "The recovery information."}},
      .errors = {401, 409},
      .handler = recover},
@@ -220,6 +221,7 @@ const Operation kAdminOperations[] = {
      .description =
          "All other nodes are abandoned. Requires a recovery token, as for the GET request. Returns 409 if a "
          "leader was seen recently, or if the node's data no longer matches the request body.",
+     .since = protocol::kOldest,
      .results = {{202, "The node restarts as the new cluster."}},
      .errors = {401, 409},
      .handler = recover},

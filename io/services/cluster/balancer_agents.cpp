@@ -281,7 +281,6 @@ const Operation kAgentOperations[] = {
      .description = "HTTPS only. Requires Authorization: Join SECRET, or Renewal TOKEN on a node's machine. "
                     "The request is safe to retry.",
      .freshness = Freshness::kCaughtUp,
-     .since = protocol::kBalancers,
      .writes = true,
      .results = {{200, "The load balancer's certificate and configuration."}},
      .errors = {401, 403, 409},

@@ -70,7 +70,6 @@ void share_report(ClusterService& node, DutyHost& host, Now now) {
 }  // namespace
 
 void keep_drain_mark(ClusterService& node, DutyHost& host, Now now) {
-  if (node.state.version() < protocol::kEvents) return;
   const Duration left = std::max(node.maintenance_ends, now.mono) - now.mono;
   host.write_if_any(events::missing_drain_mark(node.state, node.self, left));
 }

@@ -63,9 +63,8 @@ Step get_ready(ClusterService& node, Call& call, Now now) {
   // 404 means draining. HAProxy's option disable-on-404 then sends no new clients, but lets those that stick
   // to this node finish.
   http::Response response = respond_with(readiness, status.draining ? 404 : is_ready ? 200 : 503);
-  // Every node of this version understands it, so HAProxy may send it to all (deploy/haproxy/README.md).
-  if (node.state.version() >= protocol::kApplications)
-    response.headers.push_back({"X-Patronus-Proxy-Protocol", "2"});
+  // HAProxy of the previous release sends the PROXY protocol only to nodes with this header.
+  response.headers.push_back({"X-Patronus-Proxy-Protocol", "2"});
   return response;
 }
 
@@ -103,17 +102,20 @@ const Operation kHealthOperations[] = {
     {.route = contract::kGetHealth,
      .id = "health",
      .summary = "Get this node's health; always returns 200 while the process is responsive",
+     .since = protocol::kOldest,
      .query = {kAboutNode},
      .results = {{200, "The node is responding."}},
      .handler = get_health},
     {.route = contract::kGetLive,
      .id = "live",
      .summary = "Check process liveness, independently of other nodes",
+     .since = protocol::kOldest,
      .results = {{200, "The process is alive."}},
      .handler = get_live},
     {.route = contract::kGetReady,
      .id = "ready",
      .summary = "Check whether load balancers should send clients to this node",
+     .since = protocol::kOldest,
      .query = {{"verbose", kText, "Also list healthy components."},
                {"exclude", kText, "The name of a component to ignore."},
                kAboutNode},
@@ -127,6 +129,7 @@ const Operation kHealthOperations[] = {
     {.route = contract::kGetLeader,
      .id = "leader",
      .summary = "Check whether this node is the leader",
+     .since = protocol::kOldest,
      .query = {kAboutNode},
      .results = {{200, "This node is the leader."},
                  {503, "This node is not the leader.", {}, object<contract::LeaderCheck>()}},
@@ -136,6 +139,7 @@ const Operation kHealthOperations[] = {
     {.route = contract::kGetMetrics,
      .id = "metrics",
      .summary = "Get Prometheus metrics",
+     .since = protocol::kOldest,
      .is_exact = true,
      .ignores_query = true,
      .query = {kAboutNode},
@@ -144,6 +148,7 @@ const Operation kHealthOperations[] = {
     {.path = "/api/v1/openapi.json",
      .id = "openapi",
      .summary = "Get this OpenAPI document",
+     .since = protocol::kOldest,
      .ignores_query = true,
      .results = {{200, "OpenAPI 3.1.", {}, object(kOpenApi)}},
      .handler = get_openapi},

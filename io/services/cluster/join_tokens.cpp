@@ -26,7 +26,7 @@ using contract::InvitationKind;
 
 std::string join_token_key(const std::string& id) { return std::string(kTokenPrefix) + id; }
 
-// From version 3 on, an id is short enough to type, and the record has the whole code of the secret.
+// An id is short enough to type, and the record has the whole code of the secret.
 std::string short_token_id(const std::string& code) {
   return to_hex(Reader(json::base64url_decode(code).value_or("")).u64());
 }
@@ -97,7 +97,7 @@ Step create_join_token(View& node, Call& call, Now now) {
                      .count = static_cast<uint32_t>(wanted.count.value_or(1)),
                      .inviter = inviter_for(node.state, *call.caller)};
   std::string id = auth::join_token_id(token.secret, node.crypto);
-  if (node.state.version() >= protocol::kBalancers) stored.code = std::exchange(id, short_token_id(id));
+  stored.code = std::exchange(id, short_token_id(id));
   JoinChange change(node.state);
   change.put(join_token_key(id), encode(stored));
   size_t valid = 0;

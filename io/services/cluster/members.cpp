@@ -96,7 +96,6 @@ Step remove_and_revoke(ClusterService& node, const Call& call, Now now, const Re
                        const contract::NodeChange& change) {
   const StateView& store = node.state;
   const bool is_wanted = store.members().wanted(op.id) != nullptr;
-  if (store.version() < protocol::kRefusals) return upgrade_pending();
   if (!revoke_node_keys(store, op.id)) {
     if (!is_wanted) return change_result(change, refused(Outcome::kNotFound));
     return Problem::conflict("unknown_certificate",
@@ -137,6 +136,7 @@ const Operation kMemberOperations[] = {
      .summary = "List the cluster's nodes",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
+     .since = protocol::kOldest,
      .is_diagnostic = true,
      .results = {{200, "The nodes."}},
      .handler = list_nodes},
@@ -158,6 +158,7 @@ const Operation kMemberOperations[] = {
      .summary = "Get a node",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
+     .since = protocol::kOldest,
      .is_diagnostic = true,
      .results = {{200,
                   "The node. `report` is its latest health report, or null if it has not reported for ten "
@@ -170,6 +171,7 @@ const Operation kMemberOperations[] = {
      .description = "The node's data can't be reused; a node with the same id and an empty data directory "
                     "may join later. Returns 409 if the remaining healthy voters would not form a quorum.",
      .need = Need::kAdmin,
+     .since = protocol::kOldest,
      .writes = true,
      .query = {kRedirect,
                {"force", kFlag,

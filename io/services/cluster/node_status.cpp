@@ -8,6 +8,7 @@
 #include "core/raft/limits.h"
 #include "core/raft/quorum.h"
 #include "core/state/members/contradictions.h"
+#include "io/contract/cluster/upgrade.h"
 #include "io/services/authority/stored_authority.h"
 #include "io/services/cluster/node_keys.h"
 #include "io/services/cluster/placement.h"
@@ -36,8 +37,7 @@ ComponentView vote_component(const NodeContext& node, Now now) {
     vote.name = "admission";
     vote.ok = node.origin() != Incarnation{};
     if (!vote.ok)
-      vote.reason = "the leader has not admitted this replica yet; all voters must support version " +
-                    std::to_string(protocol::kReplicas) + " and be able to reach it at " +
+      vote.reason = "the leader has not admitted this replica yet; all voters must be able to reach it at " +
                     node.boot.peer_address + ", and the limit is " + std::to_string(limits::kReplicasMax) +
                     " replicas";
   } else if (MUTANT(kReadyWithoutVote)) {
@@ -214,6 +214,7 @@ void fill_outlook(const Configuration& configuration, const LinkMatrix& links, S
   status.writes = status.leader.empty()                                 ? WriteService::kNoLeader
                   : !quorum::has_majority(configuration, is_heard)      ? WriteService::kNoQuorum
                   : !quorum::has_majority(configuration, takes_entries) ? WriteService::kDisksFull
+                  : status.cluster_version < protocol::kPrevious        ? WriteService::kUpgradePending
                                                                         : WriteService::kServed;
   const auto outcome_with = [&](const LinkMatrix::Selection& survives) {
     const auto is_left = [&](const Member& member) { return survives(member) && can_help(member); };
@@ -279,6 +280,8 @@ std::vector<ComponentView> components_of(const Node& node, Now now) {
   }
   views.push_back(std::move(replication));
   views.push_back(vote_component(node.context(), now));
+  if (node.store().version() < protocol::kPrevious && node.context().vouches(now))
+    views.push_back({"version", false, contract::version_too_old(node.store().version()), now.wall});
   views.push_back(clock_component(node.context(), now));
   if (std::optional<ComponentView> state = state_component(node, now)) views.push_back(std::move(*state));
   if (std::optional<ComponentView> log = log_component(node.context(), now)) views.push_back(std::move(*log));
@@ -313,6 +316,7 @@ Status status_of(const Node& node, Now now) {
   }
   const LinkMatrix links = node.link_matrix(now);
   fill_links(links, status);
+  status.cluster_version = store.version();
   fill_outlook(raft.log().configuration(), links, status);
   fill_replicas(node, status);
   status.settings_version = store.registry().cluster_settings().version();
@@ -339,7 +343,6 @@ Status status_of(const Node& node, Now now) {
   status.log_bytes = raft.log().stored_bytes();
   status.room = raft.room();
   status.protocol = node.cluster_protocol();
-  status.cluster_version = store.version();
   status.is_version_held = store.is_version_held();
   status.compared = node.comparison().standing(status.id).at;
   status.divergences = store.kv().count(kDivergenceNamespace);

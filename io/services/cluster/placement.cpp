@@ -71,9 +71,8 @@ uint8_t weight_of(const StateView& store, const NodeId& id) {
   return static_cast<uint8_t>(std::clamp<int64_t>(weight, 0, kFullWeight));
 }
 
-// Nodes of the first version would take a canary for a node that drains.
 bool is_canary(const NodeContext& node, const NodeId& id) {
-  if (!node.store.is_version_held() || node.store.version() < protocol::kClusterSettings) return false;
+  if (!node.store.is_version_held()) return false;
   const Configuration& configuration = node.raft.log().configuration();
   const Member* member = configuration.find(id);
   return member != nullptr && stands_out(node, *member) &&

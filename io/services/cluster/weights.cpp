@@ -69,7 +69,6 @@ const Operation kWeightOperations[] = {
          "With a weight of 0, load balancers also move sticky clients off the node. The node still votes.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .since = protocol::kClusterSettings,
      .writes = true,
      .headers = {kIdempotencyKey},
      .results = {{200, "Updated."}},

@@ -127,19 +127,9 @@ api::Step txn(api::View& node, api::Call& call, Now) {
   return write_txn(*reading);
 }
 
-// In protocol version 1 all namespaces have one history. So this only says whether the revision is in it.
-api::Step pretend_to_compact(const Client& client, Index revision) {
-  return read_then(Consistency::kLinearizable, [client, revision](Now) -> api::Step {
-    if (revision > client.store().applied()) return error_response(future_revision());
-    if (revision < client.store().change_log().of(client.ns).oldest()) return error_response(compacted());
-    return client.respond([](Out&) {});
-  });
-}
-
 api::Step compact_before(const Client& client, Index revision) {
   return api::Write{write_by(client.caller, CompactOp{client.ns, revision}),
-                    [client, revision](const WriteResult& result, Now) -> api::Step {
-                      if (result.outcome == Outcome::kTooOld) return pretend_to_compact(client, revision);
+                    [client](const WriteResult& result, Now) -> api::Step {
                       if (result.outcome == Outcome::kOutOfOrder) return error_response(future_revision());
                       if (result.outcome == Outcome::kNotFound) return error_response(compacted());
                       if (result.outcome != Outcome::kOk) return api::write_problem(result);

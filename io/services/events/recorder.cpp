@@ -97,7 +97,7 @@ std::optional<BatchOp> Recorder::look(const RecordingNode& node, const Surveyor&
     alarms_ = {};
     next_alarms_ = {};
   }
-  if (!node.is_current || node.state.version() < protocol::kEvents || (!node.leads && !silence_))
+  if (!node.is_current || node.state.version() < protocol::kPrevious || (!node.leads && !silence_))
     return std::nullopt;
   EventWrite write(node.state);
   if (outages_checked_ != term) add_outages(node, write);

@@ -121,8 +121,6 @@ std::vector<ApplicationSize> applications_near_quota(const StateView& store) {
 }
 
 std::vector<std::string> exposed_namespaces(const StateView& store) {
-  // Before that version, no command helps.
-  if (store.version() < protocol::kNamespaces) return {};
   std::set<std::string> found;
   const auto look_at = [&](std::string name) {
     store.meter().add(limits::kLookedKeyWork);
@@ -165,7 +163,6 @@ std::set<std::string> overlapping_names(const StateView& store, const ApiToken& 
 
 std::vector<std::string> tokens_without_hosts(const StateView& store) {
   std::vector<std::string> names;
-  if (store.version() < protocol::kTokenHosts) return names;
   for (const auto& [id, token] : store.registry().tokens()) {
     if (token.role == UserRole::kMember && !token.hosts && !token.is_limited() &&
         !has_expired(token, store.base().stamp))

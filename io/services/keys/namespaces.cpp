@@ -187,8 +187,6 @@ Step set_namespace(View& node, Call& call, Now) {
         std::to_string(limits::kConfiguredNamespacesMax) +
             " namespaces already have settings, which is the limit; remove unused namespaces");
   }
-  if (settings.eviction == Eviction::kOldest && store.version() < protocol::kEvictionByAge)
-    return upgrade_pending();
   return write_settings_key(
       store, call, kSettingsNamespace, name, serialized(own), [&store, name, settings](const Record& stored) {
         return namespace_response(stored.version == 1 ? 201 : 200,
@@ -242,7 +240,6 @@ const Operation kNamespaceOperations[] = {
      .summary = "Replace a namespace's settings; omitted fields are reset to their defaults",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .since = protocol::kNamespaces,
      .writes = true,
      .headers = {kIfMatch, kIfNoneMatch, kIdempotencyKey},
      .body = {.schema = object<contract::Replacement<contract::Namespace>>(), .is_large = true},

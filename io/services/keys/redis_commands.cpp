@@ -48,13 +48,12 @@ bool is_served_over_http(const redis::CommandInfo& command, bool writes) {
   return writes ? command.has(redis::kWrites) : command.has(redis::kReads) && !command.has(redis::kWrites);
 }
 
-Problem too_many_commands(bool has_long_writes) {
+Problem too_many_commands() {
   return Problem::too_large("commands_too_large",
                             "a request is limited to " + std::to_string(limits::kRedisUnitsMax) +
                                 " commands and " + std::to_string(limits::kRedisCommandBytesMax) +
                                 " bytes in total; the byte limit for a single write is " +
-                                std::to_string(limits::kRedisRequestBytesMax) +
-                                (has_long_writes ? "" : " once all nodes are upgraded"));
+                                std::to_string(limits::kRedisRequestBytesMax));
 }
 
 Checked<std::vector<redis::Unit>> units_in(const Call& call, bool writes) {
@@ -67,7 +66,6 @@ Checked<std::vector<redis::Unit>> units_in(const Call& call, bool writes) {
   }
   std::vector<redis::Unit> units;
   size_t bytes = 0;
-  const bool has_long_writes = call.cluster_version >= protocol::kLongWrites;
   std::string_view rest = request.body;
   do {
     const std::string which = "command " + std::to_string(units.size() + 1);
@@ -87,10 +85,10 @@ Checked<std::vector<redis::Unit>> units_in(const Call& call, bool writes) {
     std::string packed;
     redis::pack(packed, words);
     bytes += packed.size();
-    const bool may_be_long = writes && units.empty() && rest.empty() && has_long_writes;
+    const bool may_be_long = writes && units.empty() && rest.empty();
     if (units.size() == limits::kRedisUnitsMax ||
         bytes > (may_be_long ? limits::kRedisRequestBytesMax : limits::kRedisCommandBytesMax))
-      return too_many_commands(has_long_writes);
+      return too_many_commands();
     units.push_back({.commands = Blob(std::move(packed))});
   } while (!rest.empty());
   return units;
@@ -163,7 +161,7 @@ Step read_by_commands(View& node, Call& call, Now) {
     if (!who) return unauthorized("the session or token has expired or been revoked");
     const Stamp stamp{read.lease_ms, gateway.cluster_stamp(now).wall_ms};
     redis::Context context{ns, who, 2, stamp, read.revision.value + static_cast<uint64_t>(stamp.wall_ms)};
-    context.version = redis::version_of_reads(gateway.store().version());
+    context.version = gateway.store().version();
     return resp_response(read_units(gateway.store(), context, units));
   };
   return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable, std::move(respond));
@@ -174,20 +172,19 @@ Problem not_staged() {
 }
 
 // The response has at least one reply, so an entry whose allowance didn't suffice for that is sent again.
-Step write_units(protocol::Version version, const Caller& caller, RedisOp op, int short_entries) {
+Step write_units(const Caller& caller, RedisOp op, int short_entries) {
   size_t words = 0;
   size_t bytes = 0;
   for (const redis::Unit& unit : op.units) {
     words += redis::Unpacker(unit.commands.view()).next().size();
     bytes += unit.bytes();
   }
-  op.allowance = allowance_for(words, bytes, short_entries, version);
+  op.allowance = allowance_for(words, bytes, short_entries);
   ClientWrite write = write_by(caller, op);
-  auto go_on = [version, caller, short_entries, op = std::move(op)](const WriteResult& result,
-                                                                    Now) mutable -> Step {
+  auto go_on = [caller, short_entries, op = std::move(op)](const WriteResult& result, Now) mutable -> Step {
     if (result.outcome != Outcome::kOk) return write_problem(result);
     if (result.units.empty() && op.allowance > 0)
-      return write_units(version, caller, std::move(op), short_entries + 1);
+      return write_units(caller, std::move(op), short_entries + 1);
     std::string replies;
     for (const redis::UnitResult& unit : result.units) replies += unit.reply;
     return resp_response(std::move(replies));
@@ -223,7 +220,7 @@ Step write_by_commands(View& node, Call& call, Now) {
     UnitPieces pieces(op.application, node.gateway.random_word() | 1U, op.units.front());
     return write_in_pieces(*call.caller, std::move(op), std::move(pieces));
   }
-  return write_units(node.state.version(), *call.caller, std::move(op), 0);
+  return write_units(*call.caller, std::move(op), 0);
 }
 
 constexpr std::string_view kRespDescription =

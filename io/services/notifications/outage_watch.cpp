@@ -8,6 +8,7 @@
 #include "core/base/archive.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
+#include "io/contract/cluster/upgrade.h"
 #include "io/services/events/records.h"
 #include "io/services/notifications/limits.h"
 
@@ -43,6 +44,8 @@ uint64_t next_outage_number(const StateView& state) {
 std::string outage_text(const Status& status) {
   if (status.writes == WriteService::kDisksFull)
     return "writes are unavailable: a majority of the nodes have full disks or are lagging";
+  if (status.writes == WriteService::kUpgradePending)
+    return contract::version_too_old(status.cluster_version);
   const auto heard = std::ranges::count_if(
       status.nodes, [&](const NodeView& one) { return one.voter && (one.healthy || one.id == status.id); });
   return "node " + status.id + " has lost quorum. It can reach " + std::to_string(heard) + " of " +

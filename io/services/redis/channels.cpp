@@ -59,7 +59,6 @@ std::string Server::subscription_obstacle(const Conn& one, ChannelKind kind,
     if (!channels_.contains({session.first_namespace, kind, name})) more += subscription_bytes(name);
   }
   if (!one.gets_messages()) return {};
-  if (gateway_.store().version() < protocol::kCollections) return std::string(kNeedsUpgrade);
   const auto found = listening_.find(session.first_namespace);
   const Listening all = found == listening_.end() ? Listening{} : found->second;
   if (all.bytes + more > limits::kRedisSubscriptionBytesMax)

@@ -8,7 +8,6 @@
 #include "core/state/redis/text.h"
 #include "io/node/activity/query.h"
 #include "io/node/activity/report.h"
-#include "io/node/version_one/redis_writes.h"
 #include "io/services/redis/limits.h"
 
 namespace patronus::redis {
@@ -156,11 +155,6 @@ void list_clients(const Asked& asked) {
 void kill_clients(const Asked& asked) {
   if (refuse_unless_writer(asked, "client|kill")) return;
   std::variant<ClientFilter, std::string> filter = read_kill_filter(asked.words.subspan(2));
-  // A node of an earlier release would kill none of its clients.
-  if (const auto* valid = std::get_if<ClientFilter>(&filter);
-      valid != nullptr && valid->least_age_s > 0 &&
-      asked.server.gateway.store().version() < protocol::kRedis74)
-    filter = std::string(kNeedsUpgrade);
   const activity::Gathered* all = ask_with_filter(asked, activity::Topic::kRedisKill, filter);
   if (all == nullptr) return;
   const uint64_t killed = all->sum(&activity::RedisReport::killed);

@@ -141,12 +141,8 @@ void Server::offer_to_consumers(const KeyName& name, Now now) {
     Conn& one = *conns_.at(conn);
     one.blocked->reply.clear();
     ReplyWriter out(one.blocked->reply, one.session.protocol);
-    if (gateway_.store().version() < protocol::kRedis74) {
-      out.error(is_stream ? kGroupIsGone : kStreamIsGone);
-    } else {
-      out.error(value && !is_stream ? std::string(kWrongType)
-                                    : no_group_to_read(name.second, *one.blocked->group));
-    }
+    out.error(value && !is_stream ? std::string(kWrongType)
+                                  : no_group_to_read(name.second, *one.blocked->group));
     give_up(conn, one);
   }
   for (const auto& [conn, overtakes] : chosen) try_again(conn, overtakes, now);

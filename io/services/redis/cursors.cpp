@@ -47,7 +47,6 @@ void Server::begin_lookup(ConnId conn, Conn& one, Task&& task, Now now) {
   const uint64_t cursor = *std::exchange(task.foreign_cursor, std::nullopt);
   one.lookup =
       std::make_unique<CursorLookup>(CursorLookup{{selected_namespace(one), cursor}, std::move(task)});
-  if (gateway_.store().version() < protocol::kRedis74) return;
   const auto done = [this, conn, cursor](const std::shared_ptr<const activity::Gathered>& all) {
     const auto at = conns_.find(conn);
     if (at == conns_.end()) return;

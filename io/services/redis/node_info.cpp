@@ -151,8 +151,7 @@ void get_settings(const Asked& asked) {
   const std::optional<KeyView> events =
       asked.server.gateway.store().get(kKeyEventsNamespace, asked.session.first_namespace);
   const Duration script_time =
-      scripts::time_limit(asked.server.gateway.store().registry(), asked.session.first_namespace,
-                          asked.server.gateway.store().version());
+      scripts::time_limit(asked.server.gateway.store().registry(), asked.session.first_namespace);
   Fields fields{{"appendfsync", "always"},
                 {"appendonly", "yes"},
                 {"cluster-enabled", "no"},
@@ -245,7 +244,7 @@ void answer_info(const Asked& asked) {
   const int64_t uptime_s = in_ms(server.uptime) / 1'000;
   const InfoSection sections[] = {
       {"Server",
-       {{"redis_version", std::string(redis_version(server.gateway.store().version()))},
+       {{"redis_version", std::string(kRedisVersion)},
         {"redis_mode", "standalone"},
         {"arch_bits", std::to_string(8 * sizeof(size_t))},
         {"run_id", run_id(server.gateway, server.gateway.self())},

@@ -43,7 +43,7 @@ void answer_sentinel_info(const Asked& asked) {
     }
   }
   const InfoSection sections[] = {{"Server",
-                                   {{"redis_version", std::string(redis_version(gateway.store().version()))},
+                                   {{"redis_version", std::string(kRedisVersion)},
                                     {"redis_mode", "sentinel"},
                                     {"run_id", run_id(gateway, gateway.self())},
                                     {"tcp_port", std::to_string(asked.server.address.port)}}},

@@ -45,8 +45,7 @@ std::string_view failure_of(const WriteResult& result) {
 
 // No command of the same group can follow it, or come before.
 bool stands_alone(const Task& task) {
-  return task.blocks() || task.lists() || task.selects || task.unit.is_transaction || task.is_staged ||
-         !std::ranges::all_of(task.edits, may_share_entry);
+  return task.blocks() || task.lists() || task.selects || task.unit.is_transaction || task.is_staged;
 }
 
 // True for a command that its node stages if it turns out to be much work, so that it runs in steps.
@@ -166,23 +165,18 @@ void Server::begin_writes(ConnId conn, Conn& one, Now now) {
   RedisOp commands{session.first_namespace, first.kind == TaskKind::kScript,
                    static_cast<uint8_t>(session.protocol)};
   commands.units.reserve(one.group.size());
-  EditOp edits;
   size_t bytes = 0;
   size_t words = 0;
   for (const Task& task : one.group) {
     words += task.word_count;
     bytes += task.bytes;
-    if (task.edits.empty()) commands.units.push_back(task.unit);
-    for (const Write& write : task.edits)
-      edits.edits.insert(edits.edits.end(), write.edits.begin(), write.edits.end());
+    commands.units.push_back(task.unit);
   }
-  if (first.kind == TaskKind::kWrite)
-    commands.allowance = allowance_for(words, bytes, one.short_entries, gateway_.store().version());
+  if (first.kind == TaskKind::kWrite) commands.allowance = allowance_for(words, bytes, one.short_entries);
   // Instead of the maximum, which would make a long turn.
   if (commands.allowance == 0 && may_need_steps(first, gateway_.store().version()))
     commands.allowance = limits::kRedisEntryWork;
-  if (commands.units.empty()) edits.ns = session.ns();
-  WriteOp op = commands.units.empty() ? WriteOp(std::move(edits)) : WriteOp(std::move(commands));
+  WriteOp op = std::move(commands);
   if (first.is_staged) {
     op = next_staged(one, std::get<RedisOp>(std::move(op)));
     const auto* piece = std::get_if<StagePieceOp>(&op);
@@ -245,21 +239,11 @@ void Server::finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, co
   Task& first = group.front();
   // A transaction may be too much work although it is short.
   const bool needs_steps = !result.units.empty() && result.units.front().is_too_much && !first.is_staged &&
-                           first.kind == TaskKind::kWrite && first.unit.is_transaction &&
-                           gateway_.store().version() >= protocol::kLongWrites;
+                           first.kind == TaskKind::kWrite && first.unit.is_transaction;
   if (one.pieces || needs_steps) {
     first.is_staged = true;
     one.group = std::move(group);
     return begin_writes(conn, one, now);
-  }
-  if (group.front().kind == TaskKind::kEdits) {
-    std::span<const EditResult> results = result.edits;
-    for (const Task& task : group) {
-      const size_t reply_at = one.output.size();
-      answer_edits(task.edits, task.unit.is_transaction, results, one.out());
-      count(one, task, reply_at, {result.work.value / group.size(), 0, 0});
-    }
-    return;
   }
   // An entry ends before a unit that exceeds its allowance, and with one that exceeds the maximum.
   size_t done = result.units.size();

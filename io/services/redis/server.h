@@ -154,7 +154,7 @@ class Server final : public ClientServer, private Gateway::Codec {
   void understand(const Request& request, Conn& one, Task& task, Now now);
   void read_task(ConnId conn, const Request& request, Conn& one, Task& task, Now now);
   std::optional<Task> next_task(ConnId conn, Conn& one, Now now);
-  void make_unit(Conn& one, Task& task, Now now);
+  void make_unit(Conn& one, Task& task);
   void complete_transaction(Conn& one, Task& task, Now now);
   void add_watched(Conn& one, Task& task);
   Context context_of(const Conn& one, Now now) const;

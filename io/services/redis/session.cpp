@@ -5,7 +5,7 @@
 
 #include "core/base/number_text.h"
 #include "core/state/redis/text.h"
-#include "io/node/version_one/redis_writes.h"
+#include "io/contract/cluster/upgrade.h"
 #include "io/services/redis/client_list.h"
 #include "io/services/redis/connection.h"
 #include "io/services/redis/limits.h"
@@ -123,17 +123,20 @@ void answer_read_mode(const Asked& asked) {
 std::optional<std::string> obstacle(const Gateway& gateway, const Session& session, const CommandInfo& info,
                                     int64_t database, Now now) {
   if (!session.is_known()) return std::string(kNoAuthentication);
+  const protocol::Version version = gateway.store().version();
+  if (version < std::max(info.since, protocol::kPrevious)) {
+    // This node may not have applied the upgrade yet.
+    if (!gateway.vouches(now)) return std::string(kNoLeader);
+    if (version < protocol::kPrevious) return "LOADING " + contract::version_too_old(version);
+    return "ERR not every node supports this command yet; finish upgrading all nodes first";
+  }
   if (info.has(kRunsScripts) && !gateway.runs_scripts())
     return "ERR scripting is disabled by the cluster setting redis_scripts";
   if (!info.has(kReads) && !info.has(kWrites)) return std::nullopt;
   const Permission permission =
       gateway.authorize(session.caller, info.has(kWrites) ? Action::kWrite : Action::kRead,
                         redis_database(session.first_namespace, info.has(kShared) ? 0 : database));
-  if (permission == Permission::kGiven) {
-    if (info.since <= version_of_reads(gateway.store().version())) return std::nullopt;
-    // This node may not have applied the upgrade yet.
-    return std::string(gateway.vouches(now) ? kNeedsUpgrade : kNoLeader);
-  }
+  if (permission == Permission::kGiven) return std::nullopt;
   // There may be a grant that this node hasn't heard of.
   if (!gateway.vouches(now)) return std::string(kNoLeader);
   if (permission == Permission::kNeedsRole)
@@ -166,7 +169,7 @@ std::variant<Greeting, std::string> read_greeting(bool is_auth, const std::vecto
   return greeting;
 }
 
-void answer_hello(const Greeting& greeting, Connection& client, protocol::Version cluster) {
+void answer_hello(const Greeting& greeting, Connection& client) {
   Session& session = client.session;
   session.protocol = greeting.protocol.value_or(session.protocol);
   ReplyWriter out = client.out();
@@ -174,7 +177,7 @@ void answer_hello(const Greeting& greeting, Connection& client, protocol::Versio
   out.map(client.is_at_sentinel_port ? 6 : 7);
   // Some clients read them by their position.
   for (const std::string_view text : {"server", "redis", "version"}) out.text(text);
-  out.text(redis_version(cluster));
+  out.text(kRedisVersion);
   out.text("proto");
   out.number(session.protocol);
   out.text("id");

@@ -56,10 +56,8 @@ inline constexpr std::string_view kLoading =
     "LOADING the cluster has no leader, so the command was not executed; try again";
 inline constexpr std::string_view kNoAuthentication = "NOAUTH Authentication required.";
 
-// The release of Redis whose commands a cluster of this version has. Clients choose their commands by it.
-[[nodiscard]] constexpr std::string_view redis_version(protocol::Version cluster) {
-  return cluster >= protocol::kRedis74 ? "7.4.0" : "7.0.0";
-}
+// The release of Redis whose commands a node has. Clients choose their commands by it.
+inline constexpr std::string_view kRedisVersion = "7.4.0";
 
 // Why the client may not use this command in this database; nullopt if it may.
 [[nodiscard]] std::optional<std::string> obstacle(const Gateway& gateway, const Session& session,
@@ -107,6 +105,6 @@ struct ServerView {
 // Replies with an error and returns true if the caller may not write its database 0.
 [[nodiscard]] bool refuse_unless_writer(const Asked& asked, std::string_view command);
 
-void answer_hello(const Greeting& greeting, Connection& client, protocol::Version cluster);
+void answer_hello(const Greeting& greeting, Connection& client);
 
 }  // namespace patronus::redis

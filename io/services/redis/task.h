@@ -10,7 +10,6 @@
 
 #include "core/base/time.h"
 #include "core/state/redis/redis_ops.h"
-#include "io/node/version_one/redis_writes.h"
 #include "io/services/redis/command_table.h"
 
 namespace patronus::redis {
@@ -20,7 +19,6 @@ enum class TaskKind : uint8_t {
   kRead,
   kWrite,
   kScript,
-  kEdits,  // a write while the cluster has protocol version 1
 };
 
 struct Task {
@@ -32,7 +30,7 @@ struct Task {
   Words read = {};                      // they point into the reader, until next_task() packs or copies them
   std::vector<std::string> words = {};  // of a command that has no unit
   Unit unit = {};
-  std::vector<Write> edits = {};                // for each command of the unit
+
   std::optional<int64_t> selects = {};          // the database after a transaction
   std::optional<uint64_t> foreign_cursor = {};  // of a SCAN, whose place this node must find first
   size_t bytes = 0;

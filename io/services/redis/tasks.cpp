@@ -6,7 +6,6 @@
 #include "core/state/redis/run.h"
 #include "io/base/text.h"
 #include "io/node/operations/no_password.h"
-#include "io/node/version_one/refusals.h"
 #include "io/services/redis/sentinel.h"
 #include "io/services/redis/sentinel_port.h"
 #include "io/services/redis/server.h"
@@ -27,9 +26,9 @@ std::string too_large() {
          std::to_string(limits::kRedisWordsMax) + " arguments; the command was ignored";
 }
 
-std::string too_large_for_an_entry(const Task& task) {
-  return "ERR a command is limited to " + std::to_string(limits::kRedisCommandBytesMax) + " bytes " +
-         (task.blocks() ? "if it blocks" : "until all nodes are upgraded") + "; the command was ignored";
+std::string too_large_to_block() {
+  return "ERR a command is limited to " + std::to_string(limits::kRedisCommandBytesMax) +
+         " bytes if it blocks; the command was ignored";
 }
 
 }  // namespace
@@ -109,7 +108,7 @@ void Server::read_task(ConnId conn, const Request& request, Conn& one, Task& tas
   if (tracking.has_caching && !one.transaction.is_open())
     tracking.has_caching = task.info != nullptr && task.info->name == "client";
   if (task.is(Handling::kExec) || task.is(Handling::kDiscard)) unwatch(conn, one);
-  if (task.kind != TaskKind::kLocal) make_unit(one, task, now);
+  if (task.kind != TaskKind::kLocal) make_unit(one, task);
   if (const Words unpacked = std::exchange(task.read, {}); !unpacked.empty()) {
     task.words = std::vector<std::string>(unpacked.begin(), unpacked.end());
     task.bytes += sent_bytes;
@@ -152,7 +151,7 @@ void Server::add_watched(Conn& one, Task& task) {
   task.kind = TaskKind::kRead;
 }
 
-void Server::make_unit(Conn& one, Task& task, Now now) {
+void Server::make_unit(Conn& one, Task& task) {
   const StateView& store = gateway_.store();
   if (task.is(Handling::kWatch) || task.info->name == "keys") return;
   if (!task.unit.is_transaction) {
@@ -174,7 +173,7 @@ void Server::make_unit(Conn& one, Task& task, Now now) {
   task.bytes = task.unit.bytes();
   const size_t own_bytes = task.unit.commands.size();
   const bool is_logged = task.kind != TaskKind::kRead;
-  const bool may_be_staged = is_logged && !task.blocks() && store.version() >= protocol::kLongWrites;
+  const bool may_be_staged = is_logged && !task.blocks();
   const bool fits_entry = own_bytes <= limits::kRedisCommandBytesMax &&
                           task.bytes <= limits::kRedisCommandBytesMax + limits::kRedisInputEnough;
   task.is_staged = may_be_staged && own_bytes > 0 &&
@@ -183,22 +182,7 @@ void Server::make_unit(Conn& one, Task& task, Now now) {
   if (own_bytes > limits::kRedisRequestBytesMax || task.bytes - own_bytes > limits::kRedisCommandBytesMax) {
     task.fail(too_large());
   } else if (is_logged && !fits_entry && !task.is_staged) {
-    task.fail(too_large_for_an_entry(task));
-  } else if (store.version() >= protocol::kCollections || (task.kind == TaskKind::kRead && !task.blocks())) {
-    return;
-  } else if (!gateway_.vouches(now)) {
-    task.fail(kNoLeader);  // it may not have applied the upgrade yet
-  } else if (task.kind == TaskKind::kRead) {
-    task.fail(kNeedsUpgrade);
-  } else {
-    auto edits =
-        edits_of(task.unit, gateway_.cluster_stamp(now).wall_ms, version_one::lacks_room_for_edits(store));
-    if (const auto* error = std::get_if<std::string>(&edits)) {
-      task.fail(*error);
-      return;
-    }
-    task.kind = TaskKind::kEdits;
-    task.edits = std::get<std::vector<Write>>(std::move(edits));
+    task.fail(too_large_to_block());
   }
 }
 
@@ -210,7 +194,7 @@ Context Server::context_of(const Conn& one, Now now) const {
           .now = gateway_.cluster_stamp(now),
           .seed = static_cast<uint64_t>(now.mono.ns) + session.id,
           .database = session.database,
-          .version = version_of_reads(gateway_.store().version())};
+          .version = gateway_.store().version()};
 }
 
 void Server::answer_own(Conn& one, const NodeCommand& command, Words words, ReplyWriter out, bool may_wait,
@@ -330,7 +314,7 @@ bool Server::greet(Conn& one, const Task& task, bool caught_up, Now now) {
     one.out().ok();
     return true;
   }
-  answer_hello(greeting, one, gateway_.store().version());
+  answer_hello(greeting, one);
   return true;
 }
 

@@ -9,7 +9,6 @@
 #include "core/base/number_text.h"
 #include "core/state/redis/text.h"
 #include "io/node/activity/report.h"
-#include "io/node/version_one/redis_writes.h"
 #include "io/services/redis/limits.h"
 #include "io/services/redis/session.h"
 #include "io/services/redis/tracker.h"
@@ -98,8 +97,6 @@ std::string_view check_tracking_client(const Asked& asked) {
   const ServerView& server = asked.server;
   if (!asked.session.is_known()) return kNoAuthentication;
   if (!server.gateway.vouches(server.now)) return server.own.no_leader();
-  // In an earlier version, nodes can't ask each other for the target of a redirection.
-  if (server.gateway.store().version() < protocol::kActivity) return kNeedsUpgrade;
   return server.tracker.may_read_any(server.own, server.now) ? "" : kNoRightToKey;
 }
 

@@ -15,20 +15,6 @@ http::Response id_and_revision(const WriteResult& result) {
   return json_response(200, std::move(body));
 }
 
-// Before protocol::kSiteRouting, a refusal doesn't say which limit the operation would exceed.
-TableLimit nearest_limit(const Tables& tables, const TableOp& op) {
-  const TableLimits most = tables.limits_in_force();
-  if (const auto* put = std::get_if<PutPolicyOp>(&op))
-    return put->create && tables.policies().size() >= most.policies ? TableLimit::kPolicies
-                                                                    : TableLimit::kPaths;
-  const auto* put = std::get_if<PutSiteOp>(&op);
-  if (put == nullptr) return TableLimit::kUnnamed;
-  if (put->create && tables.sites().size() >= most.sites) return TableLimit::kSites;
-  const Site* before = tables.site(put->id);
-  const size_t kept = tables.endpoint_count() - (before == nullptr ? 0 : before->fields.endpoints.size());
-  return kept + put->fields.endpoints.size() > most.endpoints ? TableLimit::kEndpoints : TableLimit::kPaths;
-}
-
 }  // namespace
 
 Step get_entity(const EntityKind& kind, SdwanService& node, const http::Request& request, Now now) {
@@ -37,7 +23,7 @@ Step get_entity(const EntityKind& kind, SdwanService& node, const http::Request&
 }
 
 std::optional<Problem> overlap_problem(SdwanService& node, const ImportPlan<PolicyFields>& plan) {
-  if (plan.outcome != Outcome::kOk || node.state.version() < protocol::kSiteRouting) return std::nullopt;
+  if (plan.outcome != Outcome::kOk) return std::nullopt;
   const std::optional<sdwan::Overlap> overlap =
       sdwan::first_new_overlap(node.state.tables(), plan, node.gateway.meter());
   if (!overlap) return std::nullopt;
@@ -47,10 +33,7 @@ std::optional<Problem> overlap_problem(SdwanService& node, const ImportPlan<Poli
 }
 
 Step put_entity(const EntityKind& kind, SdwanService& node, Call& call, TableOp op) {
-  const auto written = [&kind, &node, limit = nearest_limit(node.state.tables(), op)](
-                           const WriteResult& result, Now now) -> Step {
-    if (result.outcome == Outcome::kLimitReached && result.number == 0)
-      return limit_problem(limit, node.state.tables().limits_in_force());
+  const auto written = [&kind, &node](const WriteResult& result, Now now) -> Step {
     if (result.outcome != Outcome::kOk) return table_problem(std::string(kind.noun), result);
     http::Response response = kind.response(node, result.id, now).value_or(id_and_revision(result));
     response.status = result.created ? 201 : 200;

@@ -147,14 +147,6 @@ std::optional<Problem> fit_into_entry(Op& op, const ImportPlan<Fields>& plan) {
           std::to_string(bytes / kImportOpBytesMax + 1) + " parts");
 }
 
-template <typename Op>
-protocol::Version version_needed_by(const Op& op) {
-  std::string bytes;
-  OutputArchive archive{Writer(bytes), protocol::kNewest};
-  archive(op);
-  return archive.needed();
-}
-
 template <typename Op, typename Rows>
 Step import_file(SdwanService& node, const Call& call, const std::string& what, const Rows& present,
                  TableFile<Op> file) {
@@ -162,12 +154,9 @@ Step import_file(SdwanService& node, const Call& call, const std::string& what, 
   if (*flag(call.request, "only_columns"))
     return respond_with(contract::TableImport{.dry_run = true, .columns = std::move(file.columns)});
   if (!file.errors.empty()) return file_problem(std::move(file.errors));
-  const protocol::Version version = node.state.version();
-  if (version < protocol::kNewest && version < version_needed_by(file.op)) return upgrade_pending();
   file.op.id = auth::new_id(node.crypto);
   auto plan = node.state.tables().plan(file.op);
-  if (plan.outcome == Outcome::kLimitReached)
-    return limit_problem(plan.limit, node.state.tables().limits_in_force());
+  if (plan.outcome == Outcome::kLimitReached) return limit_problem(plan.limit);
   if (plan.outcome != Outcome::kOk) return table_problem(what, refused(plan.outcome));
   if constexpr (std::is_same_v<Op, ImportPoliciesOp>) {
     if (std::optional<Problem> overlap = overlap_problem(node, plan)) return std::move(*overlap);
@@ -244,10 +233,9 @@ void note_shared_addresses(const Tables& tables, TableFile<ImportSitesOp>& file)
 }
 
 // Checks a site of a file against the site that it would change, which may be null.
-void compare_with_state(ImportedSite& site, const Site* before, protocol::Version version,
-                        TableFile<ImportSitesOp>& file) {
+void compare_with_state(const ImportedSite& site, const Site* before, TableFile<ImportSitesOp>& file) {
   const std::string place = "site '" + site.name() + "', address:";
-  for (const json::FieldError& error : fit_to_cluster(site, before, version))
+  for (const json::FieldError& error : misread_addresses(site, before))
     file.errors.push_back({place, error.reason});
   if (before == nullptr) return;
   size_t lines = before->fields.endpoints.size();
@@ -277,8 +265,8 @@ Step import_sites(SdwanService& node, Call& call, Now) {
   TableFile<ImportSitesOp> file = read_sites_file(call.request.body, options);
   if (file.columns.empty()) clean_names(tables, file);
   note_shared_addresses(tables, file);
-  for (ImportedSite& site : file.op.rows)
-    compare_with_state(site, tables.site_by_name(site.name()), node.state.version(), file);
+  for (const ImportedSite& site : file.op.rows)
+    compare_with_state(site, tables.site_by_name(site.name()), file);
   return import_file(node, call, "site", tables.sites(), std::move(file));
 }
 

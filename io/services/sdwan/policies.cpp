@@ -103,11 +103,8 @@ void read_policy(json::Fields& in, PutPolicyOp& op, const SdwanService& node) {
   const ImportedPolicy given =
       read_policy_fields(in, limits::kTableIdBytesMax, before != nullptr && !before->source_tag.empty());
   op.fields = with_defaults(given);
-  // In earlier versions there is nothing to remove, so such a request needs no upgrade.
-  if (node.state.version() >= protocol::kSiteRouting) {
-    op.clears_networks = given.networks && given.networks->empty();
-    op.clears_priority = given.priority == 0;
-  }
+  op.clears_networks = given.networks && given.networks->empty();
+  op.clears_priority = given.priority == 0;
   if (!in.errors().empty()) return;
   if (const std::optional<FieldFault> fault = fault_of(fields_after(op, before)))
     in.error(fault->field, fault->reason);

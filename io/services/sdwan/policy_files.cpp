@@ -64,11 +64,6 @@ std::vector<FieldFault> complete(ImportedPolicy& policy, const Tables& tables, s
     if (site != nullptr) *text = site->fields.name;
   }
   if (!faults.empty()) return faults;
-  // A cluster of an earlier version takes a file whose new columns are empty.
-  if (tables.limits_in_force().policies < limits::kWidePoliciesMax) {
-    if (policy.networks && policy.networks->empty()) policy.networks.reset();
-    if (policy.priority == 0) policy.priority.reset();
-  }
   if (std::optional<FieldFault> fault = fault_of(with_defaults(policy))) return {std::move(*fault)};
   if (!names.insert(policy.name()).second) faults.push_back({"name", "appears more than once"});
   return faults;

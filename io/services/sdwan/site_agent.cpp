@@ -226,8 +226,8 @@ Step poll_plan(SdwanService& node, Call& call, Now now) {
   const SiteAgent& agent = *node.state.tables().agents().active(poll->agent.site);
   const AgentStatus status = status_in_lines(request.status);
   const int64_t lease_ms = node.cluster_stamp(now).lease_ms;
-  const bool has_reach = request.reach && node.state.version() >= protocol::kUplinks;
-  const AgentReach reach = has_reach ? static_cast<const AgentReach&>(*request.reach) : AgentReach{};
+
+  const AgentReach reach = request.reach ? static_cast<const AgentReach&>(*request.reach) : AgentReach{};
   const bool is_news = agent.status != status || agent.reach != reach || agent.is_silent(lease_ms);
   if (is_news || lease_ms - agent.heard_lease_ms >= limits::kAgentHeartbeatMs)
     node.agent_reports.add({poll->agent.site, poll->agent.claim, status, reach}, is_news, now.mono);
@@ -252,8 +252,6 @@ Step take_route_report(SdwanService& node, Call& call, Now now) {
   contract::RouteReceipt receipt;
   for (contract::ReportedRoute& route : report.routes) {
     if (!pair_between(node.state.tables(), route.policy, agent.site, route.peer)) continue;
-    if (route.applied.state == RouteState::kUnconfirmed && node.state.version() < protocol::kUplinks)
-      continue;
     AppliedRoute applied{route.applied.state, contract::parse_hex_id(route.applied.path).value_or(0),
                          agent_text(std::move(route.applied.message))};
     node.agent_reports.add({agent.site, agent.claim, route.policy, route.peer, std::move(applied)}, now.mono);
@@ -281,7 +279,6 @@ const Operation kSiteAgentOperations[] = {
      .description = "Requires Authorization: Join SECRET, where SECRET is the invitation's secret. The "
                     "request is safe to retry.",
      .freshness = Freshness::kCaughtUp,
-     .since = protocol::kSiteRouting,
      .writes = true,
      .results = {{200, "The site."}},
      .errors = {401, 403, 404, 409},
@@ -292,7 +289,6 @@ const Operation kSiteAgentOperations[] = {
      .description =
          "Requires Authorization: Site SITE_ID.CREDENTIAL. The request also serves as the agent's heartbeat.",
      .freshness = Freshness::kCaughtUp,
-     .since = protocol::kSiteRouting,
      .results = {{200, "The changes, if any."}},
      .errors = {401},
      .handler = poll_plan},
@@ -302,7 +298,6 @@ const Operation kSiteAgentOperations[] = {
      .description = "Requires Authorization: Site SITE_ID.CREDENTIAL. The plan reflects the report once it "
                     "has been recorded.",
      .freshness = Freshness::kCaughtUp,
-     .since = protocol::kSiteRouting,
      .body = {.schema = object<contract::RouteReport>(), .is_large = true},
      .results = {{202, "The report was accepted and will be written to the log."}},
      .errors = {401},

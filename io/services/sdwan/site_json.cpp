@@ -203,18 +203,10 @@ void judge_site(json::Fields& in, const ImportedSite& site) {
   if (const std::optional<FieldFault> fault = fault_of(content)) in.error(fault->field, fault->reason);
 }
 
-std::vector<json::FieldError> fit_to_cluster(ImportedSite& site, const Site* before,
-                                             protocol::Version version) {
-  DetailsChange& details = site.details;
-  if (version < protocol::kSiteRouting &&
-      !content_after(site.fields, details, nullptr).details.needs_site_routing())
-    details = {details.tags, details.coordinates, details.maintenance};
-  if (version < protocol::kSiteDetails && details.exits.empty() && details.applied_to({}) == SiteDetails{})
-    details = {};
+std::vector<json::FieldError> misread_addresses(const ImportedSite& site, const Site* before) {
   std::vector<json::FieldError> errors;
   for (size_t i = 0; i < site.fields.endpoints.size(); ++i) {
-    SiteEndpoint& line = site.fields.endpoints[i];
-    if (version < protocol::kUnknownCosts) line.cost_per_gb_micros = line.cost_or_zero();
+    const SiteEndpoint& line = site.fields.endpoints[i];
     const bool is_new = before == nullptr || std::ranges::count(before->fields.endpoints, line.address,
                                                                 &SiteEndpoint::address) == 0;
     if (const auto misread = is_new ? misread_address(line.address) : std::nullopt)

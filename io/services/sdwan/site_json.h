@@ -37,10 +37,8 @@ void read_maintenances(json::Fields& in, int64_t now_wall_ms, DetailsChange& det
 [[nodiscard]] std::optional<std::vector<std::string>> read_tags(json::Fields& in, const char* field);
 [[nodiscard]] std::optional<std::vector<Network>> read_networks(json::Fields& in);
 
-// Refuses new addresses that would be misread. Drops what only removes things that the cluster can't have
-// yet, and makes unknown costs 0 if it can't store them.
-[[nodiscard]] std::vector<json::FieldError> fit_to_cluster(ImportedSite& site, const Site* before,
-                                                           protocol::Version version);
+// An error for each new address that would be misread. `before` may be null.
+[[nodiscard]] std::vector<json::FieldError> misread_addresses(const ImportedSite& site, const Site* before);
 // Checks the rules of the state.
 void judge_site(json::Fields& in, const ImportedSite& site);
 

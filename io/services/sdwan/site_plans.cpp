@@ -179,7 +179,7 @@ contract::PlannedSite planned_site(const Tables& tables, const Site& site, auth:
       .name = site.fields.name,
       .probe_key = json::base64url_encode(sdwan::probe_key(site.id, site.fields.key_generation, crypto)),
       .networks = network_texts_for_agent(site.fields.details.networks),
-      .takes_reach = tables.has(protocol::kUplinks)};
+      .takes_reach = true};
   for (const SiteEndpoint& line : site.fields.endpoints) {
     const LineExit& exit = site.fields.details.exit_of(line.address);
     planned.lines.push_back({line.address, line.interface_type, exit.gateway, exit.interface});

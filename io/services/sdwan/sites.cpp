@@ -69,8 +69,7 @@ void read_site(json::Fields& in, PutSiteOp& op, SdwanService& node, Now now) {
   site.fields.key_generation =
       static_cast<uint32_t>(in.optional_int("key_generation", 1, 1'000'000'000).value_or(op.create ? 1 : 0));
   read_maintenances(in, node.cluster_stamp(now).wall_ms, site.details);
-  for (const json::FieldError& error : fit_to_cluster(site, before, node.state.version()))
-    in.error(error.field, error.reason);
+  for (const json::FieldError& error : misread_addresses(site, before)) in.error(error.field, error.reason);
   if (in.errors().empty()) judge_site(in, site);
   op.fields = std::move(site.fields);
   op.details = std::move(site.details);
@@ -153,7 +152,6 @@ const Operation kSiteOperations[] = {
      .summary = "Atomically update the tags or maintenance windows of multiple sites",
      .need = Need::kOperator,
      .freshness = Freshness::kCaughtUp,
-     .since = protocol::kSiteRouting,
      .writes = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},

@@ -17,6 +17,7 @@ const Operation kPageOperations[] = {
     {.path = "/",
      .id = "dashboard",
      .summary = "Open the dashboard in a browser",
+     .since = protocol::kOldest,
      .ignores_query = true,
      .results =
          {{200, "An HTML page that loads the dashboard's assets from this node.", {}, kText, "text/html"}},
@@ -24,6 +25,7 @@ const Operation kPageOperations[] = {
     {.path = "/assets/{version}/{file}",
      .id = "dashboardFile",
      .summary = "Get a dashboard script or stylesheet",
+     .since = protocol::kOldest,
      .ignores_query = true,
      .results = {{200, "The file. The content at this path never changes.", {}, kText, "text/javascript"},
                  {307, "This node has a different version of the file."}},

@@ -34,7 +34,7 @@ std::string encode_description(const CheckpointDescription& description) {
   const auto& [info, set] = description;
   std::string bytes;
   Writer out(bytes);
-  out.u32(set ? kFormatWithRuns : info.end.version > protocol::kOldest ? kFormatWithVersion : kFormat);
+  out.u32(set ? kFormatWithRuns : kFormatWithVersion);
   out.u64(info.incarnation.value);
   encode(out, info.end);
   out.u64(info.rows);

@@ -31,10 +31,8 @@ class CheckpointDraft {
 
   // A later row replaces an earlier one with the same key.
   void add(std::vector<Row>&& rows);
-  // The rows that are not written, and their memory.
-  const Rows& waiting() const { return waiting_; }
+  // The memory of the rows that are not written.
   size_t waiting_bytes() const { return waiting_bytes_; }
-  const std::vector<SortedRun>& runs() const { return progress_.runs; }
 
   // Writes the next rows: all, if waiting_bytes() is at most kRunStepBytes. New runs take their ids from
   // `next_id`. `live` is that of the published runs. Nothing changes here until confirm().

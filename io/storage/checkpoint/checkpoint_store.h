@@ -75,22 +75,20 @@ class CheckpointStore {
   Result<> append_down_to(size_t waiting_bytes);
   // `installed`: see CheckpointInfo.
   Result<> commit(Incarnation incarnation, const CheckpointEnd& end, bool installed = false);
-  // Fills the table of a new store, in a transaction of its own for each call: for a cluster's version
-  // without runs, commit() would do it in one, and occupy the disk for a second or more. Keys must ascend,
-  // from call to call too. Until the first commit() the store counts as damaged, so give it its final name
-  // only then.
-  Result<> fill(const std::vector<Row>& rows);
   // Clears `installed`: the log matches the store now. From now on a mismatch means damage.
-  Result<> settle(const CheckpointInfo& about);
+  Result<> settle();
   bool is_writing() const { return draft_.has_value(); }
   // Gives the checkpoint up. The next one frees what it has written.
   void abandon() { draft_.reset(); }
 
   // Does one small transaction of folding, also while a checkpoint is written. No error changes the rows.
   Result<Folded> fold();
-  // True if the disk has room for a copy of the store, and that would be better: the rows take less than a
-  // third of the file, which LMDB never shortens, or they are in the table and may be in runs.
+  // True if the disk has room for a copy of the store, and the rows take less than a third of the file,
+  // which LMDB never shortens.
   [[nodiscard]] bool should_be_rewritten();
+  // True if the rows are in an LMDB table, as cluster versions 1 and 2 stored them. Such a store takes no
+  // checkpoint; a copy of it does.
+  [[nodiscard]] bool has_table();
   // Writes the last checkpoint to a new store. Fails as soon as `stop` returns true.
   Result<> copy_to(CheckpointStore& other, const std::function<bool()>& stop);
   // Gives the file of `fresh`, which has a checkpoint, the place of this one. Also after an error, this is

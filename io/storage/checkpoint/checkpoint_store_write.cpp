@@ -3,64 +3,13 @@
 #include <cerrno>
 #include <utility>
 
-#include "core/base/assert.h"
 #include "core/base/mutant.h"
-#include "core/base/protocol.h"
 #include "core/base/result.h"
 #include "io/storage/checkpoint/checkpoint_store.h"
 #include "io/storage/file.h"
 #include "io/storage/limits.h"
 
 namespace patronus {
-namespace {
-
-// Changes rows of the table. Most come in the order of their keys, and a cursor first looks at the page of
-// the row before. After an error, calls do nothing.
-class RowsTable {
- public:
-  // `flags` are those of mdb_cursor_put().
-  RowsTable(MDB_txn* transaction, MDB_dbi table, unsigned flags) : flags_(flags) {
-    MDB_cursor* opened = nullptr;
-    error_ = mdb_cursor_open(transaction, table, &opened);
-    cursor_.reset(opened);
-  }
-
-  // As RunWriter::add().
-  void write(std::string_view name, std::optional<std::string_view> head, std::string_view tail) {
-    if (error_ != 0) return;
-    MDB_val key = lmdb_value(name);
-    if (!head) {
-      const int code = mdb_cursor_get(cursor_.get(), &key, nullptr, MDB_SET);
-      if (code != MDB_NOTFOUND) error_ = code != 0 ? code : mdb_cursor_del(cursor_.get(), 0);
-      return;
-    }
-    MDB_val value{head->size() + tail.size(), nullptr};
-    error_ = mdb_cursor_put(cursor_.get(), &key, &value, MDB_RESERVE | flags_);
-    if (error_ != 0) return;
-    std::ranges::copy(tail, std::ranges::copy(*head, static_cast<char*>(value.mv_data)).out);
-  }
-  void write(std::string_view key, const std::optional<RowValue>& value) {
-    if (value) return write(key, value->head, value->tail.view());
-    write(key, std::nullopt, {});
-  }
-  int error() const { return error_; }
-
- private:
-  LmdbCursor cursor_{nullptr, mdb_cursor_close};
-  unsigned flags_;
-  int error_ = 0;
-};
-
-int move_to_table(const CheckpointDraft& draft, RunBlocks& blocks, RowsTable&& table) {
-  for (RunMerge merge(blocks, draft.runs()); !merge.is_done(); merge.advance(blocks))
-    table.write(merge.key(), merge.value(blocks), {});
-  for (const auto& [key, value] : draft.waiting()) table.write(key, value);
-  blocks.note(table.error());
-  blocks.erase_all();
-  return blocks.error();
-}
-
-}  // namespace
 
 Result<> CheckpointStore::transact(const Work& work) {
   Transaction transaction;
@@ -152,42 +101,30 @@ Result<> CheckpointStore::append_down_to(size_t waiting_bytes) {
   return {};
 }
 
-// With MDB_APPEND, LMDB fills its pages instead of splitting each in the middle.
-Result<> CheckpointStore::fill(const std::vector<Row>& rows) {
-  return transact([&](MDB_txn* transaction, RunBlocks&) {
-    RowsTable table(transaction, rows_, MDB_APPEND);
-    for (const Row& row : rows) table.write(row.key, row.value);
-    return table.error();
-  });
-}
-
-Result<> CheckpointStore::settle(const CheckpointInfo& about) {
-  TRY(begin());
-  return commit(about.incarnation, about.end);
+Result<> CheckpointStore::settle() {
+  std::optional<CheckpointDescription> description;
+  TRY(transact([&](MDB_txn* transaction, RunBlocks&) {
+    if (const int code = recall(transaction, description)) return code;
+    if (!description) return kDamagedDescription;
+    description->info.installed = false;
+    return put_description(transaction, *description);
+  }));
+  known_ = std::move(description);
+  return {};
 }
 
 Result<> CheckpointStore::commit(Incarnation incarnation, const CheckpointEnd& end, bool installed) {
-  const bool may_have_runs = end.version >= protocol::kSortedRuns;
-  TRY(may_have_runs ? append_down_to(limits::kRunStepBytes) : erase_unpublished());
+  TRY(append_down_to(limits::kRunStepBytes));
   CheckpointDescription next;
   const auto publish = [&](MDB_txn* transaction, RunBlocks& blocks) {
     std::optional<CheckpointDescription> last;
     if (const int code = recall(transaction, last)) return code;
-    next = {{incarnation, end, 0, installed}, last ? std::move(last->set) : std::nullopt};
-    PATRONUS_ASSERT(may_have_runs || !next.set, "the cluster's version never falls");
-    MDB_stat table{};
-    if (const int code = mdb_stat(transaction, rows_, &table)) return code;
-    if (may_have_runs && table.ms_entries == 0) {
-      RunSet& set = next.set ? *next.set : next.set.emplace();
-      CheckpointDraft::Progress progress = draft_->write_step(blocks, set.live, next_run_);
-      set.runs.insert(set.runs.end(), progress.runs.begin(), progress.runs.end());
-      set.live = std::move(*progress.live);
-    } else {
-      if (next.set) return kDamagedDescription;
-      if (const int code = move_to_table(*draft_, blocks, RowsTable(transaction, rows_, 0))) return code;
-      if (const int code = mdb_stat(transaction, rows_, &table)) return code;
-      next.info.rows = table.ms_entries;
-    }
+    if (last && !last->set) return kDamagedDescription;  // see has_table()
+    next = {{incarnation, end, 0, installed}, last ? std::move(last->set) : RunSet()};
+    RunSet& set = *next.set;
+    CheckpointDraft::Progress progress = draft_->write_step(blocks, set.live, next_run_);
+    set.runs.insert(set.runs.end(), progress.runs.begin(), progress.runs.end());
+    set.live = std::move(*progress.live);
     return blocks.error() != 0 ? blocks.error() : put_description(transaction, next);
   };
   TRY(transact(publish));
@@ -222,15 +159,18 @@ Result<Folded> CheckpointStore::fold() {
   return set.runs.size() > limits::kRunsMax ? Folded::kTooLittle : Folded::kStep;
 }
 
+bool CheckpointStore::has_table() {
+  if (!known_) (void)about();
+  return known_ && !known_->set;
+}
+
 bool CheckpointStore::should_be_rewritten() {
   std::optional<CheckpointDescription> description;
   const auto read_it = [&](MDB_txn* transaction, RunBlocks&) { return describe(transaction, description); };
-  if (!look(read_it).ok() || !description || description->info.end.version < protocol::kSortedRuns)
-    return false;
-  const std::optional<RunSet>& set = description->set;
-  if (set && file_bytes() <= 3 * std::min(set->bytes(), set->live.estimate()) + limits::kCheckpointSlackBytes)
-    return false;
-  return !has_less_room(path_, (set ? set->bytes() : file_bytes()) + 2 * limits::kCheckpointSpareBytes);
+  if (!look(read_it).ok() || !description || !description->set) return false;
+  const RunSet& set = *description->set;
+  return file_bytes() > 3 * std::min(set.bytes(), set.live.estimate()) + limits::kCheckpointSlackBytes &&
+         !has_less_room(path_, set.bytes() + 2 * limits::kCheckpointSpareBytes);
 }
 
 Result<> CheckpointStore::copy_to(CheckpointStore& other, const std::function<bool()>& stop) {

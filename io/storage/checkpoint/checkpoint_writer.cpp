@@ -72,6 +72,7 @@ void CheckpointWriter::take(Checkpoint&& piece) {
     is_lost_ = false;
   }
   const bool is_fresh = piece.all || fresh_;
+  if (!is_fresh && !is_lost_ && !convert_table()) return;
   Result<> done = is_lost_ ? Result<>() : write(std::move(piece));
   for (; done.is(ErrorKind::kNoRoom); done = is_lost_ ? Result<>() : try_again(end)) {
     // The new file must not keep the space from the log, and its rows aren't kept anywhere.
@@ -90,6 +91,31 @@ void CheckpointWriter::take(Checkpoint&& piece) {
   }
   finish({"", is_lost_});
   catch_up();
+}
+
+// Returns false if the writer has stopped or failed.
+bool CheckpointWriter::convert_table() {
+  while (checkpoint_store_.has_table()) {
+    Result<> done = copy_to_fresh();
+    if (done.ok()) done = take_over();
+    if (done.ok()) break;
+    drop_fresh();
+    if (worker_.is_stopping()) return false;
+    if (!done.is(ErrorKind::kNoRoom)) {
+      failed_ = true;
+      finish({done.message()});
+      return false;
+    }
+    complain(done.message() +
+             "; converting the checkpoint of an earlier release needs free space for a copy of it");
+    if (!rest_until(std::chrono::steady_clock::now() + retry_)) return false;
+  }
+  return true;
+}
+
+Result<> CheckpointWriter::copy_to_fresh() {
+  TRY(begin_fresh());
+  return checkpoint_store_.copy_to(*fresh_, [this] { return worker_.is_stopping().load(); });
 }
 
 Result<> CheckpointWriter::write(Checkpoint&& piece) {
@@ -140,8 +166,7 @@ void CheckpointWriter::keep_up() {
 
 // If the copy fails, the store stays as it is. The cause may last, and each attempt can fill the disk.
 void CheckpointWriter::rewrite() {
-  Result<> done = begin_fresh();
-  if (done.ok()) done = checkpoint_store_.copy_to(*fresh_, [this] { return worker_.is_stopping().load(); });
+  Result<> done = copy_to_fresh();
   if (!done.ok()) {
     checkpoint_store_.release_memory();
     note_damage(done.error());

@@ -91,6 +91,8 @@ class CheckpointWriter {
   // Folds a step or rewrites the store, while there is nothing else to do.
   void keep_up();
   void rewrite();
+  bool convert_table();
+  Result<> copy_to_fresh();
   void finish(Done&& done);
   SnapshotMade make(const std::string& path);
   void note_damage(const Error& error);

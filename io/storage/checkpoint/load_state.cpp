@@ -66,7 +66,7 @@ std::variant<LoadedState, StateFault> load_state(LogDirectory& directory, size_t
   std::variant<Store, StateFault> built = build(checkpoint_store, about, progress);
   if (auto* fault = std::get_if<StateFault>(&built)) return std::move(*fault);
   if (about.installed) {
-    if (const auto error = checkpoint_store.settle(about).failure()) return fault_of(*error);
+    if (const auto error = checkpoint_store.settle().failure()) return fault_of(*error);
   }
   checkpoint_store.release_memory();
   return LoadedState{std::move(checkpoint_store), std::move(std::get<Store>(built))};

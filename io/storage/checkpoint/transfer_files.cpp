@@ -68,7 +68,6 @@ class Installation {
   Result<> row(const CheckpointEnd& end, std::string_view key, std::string_view value) {
     if (!loader_) {
       loader_.emplace(end.base);
-      has_runs_ = end.version >= protocol::kSortedRuns;
       stored_ = checkpoint_store_.begin();
       TRY(stored_);
     }
@@ -90,7 +89,7 @@ class Installation {
 
  private:
   Result<> flush() {
-    stored_ = has_runs_ ? checkpoint_store_.write(std::move(rows_)) : checkpoint_store_.fill(rows_);
+    stored_ = checkpoint_store_.write(std::move(rows_));
     rows_.clear();
     bytes_ = 0;
     return stored_;
@@ -99,7 +98,6 @@ class Installation {
   CheckpointStore checkpoint_store_;
   const LoadProgress& progress_;
   std::optional<StoreLoader> loader_;
-  bool has_runs_ = false;
   std::vector<Row> rows_;
   size_t bytes_ = 0;  // of rows_
   Result<> stored_;

@@ -96,7 +96,7 @@ Result<> skip_revisions(OpenedData& data) {
   TRY(restart_log(data.directory, store.base()));
   const Result<std::optional<CheckpointInfo>> about = data.state.checkpoint_store.about();
   if (!about.ok() || !*about) return Error::failed("can't read back the checkpoint; check the disk");
-  return data.state.checkpoint_store.settle(**about);
+  return data.state.checkpoint_store.settle();
 }
 
 }  // namespace patronus

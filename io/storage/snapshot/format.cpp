@@ -40,7 +40,7 @@ Encoder::Encoder(const CheckpointEnd& of, std::string& out) : index_(of.base.ind
   const std::string what = encode_end(of);
   Writer writer(head);
   writer.u64(kMagic);
-  writer.u32(of.version > protocol::kOldest ? kFormatWithVersion : kFormat);
+  writer.u32(kFormatWithVersion);
   writer.u32(static_cast<uint32_t>(what.size()));
   writer.raw(what);
   writer.u32(crc32c(head));

@@ -7,7 +7,6 @@
 #include "core/base/ceiling.h"
 #include "core/base/mutant.h"
 #include "core/state/command.h"
-#include "core/state/kv/collections/element_parts.h"
 #include "core/state/kv/collections/elements.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/quota.h"
@@ -20,20 +19,6 @@ namespace patronus {
 namespace {
 
 constexpr const char* kAboveQuota = "its keys exceed the cluster's storage quota";
-
-bool needs_third_version(const Tables& tables) {
-  static_assert(protocol::kUnknownCosts == protocol::kSiteRouting);
-  for (const auto& [id, site] : tables.sites()) {
-    if (site.fields.details.needs_site_routing() ||
-        !std::ranges::all_of(site.fields.endpoints, &SiteEndpoint::has_cost))
-      return true;
-  }
-  for (const auto& [id, policy] : tables.policies()) {
-    if (policy.fields.needs_site_routing()) return true;
-  }
-  return tables.endpoint_count() > limits::kEndpointsMax || tables.policies().size() > limits::kPoliciesMax ||
-         tables.paths().size() > limits::kPathsMax;
-}
 
 // An application is its Redis databases and its etcd namespaces. A name that only tokens of etcd have is one
 // namespace. An unknown name may be that of Redis databases whose token was revoked.
@@ -73,13 +58,10 @@ Result<> RestoreSource::feed(std::string_view bytes) { return decoder_.feed(byte
 
 Result<> RestoreSource::finish() {
   TRY(decoder_.finish());
-  if (target_.version < protocol::kSiteRouting && needs_third_version(tables_))
-    return Error::unsupported(
-        "it contains sites or policies that this cluster can't store until all nodes are upgraded");
   TRY(close_piece());
   // Only a state that outgrew its own quota may exceed this one.
   const bool is_too_large =
-      own_quota() > target_.quota && sum_.cost > staging_limit(target_.quota, protocol::kQuotaByGrowth);
+      own_quota() > target_.quota && sum_.cost > staging_limit(target_.quota, target_.version);
   return is_too_large ? Error::no_room(kAboveQuota) : Result<>();
 }
 
@@ -90,12 +72,7 @@ size_t RestoreSource::own_quota() const {
 Result<> RestoreSource::add(std::string_view key, std::string_view value) {
   if (key.empty()) return Error::corrupt("a row has an empty key");
   if (is_key_row(key)) return add_key(key, value);
-  if (const ElementName element = ElementName::of(key); collections_.contains(element.collection)) {
-    if (target_.version < protocol::kLargeElements && ElementPart::of(element.name))
-      return Error::unsupported(
-          "it contains large elements, which this cluster can't store until all nodes are upgraded");
-    return put({kStagedElements, key, {}, value});
-  }
+  if (collections_.contains(ElementName::of(key).collection)) return put({kStagedElements, key, {}, value});
   if (!is_whole() || !is_staged_table_row(key)) return {};
   if (auto fault = tables_.load_row(key, value, {decoder_.end()->base.index})) return Error::corrupt(*fault);
   return put({kStagedTables, key, {}, value});
@@ -120,9 +97,6 @@ Result<> RestoreSource::add_application(std::string_view key, std::string_view v
   const std::vector<std::string> namespaces =
       row ? namespaces_of_application(row->key, row->value) : std::vector<std::string>();
   if (namespaces.empty()) return Error::corrupt("it contains an invalid application record");
-  if (target_.version < protocol::kApplications)
-    return Error::unsupported(
-        "it contains applications, whose keys this cluster can't keep private until all nodes are upgraded");
   bool is_needed = is_whole();
   for (const std::string& ns : namespaces) {
     if (!selected_keys_.contains(ns)) continue;
@@ -138,8 +112,7 @@ Result<> RestoreSource::add_key(std::string_view key, std::string_view value) {
     if (const std::optional<KeyView> row = decode_key_row(key, value))
       registry_.note(name.ns, row->key, row->value);
   }
-  if (name.ns == kSettingsNamespace && target_.version >= protocol::kRestoredSettings)
-    return add_settings(key, value);
+  if (name.ns == kSettingsNamespace) return add_settings(key, value);
   if (name.ns == kApplicationNamespace) return add_application(key, value);
   if (name.ns == kConfigNamespace) {
     const std::optional<KeyView> row = decode_key_row(key, value);
@@ -192,7 +165,6 @@ Result<> RestoreSource::add_key(std::string_view key, std::string_view value) {
 }
 
 uint64_t* RestoreSource::left_out_as(const KeyView& row) {
-  if (row.is_temporary() && target_.version < protocol::kRestoredLifetimes) return &left_out_.expiring;
   if (row.lease && target_.leases &&
       !std::binary_search(target_.leases->begin(), target_.leases->end(), row.lease))
     return &left_out_.orphaned;

@@ -31,8 +31,7 @@ std::string KeysLeftOut::text() const {
   const auto keys = [](uint64_t count) { return std::to_string(count) + (count == 1 ? " key" : " keys"); };
   std::string text = "not restored, and deleted from the cluster: ";
   const char* separator = "";
-  for (const auto& [count, which] : {std::pair(expiring, " with a time to live (TTL) or a lease"),
-                                     std::pair(orphaned, " with an expired or revoked lease"),
+  for (const auto& [count, which] : {std::pair(orphaned, " with an expired or revoked lease"),
                                      std::pair(misnamed, " with a name that is no longer allowed")}) {
     if (count > 0) text += std::exchange(separator, ", and ") + keys(count) + which;
   }
@@ -42,10 +41,7 @@ std::string KeysLeftOut::text() const {
     named += count;
   }
   if (named < all()) text += ", " + std::to_string(all() - named) + " in other namespaces";
-  if (expiring == 0) return text + ")";
-  return text +
-         "). Applications that store sessions in these keys will log their users out; once the upgrade is "
-         "finished, restores preserve these keys";
+  return text + ")";
 }
 
 }  // namespace patronus

@@ -38,13 +38,12 @@ struct SnapshotInfo {
 
 // The keys of a snapshot that a restore into a running cluster leaves out.
 struct KeysLeftOut {
-  uint64_t expiring = 0;  // with a time to live or a lease, while the cluster's version can't restore those
   uint64_t orphaned = 0;  // whose lease has ended
   uint64_t misnamed = 0;  // whose names can't be created any more
   // How many of all these each namespace has; for the first kLeftOutNamespacesMax.
   std::map<std::string, uint64_t, std::less<>> namespaces;
 
-  [[nodiscard]] uint64_t all() const { return expiring + orphaned + misnamed; }
+  [[nodiscard]] uint64_t all() const { return orphaned + misnamed; }
   // A sentence for people; empty if there are none.
   [[nodiscard]] std::string text() const;
 
@@ -53,7 +52,7 @@ struct KeysLeftOut {
 
 // The running cluster, as far as it decides which keys a restore leaves out.
 struct RestoreTarget {
-  protocol::Version version = protocol::kOldest;
+  protocol::Version version = protocol::kPrevious;
   std::shared_ptr<const std::vector<LeaseId>> leases{};  // that live, in ascending order; null: unknown
   size_t quota = limits::kQuotaBytesMax;
   RestoreSelection selection = {};

@@ -190,11 +190,7 @@ TEST_F(RestoreOfLifetimes, ALeaseMayEndDuringTheRestore) {
   }
 }
 
-TEST_F(RestoreOfLifetimes, VersionOneLeavesThemOutAndRefusesThem) {
-  take_snapshot(1);
-  ASSERT_EQ(restore(cluster()), Outcome::kOk);
-  EXPECT_EQ(content.left_out.expiring, 3U);
-  EXPECT_EQ(state.store.keys(), 1U);
+TEST_F(RestoreOfLifetimes, VersionOneRefusesThem) {
   take_snapshot(1);
   EXPECT_EQ(restore({2, nullptr}), Outcome::kRefused);
 }

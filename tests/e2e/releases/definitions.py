@@ -20,6 +20,8 @@ FREE = {"kChunkRows", "kListBytesMax", "kListSkippedMax", "kLockWaitersShown", "
         "kKeptChangesFreedAtOnce", "kUnusedKeyBytes", "kCarriedKeyBytes", "kTriedChangeBytes", "kMemoryOverheadBytes",
         "kRowKeyOverheadBytes", "kCountedNamespacesMax",
         "kRowNumbersBytesMax", "kUsualNumbersBytes", "kHeightMax", "kStep"}
+# Releases pinned these, although they only said which nodes may get a message.
+FREE |= {"kLogReports", "kScriptTimes", "kLinkProbes"}
 NEVER_ENCODED = {"EditOutcome"}
 
 COMMENT = re.compile(r"//.*")

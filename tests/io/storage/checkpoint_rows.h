@@ -64,4 +64,28 @@ inline Rows rows_of(CheckpointStore& checkpoint_store) {
 
 inline CheckpointEnd end_at(uint64_t index) { return {{Index{index}, Term{1}, {1, 2}, {}, {}}, index * 31}; }
 
+// Writes a store as cluster versions 1 and 2 did, with its rows in an LMDB table.
+inline void write_table(const std::string& path, const Rows& rows, const CheckpointInfo& info) {
+  std::filesystem::remove(path);
+  std::filesystem::remove(path + "-lock");
+  MDB_env* environment = nullptr;
+  MDB_txn* transaction = nullptr;
+  ASSERT_FALSE(mdb_env_create(&environment) || mdb_env_set_maxdbs(environment, 2) ||
+               mdb_env_set_mapsize(environment, kMapBytes) ||
+               mdb_env_open(environment, path.c_str(), MDB_NOSUBDIR, 0600) ||
+               mdb_txn_begin(environment, nullptr, 0, &transaction));
+  const auto put = [&](const char* name, std::string_view key, std::string_view value) {
+    MDB_dbi table = 0;
+    MDB_val stored_key = lmdb_value(key);
+    MDB_val stored_value = lmdb_value(value);
+    EXPECT_FALSE(mdb_dbi_open(transaction, name, MDB_CREATE, &table) ||
+                 mdb_put(transaction, table, &stored_key, &stored_value, 0));
+  };
+  for (const auto& [key, value] : rows) put("rows", key, value);
+  put("about", "about",
+      encode_description({{info.incarnation, info.end, rows.size(), info.installed}, std::nullopt}));
+  EXPECT_EQ(mdb_txn_commit(transaction), 0);
+  mdb_env_close(environment);
+}
+
 }  // namespace patronus::checkpoint_rows

@@ -65,6 +65,8 @@ void print_nodes(const std::vector<contract::NodeView>& nodes) {
 std::string verdict(const contract::ClusterStatus& status, int code) {
   if (status.writes == contract::WriteService::kDisksFull)
     return "writes are rejected because a majority of the nodes have full disks; free up disk space on them";
+  if (status.writes == contract::WriteService::kUpgradePending)
+    return "the cluster serves no clients until its upgrade is finished; see patronusctl doctor";
   if (code == kNoQuorum)
     return "writes are unavailable because there is no leader with a quorum; see patronusctl doctor";
   if (findings::is_quota_full(status.state_bytes.value_or(0), status.state_quota_bytes.value_or(0)))

@@ -76,6 +76,14 @@ function no_writes(status, voters, down) {
       more: "Free up space on the nodes' data disks. No restart is required.",
       covers: ["disks_full"],
     };
+  if (status.writes === "upgrade_pending")
+    return {
+      kind: "critical",
+      text: "Writes are unavailable. The upgrade is not finished.",
+      more: "Start every member with this release, or remove the lost ones. To see what the upgrade is waiting for, run:",
+      command: "patronusctl upgrade status",
+      covers: ["upgrade_pending"],
+    };
   if (!status.nodes)
     return {
       kind: "critical",

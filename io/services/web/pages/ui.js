@@ -121,6 +121,7 @@ export function command(plain, { is_elsewhere = false } = {}) {
 function obstacle(role = "operator") {
   const status = app.data.status?.value;
   if (app.is_stale) return "The cluster is unreachable.";
+  if (status?.writes === "upgrade_pending") return "Writes are unavailable until the upgrade is finished.";
   if (status && !status.healthy)
     return status.writes === "disks_full"
       ? "Writes are unavailable because the disks are full."

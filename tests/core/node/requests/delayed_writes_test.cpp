@@ -15,7 +15,7 @@ using std::chrono::seconds;
 class DelayedWrites : public ::testing::Test {
  protected:
   DelayedWrites() {
-    while (cluster_["b"].store().version() < protocol::kScriptTimes) cluster_.pass(seconds(1));
+    while (cluster_["b"].store().version() < protocol::kPrevious) cluster_.pass(seconds(1));
   }
   // The result of the last one is watched. Its node's own patience is 30 seconds.
   void send_scripts(int count) {

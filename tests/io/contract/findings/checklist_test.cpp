@@ -58,7 +58,6 @@ TEST(Checklist, AllIsDoneForAReadyClusterAndNothingForANewOne) {
 TEST(Checklist, RecommendsFastFailoverOnlyForMeasuredLinksAndDisks) {
   const auto advice = [](const std::function<void(contract::ClusterStatus&)>& change) {
     Installation all = ready();
-    all.status.cluster_version = protocol::kFastFailover;
     for (const std::string name : {"a", "b", "c"})
       all.status.network.push_back({name, 900, {{name == "a" ? "b" : "a", LinkState::kUp, 400, 300, 0}}});
     change(all.status);
@@ -69,7 +68,7 @@ TEST(Checklist, RecommendsFastFailoverOnlyForMeasuredLinksAndDisks) {
   using Status = contract::ClusterStatus;
   const std::string doubt = "standard; fast is not recommended because ";
   EXPECT_EQ(advice([](Status&) {}), "patronusctl config set failover fast");
-  EXPECT_EQ(advice([](Status& status) { status.cluster_version = protocol::kApplications; }), "standard");
+
   EXPECT_EQ(advice([](Status& status) { status.network.pop_back(); }),
             doubt + "the links from node c have not been measured");
   EXPECT_EQ(advice([](Status& status) { status.network[1].sync_us = 80'000; }),

@@ -106,13 +106,9 @@ TEST(Config, EveryWrongValueGivesOneLine) {
 
 TEST(Config, TheVersionCanBeHeldBack) {
   EXPECT_EQ(config_of(good()).protocol_max, protocol::kNewest);
-  EXPECT_EQ(config_of(with("PROTOCOL_MAX", "1")).protocol_max, 1);
+  EXPECT_EQ(config_of(with("PROTOCOL_MAX", "4")).protocol_max, 4);
   EXPECT_EQ(config_of(with("PROTOCOL_MAX", "200")).protocol_max, protocol::kNewest);
-  for (const char* value : {"0", "-1", "1.0", "new"}) complaint("PROTOCOL_MAX", value);
-  const LoadedConfig first_release = make_config(with("PROTOCOL_MAX", "6"));
-  EXPECT_TRUE(first_release.errors.empty());
-  EXPECT_EQ(first_release.config.protocol_max, protocol::kNewest);
-  EXPECT_EQ(first_release.warnings.size(), 1U);
+  for (const char* value : {"0", "3", "-1", "4.0", "new"}) complaint("PROTOCOL_MAX", value);
 }
 
 TEST(Config, TheDatabaseIsBesideTheDataOrWhereItIsWanted) {

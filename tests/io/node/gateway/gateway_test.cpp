@@ -66,22 +66,6 @@ TEST_F(GatewayTest, JudgesByTheStateAndNotByWhatTheCallerWas) {
   EXPECT_EQ(gateway_.authorize(program, Action::kRead, "ab"), Permission::kOutsideToken);
 }
 
-TEST_F(GatewayTest, AClusterOfVersionOneGetsNoBinaryKeys) {
-  test::LoneNode old({}, protocol::kOldest);
-  Gateway gateway({kTimeout, kRoom}, *old, crypto_, core_);
-  const auto is_passed = [&](WriteOp op) {
-    const size_t before = core_.asked.size();
-    gateway.submit({&http_, RequestId{1}}, ClientWrite{{}, std::move(op), {}, {}}, old.now());
-    return core_.asked.size() > before;
-  };
-  for (const std::string key : {"\xff", "a\n", "ü"}) {
-    EXPECT_EQ(is_passed(PutOp{"n", key, {}, "", {}}), key == "ü");
-    EXPECT_EQ(is_passed(EditOp{"n", {{.key = key}}}), key == "ü");
-    EXPECT_EQ(is_passed(BatchOp{"n", {}, {}, {}, {{{}, {}, {{StepKind::kPut, key, {}, ""}}}}}), key == "ü");
-  }
-  EXPECT_EQ(http_.tickets.size(), 6U) << "the others are answered at once";
-}
-
 TEST_F(GatewayTest, AnApplicationWaitsUntilItsWorkIsWithinItsLimit) {
   using std::chrono::milliseconds;
   constexpr Work kMillisecond = 40'000;

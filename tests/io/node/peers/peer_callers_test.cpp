@@ -98,15 +98,6 @@ TEST_F(Callers, AnotherDiskWithTheSameIdIsRefused) {
             "PATRONUS_NODE_ID");
 }
 
-TEST_F(Callers, ACopyOfAnEarlierVersionIsRefusedWithoutAFrameThatItCantRead) {
-  PeerIdentity old = process_of_b(2);
-  old.protocol = protocol::kOldest;
-  const ConnId conn = call(old);
-  answer_dial(process_of_b(1));
-  EXPECT_FALSE(a->owns(conn));
-  EXPECT_EQ(refusal_on(conn), std::nullopt);
-}
-
 TEST_F(Callers, ARestartBehindAHalfOpenLinkLosesNoMessage) {
   const ConnId restarted = call(process_of_b(2));
   EXPECT_EQ(a.messages_from.size(), 1U);

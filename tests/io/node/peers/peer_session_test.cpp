@@ -12,6 +12,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/limits.h"
 #include "io/base/limits.h"
+#include "io/base/version.h"
 #include "io/node/limits.h"
 #include "io/node/peers/limits.h"
 #include "io/node/peers/session.h"
@@ -96,7 +97,7 @@ struct Hello {
     out.u32(0);  // former clusters
     out.u64(0);  // disk epoch
     out.u32(0);  // processes
-    if (newest >= protocol::kReplicas) out.boolean(self.is_replica);
+    out.boolean(self.is_replica);
     out.raw(added);
     return bytes;
   }
@@ -208,8 +209,11 @@ TEST(PeerSession, RefusesOtherPrograms) {
 
 TEST(PeerSession, RefusesAProtocolThatIsTooOld) {
   Hello hello;
-  hello.newest = protocol::kOldest - 1;
-  EXPECT_EQ(refusal_of(hello).find("uses protocol version 0, but this node requires 1 or later"), 0U);
+  hello.newest = protocol::kPrevious;
+  EXPECT_EQ(refusal_of(hello), "");
+  hello.newest = protocol::kPrevious - 1;
+  for (const char* remedy : {kPreviousRelease, "stop all nodes"})
+    EXPECT_NE(refusal_of(hello).find(remedy), std::string::npos);
 }
 
 // A later version may add fields at the end.

@@ -47,8 +47,6 @@ TEST_F(KnownKeysTest, DeletingScannedKeysNeedsOnlyTheirHeads) {
 
 TEST_F(KnownKeysTest, AScanWithoutACountTakesLargerSteps) {
   fill();
-  EXPECT_EQ(leader_.eval("return #redis.call('scan', 0)[2]"), ":10\r\n");
-  leader_.version = protocol::kScriptTimes;
   EXPECT_EQ(leader_.eval("return {#redis.call('scan', 0)[2], #redis.call('scan', 0, 'count', 3)[2]}"),
             "*2\r\n:100\r\n:3\r\n");
 }

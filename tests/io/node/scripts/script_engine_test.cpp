@@ -73,14 +73,6 @@ TEST(ScriptEngine, ATransactionKeepsItsDatabaseAndProtocol) {
             "*6\r\n+OK\r\n_\r\n_\r\n+mine\r\n+OK\r\n" + bulk("1"));
 }
 
-TEST(ScriptEngine, VersionTwoKnowsNoLaterCommand) {
-  ScriptLeader leader;
-  const std::string unknown = leader.eval("return redis.pcall('nothing')");
-  EXPECT_NE(unknown.find("Unknown Redis command called from script"), std::string::npos);
-  EXPECT_EQ(leader.eval("return redis.pcall('setbit', 'k', 0, 1)"), unknown);
-  EXPECT_EQ(leader.eval("return redis.pcall('xack')"), unknown);
-}
-
 TEST(ScriptEngine, EndsAtAMessageOutOfTurn) {
   const std::string job = serialized(ToProcess{
       Job{"token", "app", {}, false, "app", {}, {ScriptLeader().unit({{"eval", "return 1", "0"}})}}});

@@ -58,7 +58,7 @@ class ScriptLeader {
 
   std::string caller = "token";
   std::string application = "app";
-  protocol::Version version = protocol::kCollections;
+  protocol::Version version = protocol::kNewest;
   uint8_t protocol = 2;
   bool forgets = false;
   bool copies_declared = false;

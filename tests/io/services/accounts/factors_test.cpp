@@ -259,14 +259,5 @@ TEST_F(SecondFactors, ADeviceCodeExpiresAndCantBeGuessed) {
   EXPECT_EQ(api_.ask("POST /api/v1/auth/devices").status, 429);
 }
 
-TEST_F(SecondFactors, NeedTheNewVersion) {
-  test::ApiNode old(at_the_dashboard(), true, protocol::kOldest);
-  for (const char* line :
-       {"POST /api/v1/auth/totp/secret", "POST /api/v1/auth/passkeys/options", "POST /api/v1/auth/devices"})
-    EXPECT_EQ(old.ask(line).outcome(), "409 upgrade_pending") << line;
-  EXPECT_EQ(old.ask("PATCH /api/v1/auth/sso", "{}").outcome(), "409 upgrade_pending");
-  EXPECT_EQ(old.ask("GET /api/v1/auth/methods").text("passkeys"), "false");
-}
-
 }  // namespace
 }  // namespace patronus::api::factors_test

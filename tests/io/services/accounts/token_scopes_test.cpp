@@ -59,17 +59,5 @@ TEST_F(TokenScopes, AMembersTokenPassesOnlyAtItsHosts) {
   EXPECT_EQ(status_of("tokens_without_hosts"), R"(["old"])");
 }
 
-TEST_F(TokenScopes, WhatEarlierNodesWouldIgnoreWaitsForTheUpgrade) {
-  test::ApiNode old({}, true, protocol::kNamespaces);
-  EXPECT_EQ(old.ask("POST /api/v1/tokens", R"({"name":"t","role":"member"})").status, 201);
-  EXPECT_EQ(old.ask("POST /api/v1/tokens", R"({"name":"t","role":"member","hosts":["a"]})").outcome(),
-            "409 upgrade_pending");
-  EXPECT_EQ(old.ask("PUT /api/v1/namespaces/a", R"({"eviction":"oldest"})").outcome(), "409 upgrade_pending");
-  EXPECT_EQ(old.ask("PATCH /api/v1/cluster/config", R"({"redis_scripts":"off"})").outcome(),
-            "409 upgrade_pending");
-  EXPECT_EQ(old.ask("PATCH /api/v1/cluster/config", R"({"redis_listener":"on"})").outcome(),
-            "409 upgrade_pending");
-}
-
 }  // namespace
 }  // namespace patronus::api::token_scopes_test

@@ -78,12 +78,6 @@ TEST_F(AccessReview, AUsernameStaysAndIsNeverGivenToAnother) {
   EXPECT_EQ(username_of("zoe@other.org"), "zoe");
 }
 
-TEST(Usernames, WaitForTheUpgrade) {
-  test::ApiNode api({}, true, protocol::kUsernames - 1);
-  EXPECT_EQ(api.ask("PUT /api/v1/users/u", R"({"username":"ulla"})").outcome(), "409 upgrade_pending");
-  EXPECT_EQ(api.ask("GET /api/v1/users/u").text("username"), "null");
-}
-
 TEST_F(AccessReview, ReportsSayWhoReachesWhatAndWhy) {
   join("staff");
   as_admin("PUT /api/v1/namespaces/reports",

@@ -83,11 +83,6 @@ TEST_F(ArchiveRoutes, RefusesMalformedTargetsWithoutATest) {
   EXPECT_TRUE(jobs.empty());
 }
 
-TEST_F(ArchiveRoutes, AClusterThatIsBeingUpgradedStoresNoTargets) {
-  test::ApiNode earlier({}, true, protocol::kBackupTargets - 1);
-  EXPECT_EQ(earlier.ask("PUT /api/v1/backup/targets", R"({"targets":[{"url":"file:///a"}]})").status, 409);
-}
-
 TEST_F(ArchiveRoutes, TheLogNamesCallersAndPassesTheQueryOn) {
   EXPECT_EQ(api.ask("GET /api/v1/backup/log").outcome(), "404 no_archive");
   ASSERT_EQ(set(kBucket).status, 200);

@@ -263,31 +263,5 @@ TEST_F(Balancers, RedisClientsGetTheSharedHost) {
   EXPECT_EQ(url(), "rediss://www.example.org:6400");
 }
 
-class BalancersOfVersionTwo : public test::BalancerCase {
- protected:
-  BalancersOfVersionTwo() : BalancerCase(2) {}
-};
-
-TEST_F(BalancersOfVersionTwo, NothingNewIsWrittenAndTheUsualInvitationWorks) {
-  const Index before = state().applied();
-  EXPECT_EQ(enrol(enrolment("one", 1)).text("code"), "upgrade_pending");
-  EXPECT_EQ(set(R"({"host":"www.example.org"})").text("code"), "upgrade_pending");
-  for (const char* body : {R"({"kind":"balancer"})", R"({"count":2})", R"({"expires_in_seconds":60})"})
-    EXPECT_EQ(ask("POST /api/v1/cluster/join-tokens", body).text("code"), "upgrade_pending") << body;
-  EXPECT_EQ(state().applied(), before);
-  const std::string invitation = invite();
-  EXPECT_EQ(ask("POST /api/v1/cluster/join", R"({"id":"b","certificate_request":"k"})", invitation).status,
-            200);
-  EXPECT_EQ(ask("POST /api/v1/cluster/join", R"({"id":"c","certificate_request":"k"})", invitation).status,
-            401);
-  // As release 0.2.0 reads it.
-  const std::string id = ask("GET /api/v1/cluster/join-tokens").json().get("items").get(0).get("id").to_str();
-  Reader record(state().get(kJoinNamespace, "token." + id).value().value);
-  EXPECT_EQ(record.u8(), 1);
-  EXPECT_GT(record.i64(), 0);
-  EXPECT_EQ(record.text(100), api_.crypto.mac("join-request", "node\nb\nk"));
-  EXPECT_TRUE(record.done());
-}
-
 }  // namespace
 }  // namespace patronus::api::balancer_agents_test

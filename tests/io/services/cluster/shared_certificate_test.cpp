@@ -242,19 +242,6 @@ TEST_F(SharedCertificate, OnlyTheLockHolderGetsTheDnsCredentialsAndTheBinding) {
   EXPECT_FALSE(state().get(kJoinNamespace, kAcmeOptionsKey));
 }
 
-class AcmeAtVersion3 : public test::BalancerCase {
- protected:
-  AcmeAtVersion3() : BalancerCase(3) {}
-};
-
-TEST_F(AcmeAtVersion3, OptionsWaitForTheUpgrade) {
-  ASSERT_EQ(set(R"({"host":"www.example.org"})").status, 200);
-  const std::string route = "PUT /api/v1/cluster/balancer-certificate/acme";
-  EXPECT_EQ(ask(route, kAcme).outcome(), "200");
-  EXPECT_FALSE(state().get(kJoinNamespace, kAcmeOptionsKey));
-  EXPECT_EQ(ask(route, R"({"dns_provider":"pdns"})").outcome(), "409 upgrade_pending");
-}
-
 TEST_F(SharedCertificate, ARemovalReplacesTheKeysThatTheMachineKnew) {
   obtain();
   ASSERT_EQ(ask("DELETE /api/v1/cluster/balancers/one").status, 204);

@@ -228,14 +228,12 @@ TEST_F(FindingEvents, TheFirstAcknowledgementStaysAlsoAfterTheEnd) {
 
 class EventsBeforeTheirVersion : public FindingEvents {
  protected:
-  EventsBeforeTheirVersion() : FindingEvents(protocol::kEvents - 1) {}
+  EventsBeforeTheirVersion() : FindingEvents(protocol::kPrevious - 1) {}
 };
 
 TEST_F(EventsBeforeTheirVersion, NothingIsWritten) {
   fail("silent", 30);
   EXPECT_EQ(writes_, 0);
-  EXPECT_EQ(ask("GET /api/v1/cluster/events").status, 200);
-  EXPECT_EQ(ask("POST /api/v1/cluster/events/e/acknowledge").text("code"), "upgrade_pending");
 }
 
 }  // namespace

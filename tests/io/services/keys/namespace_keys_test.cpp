@@ -81,8 +81,8 @@ TEST_F(NamespaceKeys, SoDoesAGrantForTheNamespaceOfALock) {
   EXPECT_EQ(api_.answer(conn).outcome(), "412 lock_not_held");
 }
 
-TEST(NamespaceRights, ANodeAtTheFirstVersionCatchesUpBeforeItRefuses) {
-  test::ApiNode api({}, true, protocol::kOldest);
+TEST(NamespaceRights, ANodeCatchesUpBeforeItRefuses) {
+  test::ApiNode api;
   api.write(CreateUserOp{"v", "v@example.org", "V", UserRole::kViewer, "password", false});
   api.write(OpenSessionOp{"of-v", "v", 1, test::ApiNode::kHourMs, test::ApiNode::kHourMs, "", ""});
   api.token = api.token_of("v", "of-v", "viewer");

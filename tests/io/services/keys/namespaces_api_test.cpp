@@ -279,24 +279,5 @@ TEST_F(NamespacesApi, MetricsHaveTheConfiguredAndTheLargestNamespacesAndAFullCac
     EXPECT_FALSE(has(line)) << line;
 }
 
-TEST(NamespacesInVersionOne, EveryChangeWaitsForTheUpgrade) {
-  test::ApiNode api({}, true, protocol::kOldest);
-  for (const auto& [line, body] : std::vector<std::pair<std::string, std::string>>{
-           {"PUT /api/v1/namespaces/shop", "{}"},
-           {"DELETE /api/v1/namespaces/shop", ""},
-           {"POST /api/v1/namespaces/shop/clear", ""},
-           {"POST /api/v1/groups", R"({"name":"g"})"},
-           {"DELETE /api/v1/groups/g", ""},
-           {"PATCH /api/v1/cluster/config", R"({"quota_bytes":1073741824})"},
-           {"POST /api/v1/tokens", R"({"name":"t","role":"member"})"},
-           {"POST /api/v1/tokens", R"({"name":"t","role":"operator","redis_namespace":"own"})"},
-           {"POST /api/v1/users",
-            R"({"email":"n@example.org","name":"N","role":"member","password":"seven grey herons"})"}}) {
-    EXPECT_EQ(api.ask(line, body).outcome(), "409 upgrade_pending") << line << body;
-  }
-  EXPECT_EQ(api.ask("GET /api/v1/namespaces").status, 200);
-  EXPECT_EQ(api.ask("POST /api/v1/tokens", R"({"name":"t","role":"viewer"})").status, 201);
-}
-
 }  // namespace
 }  // namespace patronus::api::namespaces_api_test

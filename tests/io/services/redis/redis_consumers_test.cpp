@@ -125,16 +125,5 @@ TEST_F(RedisConsumers, ChangesOfGroupsAreAnnounced) {
   EXPECT_EQ(heard(2), expected);
 }
 
-class RedisConsumersBeforeTheUpgrade : public RedisFixture {
- protected:
-  RedisConsumersBeforeTheUpgrade() : RedisFixture(protocol::kCollections) {}
-};
-
-TEST_F(RedisConsumersBeforeTheUpgrade, AreToldToFinishIt) {
-  for (const char* command :
-       {"XGROUP CREATE s g 0 MKSTREAM", "XREADGROUP GROUP g c BLOCK 0 STREAMS s >", "XPENDING s g"})
-    EXPECT_EQ(say(command), error(std::string(kNeedsUpgrade)));
-}
-
 }  // namespace
 }  // namespace patronus::redis::redis_consumers_test

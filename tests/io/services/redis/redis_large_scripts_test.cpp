@@ -28,8 +28,6 @@ const std::string kWorksMuch =
 
 class LargeScripts : public RedisFixture {
  protected:
-  explicit LargeScripts(protocol::Version version = protocol::kNewest) : RedisFixture(version) {}
-
   // The leader frees a large overlay from time to time.
   std::string run(const std::string& bytes, ConnId conn = kConn) {
     std::string replies = send(bytes, conn);
@@ -110,16 +108,6 @@ TEST_F(LargeScripts, AReaderGetsALargeReplyButOnlyTheWorkOfOneEntry) {
   EXPECT_GT(run(eval("return redis.call('mget', 'k1', 'k2', 'k3')"), 2).size(), 3 * limits::kMiB);
   EXPECT_TRUE(
       run(eval("for i = 1, 70 do redis.call('get', 'k1') end"), 2).starts_with("-ERR this is too much"));
-}
-
-struct LargeScriptsOfVersionTwo : LargeScripts {
-  LargeScriptsOfVersionTwo() : LargeScripts(2) {}
-};
-
-TEST_F(LargeScriptsOfVersionTwo, AreRefused) {
-  EXPECT_NE(run(eval(kWritesMuch)).find("until the upgrade of all nodes is finished"), std::string::npos);
-  EXPECT_TRUE(run(eval(kWorksMuch)).starts_with("-ERR this is too much at once"));
-  EXPECT_EQ(say("DBSIZE"), number(0));
 }
 
 }  // namespace patronus::redis::redis_large_scripts_test

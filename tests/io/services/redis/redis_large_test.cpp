@@ -10,11 +10,6 @@ namespace patronus::redis::fixture {
 namespace {
 
 using StagedUnits = RedisFixture;
-class StagedUnitsOfVersionTwo : public RedisFixture {
- protected:
-  StagedUnitsOfVersionTwo() : RedisFixture(2) {}
-};
-
 std::string two_large_values() {
   const std::string value(limits::kMiB, 'v');
   return array({text("MSET"), text("a"), text(value), text("b"), text(value)});
@@ -40,11 +35,6 @@ TEST_F(StagedUnits, AShortTransactionWithMuchWorkRunsInSteps) {
   for (int i = 0; i < 70; ++i)
     commands += "\r\nLREM l 0 " + std::to_string(i) + "\r\nSORT l ALPHA STORE copy";
   EXPECT_TRUE(say(commands + "\r\nEXEC").ends_with(number(0) + number(1)));
-}
-
-TEST_F(StagedUnitsOfVersionTwo, AreRefused) {
-  EXPECT_NE(send(two_large_values()).find("until all nodes are upgraded"), std::string::npos);
-  EXPECT_EQ(say("EXISTS a b"), number(0));
 }
 
 }  // namespace

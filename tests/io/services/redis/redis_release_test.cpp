@@ -17,39 +17,19 @@ bool has(const std::string& reply, const std::string& part) { return reply.find(
 
 class RedisRelease : public RedisFixture {
  protected:
-  explicit RedisRelease(protocol::Version version = protocol::kNewest) : RedisFixture(version) {}
-
   int64_t info(const std::string& field, ConnId conn = kConn) {
     const std::string all = say("INFO", conn);
     return std::stoll(all.substr(all.find("\n" + field + ":") + field.size() + 2));
   }
 };
 
-class RedisReleaseInVersionThree : public RedisRelease {
- protected:
-  RedisReleaseInVersionThree() : RedisRelease(3) {}
-};
-
 TEST_F(RedisRelease, Is74) {
   EXPECT_TRUE(has(say("INFO server"), "redis_version:7.4.0\r\n") && has(say("HELLO"), text("7.4.0")));
 }
 
-TEST_F(RedisReleaseInVersionThree, Is70) {
-  EXPECT_TRUE(has(say("INFO server"), "redis_version:7.0.0\r\n") && has(say("HELLO"), text("7.0.0")));
-  EXPECT_TRUE(has(say("CLIENT KILL MAXAGE 1"), "finish upgrading"));
-}
-
-TEST_F(RedisReleaseInVersionThree, LremTakesTheLowestCount) {
-  EXPECT_EQ(say("RPUSH l a a\r\nLREM l -9223372036854775808 a"), number(2) + number(2));
-}
-
-TEST(RedisReleaseInScripts, ChangesWithTheUpgradeInARunningProcess) {
+TEST(RedisReleaseInScripts, Is74) {
   const std::string script = "return {redis.REDIS_VERSION, redis.REDIS_VERSION_NUM}";
   scripts::ScriptLeader leader;
-  leader.version = 3;
-  EXPECT_EQ(leader.eval(script), array({text("7.0.15"), number(0x07000f)}));
-  EXPECT_TRUE(has(leader.eval("return os.clock()"), "nonexistent global variable 'os'"));
-  leader.version = protocol::kRedis74;
   EXPECT_EQ(leader.eval(script), array({text("7.4.0"), number(0x070400)}));
 }
 

@@ -158,30 +158,14 @@ TEST_F(RedisScripts, ATransactionMayHaveScripts) {
                   .ends_with(array({kOk, number(6), array({text("0"), array({text("k")})})})));
 }
 
-struct RedisVersionOne : RedisFixture {
-  RedisVersionOne() : RedisFixture(protocol::kOldest) {}
+struct RedisInAnOldCluster : RedisFixture {
+  RedisInAnOldCluster() : RedisFixture(protocol::kPrevious - 1) {}
 };
 
-TEST_F(RedisVersionOne, StringsWorkAndTheRestWaitsForTheUpgrade) {
-  EXPECT_EQ(say("SET k 1 EX 90\r\nINCR k\r\nAPPEND k 0\r\nGETSET k 5\r\nSETEX e 9 v\r\nDEL e "
-                "none\r\nGETRANGE k 0 0"),
-            kOk + number(2) + number(2) + text("20") + kOk + number(1) + text("5"));
-  EXPECT_TRUE(say("MULTI\r\nINCR k\r\nEXPIRE k 90 NX\r\nTTL k\r\nGET k\r\nEXEC")
-                  .ends_with(array({number(6), number(1), number(90), text("6")})));
-  for (const std::string& command :
-       {std::string("HSET h f v"), std::string("SUBSCRIBE c"), std::string("BLPOP q 1"), kDoubles})
-    EXPECT_EQ(say(command), error(std::string(kNeedsUpgrade))) << command;
-}
-
-struct RedisScriptsOfVersionTwo : RedisFixture {
-  RedisScriptsOfVersionTwo() : RedisFixture(protocol::kNamespaces) {}
-};
-
-TEST_F(RedisScriptsOfVersionTwo, HaveTwoSeconds) {
-  scripts_hang_ = true;
-  EXPECT_EQ(say(kDoubles), "");
-  pass(std::chrono::seconds(2));
-  EXPECT_EQ(heard(kConn), error("ERR the script was ended after 2000 ms; nothing was done"));
+TEST_F(RedisInAnOldCluster, EveryCommandWaitsForTheUpgrade) {
+  for (const std::string command :
+       {"SET k v", "GET k", "SUBSCRIBE c", "CLIENT TRACKING ON", "EVAL return 0", "PING"})
+    EXPECT_TRUE(say(command).starts_with("-LOADING ")) << command;
 }
 
 TEST_F(RedisScripts, NoProcessServesTwoApplications) {

@@ -17,7 +17,7 @@ constexpr int kElements = 36'000;
 
 class SteppedWrites : public RedisFixture {
  protected:
-  explicit SteppedWrites(protocol::Version version = protocol::kNewest) : RedisFixture(version) {
+  SteppedWrites() {
     node_.on_effect = [this, pass_on = node_.on_effect](const Effect& effect) {
       has_been_long_ = has_been_long_ || !(*node_).store().long_writes().empty();
       pass_on(effect);
@@ -51,11 +51,6 @@ class SteppedWrites : public RedisFixture {
   }
 
   bool has_been_long_ = false;
-};
-
-class SteppedWritesInVersionThree : public SteppedWrites {
- protected:
-  SteppedWritesInVersionThree() : SteppedWrites(3) {}
 };
 
 TEST_F(SteppedWrites, RemoveRangesOfSortedSets) {
@@ -136,12 +131,6 @@ TEST_F(SteppedWrites, WhatExceedsAnEntryWorksInATransactionAndAfterALargeCommand
   removal = array({text("DEL"), text("copy")}) + removal + "\r\n" + removal + "\r\n";
   EXPECT_EQ(say("SET a b\r\nCOPY list other\r\n" + removal + "LLEN other"),
             kOk + number(1) + number(1) + number(0) + number(0) + number(150'000));
-}
-
-TEST_F(SteppedWritesInVersionThree, AreRefused) {
-  fill("RPUSH list", " #", 0, 150'000);
-  EXPECT_TRUE(say("COPY list copy").starts_with("-ERR this is too much at once"));
-  EXPECT_TRUE(say("MULTI\r\nCOPY list copy\r\nEXEC").ends_with("and return 64 MiB\r\n"));
 }
 
 }  // namespace

@@ -234,14 +234,5 @@ TEST_F(RedisTracking, ClientReplySkipsOneReplyOrAll) {
   EXPECT_EQ(say("CLIENT REPLY OFF\r\nINCR n\r\nNONSENSE\r\nCLIENT REPLY ON\r\nGET n"), kOk + text("3"));
 }
 
-class RedisTrackingInVersion2 : public RedisTracking {
- protected:
-  RedisTrackingInVersion2() : RedisTracking(protocol::kCollections) {}
-};
-
-TEST_F(RedisTrackingInVersion2, IsRefused) {
-  EXPECT_EQ(say("CLIENT TRACKING ON"), error(std::string(kNeedsUpgrade)));
-}
-
 }  // namespace
 }  // namespace patronus::redis::redis_tracking_test

@@ -182,15 +182,5 @@ TEST_F(ImportsApi, NothingIsImportedBeyondTheLimitOfPaths) {
   EXPECT_EQ(import("sites/import", sites), "0 0 1026");
 }
 
-TEST(ImportsBeforeAnUpgrade, AreRefusedLikeDetails) {
-  test::ApiNode api({}, true, 1);
-  EXPECT_EQ(api.ask("POST /api/v1/sites/import?dry_run=1", "[]").outcome(), "409 upgrade_pending");
-  EXPECT_EQ(api.ask("POST /api/v1/sites", R"({"name":"a","endpoints":[],"tags":["x"]})").outcome(),
-            "409 upgrade_pending");
-  EXPECT_EQ(
-      api.ask("POST /api/v1/sites", R"({"name":"a","endpoints":[],"tags":[],"latitude":null})").outcome(),
-      "201");
-}
-
 }  // namespace
 }  // namespace patronus::api::imports_api_test

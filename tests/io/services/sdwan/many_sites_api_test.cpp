@@ -170,18 +170,5 @@ TEST_F(ManySitesApi, ManyAreChangedAllOrNone) {
   EXPECT_EQ(names("&status=maintenance"), "");
 }
 
-TEST(ManySitesBeforeAnUpgrade, OnlyWhatNeedsTheNewVersionIsRefused) {
-  test::ApiNode api({}, true, protocol::kSiteRouting - 1);
-  const std::string import = "POST /api/v1/sites/import?dry_run=1";
-  EXPECT_EQ(api.ask(import, "name,ip,port,type,gateway,networks\na,h,7700,4G/LTE,,\n").outcome(), "200");
-  EXPECT_EQ(api.ask(import, "name,address,type,networks\na,h:1,lte,10.0.0.0/8\n").outcome(),
-            "409 upgrade_pending");
-  EXPECT_EQ(api.ask(import + "&add=1", "name,address,type\na,h:1,lte\n").outcome(), "409 upgrade_pending");
-  const std::string site = R"({"name":"a","networks":"","recurring_maintenance":null,
-                               "endpoints":[{"address":"h:1","interface_type":"lte","gateway":")";
-  EXPECT_EQ(api.ask("POST /api/v1/sites", site + "192.0.2.1\"}]}").outcome(), "409 upgrade_pending");
-  EXPECT_EQ(api.ask("POST /api/v1/sites", site + "\"}]}").outcome(), "201");
-}
-
 }  // namespace
 }  // namespace patronus::api::many_sites_api_test

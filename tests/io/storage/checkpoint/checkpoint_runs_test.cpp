@@ -34,15 +34,6 @@ using namespace checkpoint_rows;
 using limits::kKiB;
 using limits::kMiB;
 
-constexpr protocol::Version kWithRuns = protocol::kSortedRuns;
-constexpr protocol::Version kWithoutRuns = kWithRuns - 1;
-
-CheckpointEnd end_of(uint64_t index, protocol::Version version = kWithRuns) {
-  CheckpointEnd end = end_at(index);
-  end.version = version;
-  return end;
-}
-
 // Rows in no order, some of them twice, and a share of deletions.
 std::vector<Row> random_rows(Random& random, size_t count, uint64_t keys, size_t value_bytes_max,
                              uint64_t deleted_percent = 20) {
@@ -113,7 +104,7 @@ RC_GTEST_PROP(CheckpointRunsProperty, HoldTheLastCheckpoint, (uint64_t seed)) {
   Rows model;
   for (uint64_t index = 1; index <= 6; ++index) {
     const std::vector<Row> rows = random_rows(random, random.below(40), 30, 40 * kKiB, random.below(100));
-    RC_ASSERT(publish(*store, rows, end_of(index)));
+    RC_ASSERT(publish(*store, rows, end_at(index)));
     change(model, rows);
     if (random.below(4) == 0) {
       store.reset();
@@ -131,7 +122,7 @@ class Steps {
   // `is_full`: the disk is full at the first attempt of each step.
   explicit Steps(bool is_full) : is_full_(is_full) {}
 
-  void live(protocol::Version version, const std::function<void()>& after_each) {
+  void live(const std::function<void()>& after_each) {
     after_each_ = after_each;
     for (uint64_t index = 1; index <= 4; ++index) {
       Rows next = published_;
@@ -146,14 +137,14 @@ class Steps {
       }
       step([&] { return store_.append_down_to(kMiB); });
       step([&] {
-        Result<> done = store_.commit(kDirectory, end_of(index, version));
-        if (done.ok()) end_ = end_of(index, version);
+        Result<> done = store_.commit(kDirectory, end_at(index));
+        if (done.ok()) end_ = end_at(index);
         if (done.ok()) published_ = next;
         return done;
       });
     }
     while (fold()) ASSERT_LT(folds_, 100U);
-    EXPECT_EQ(folds_ > 5, version == kWithRuns) << folds_;
+    EXPECT_GT(folds_, 5U);
     EXPECT_EQ(refusals_ > 0, is_full_);
   }
 
@@ -167,7 +158,7 @@ class Steps {
     Rows model = published_;
     const std::vector<Row> rows = random_rows(random_, 20, 400, kKiB);
     change(model, rows);
-    ASSERT_TRUE(publish(store, rows, end_of(9)));
+    ASSERT_TRUE(publish(store, rows, end_at(9)));
     (void)fold_all(store);
     EXPECT_TRUE(rows_of(store) == model) << "step " << steps_;
   }
@@ -218,12 +209,12 @@ class Steps {
 
 TEST(CheckpointRuns, SurviveACrashAtEveryStep) {
   Steps steps(false);
-  steps.live(kWithRuns, [&] { steps.crash(); });
+  steps.live([&] { steps.crash(); });
 }
 
 // Each step fails when it has done all but commit.
 TEST(CheckpointRuns, SurviveAFullDiskAtEveryStep) {
-  for (const protocol::Version version : {kWithRuns, kWithoutRuns}) Steps(true).live(version, [] {});
+  Steps(true).live([] {});
 }
 
 // Here LMDB itself fails, in the middle of a transaction.
@@ -236,7 +227,7 @@ TEST(CheckpointRuns, SurviveTheEndOfTheMap) {
     for (uint64_t index = 1;; ++index) {
       const std::vector<Row> rows = random_rows(random, 30, 20 * index, 30 * kKiB);
       ASSERT_TRUE(store.begin().ok() && store.write(rows).ok());
-      if (const auto failed = store.commit(kDirectory, end_of(index)).failure()) {
+      if (const auto failed = store.commit(kDirectory, end_at(index)).failure()) {
         EXPECT_EQ(failed->kind, ErrorKind::kNoRoom);
         break;
       }
@@ -283,7 +274,7 @@ bool holds_its_rows_in_the_middle_of_a_fold() {
   for (uint64_t index = 1; index <= 4; ++index) {
     const std::vector<Row> rows = random_rows(random, 400, 200, 40 * kKiB);
     change(model, rows);
-    EXPECT_TRUE(publish(store, rows, end_of(index)));
+    EXPECT_TRUE(publish(store, rows, end_at(index)));
   }
   const Result<Folded> folded = store.fold();
   EXPECT_TRUE(folded.ok() && *folded != Folded::kNothing) << folded.message();
@@ -302,7 +293,7 @@ TEST(CheckpointRuns, DetectAChangedValueByTheirChecksums) {
   const std::string path = directory.checkpoint_store();
   {
     CheckpointStore store = open(path);
-    ASSERT_TRUE(publish(store, {{"key", RowValue{"true value", {}}}}, end_of(1)));
+    ASSERT_TRUE(publish(store, {{"key", RowValue{"true value", {}}}}, end_at(1)));
   }
   std::string bytes = test::content_of(path);
   bytes.replace(bytes.find("true value"), 4, "fake");
@@ -313,26 +304,13 @@ TEST(CheckpointRuns, DetectAChangedValueByTheirChecksums) {
   EXPECT_EQ(rows_unless_damaged(store), (Rows{{"key", "fake value"}}));
 }
 
-TEST(CheckpointRuns, ArePublishedOnlyFromTheirVersionOn) {
+TEST(CheckpointRuns, AnInstalledTableIsSettledInPlace) {
   const TemporaryDirectory directory;
-  Random random(2);
+  write_table(directory.checkpoint_store(), {{"k", "v"}}, {kDirectory, end_at(1), 0, true});
   CheckpointStore store = open(directory.checkpoint_store());
-  Rows model;
-  const std::vector<Row> rows = random_rows(random, 400, 1'000, 40 * kKiB);
-  change(model, rows);
-  ASSERT_TRUE(publish(store, rows, end_of(1, kWithoutRuns)));
-  EXPECT_EQ(about(store)->rows, model.size()) << "all are in the table";
-  EXPECT_EQ(format_of(directory.checkpoint_store()), 3U);
-  EXPECT_FALSE(store.should_be_rewritten());
-  ASSERT_TRUE(publish(store, {}, end_of(2)));
-  ASSERT_TRUE(store.should_be_rewritten());
-  const TemporaryDirectory other;
-  CheckpointStore copy = open(other.checkpoint_store());
-  ASSERT_EQ(store.copy_to(copy, [] { return false; }).message(), "");
-  EXPECT_EQ(format_of(other.checkpoint_store()), 4U);
-  EXPECT_EQ(about(copy), (CheckpointInfo{kDirectory, end_of(2), 0, false}));
-  EXPECT_TRUE(rows_of(copy) == model);
-  EXPECT_FALSE(copy.should_be_rewritten());
+  ASSERT_EQ(store.settle().message(), "");
+  EXPECT_EQ(about(store), (CheckpointInfo{kDirectory, end_at(1), 1, false}));
+  EXPECT_EQ(rows_of(store), (Rows{{"k", "v"}}));
 }
 
 // The large first run stays, so the fold must keep the deletions of its rows.
@@ -346,7 +324,7 @@ bool holds_its_rows_after_a_fold_of_the_later_runs() {
     const std::vector<Row> rows =
         index == 1 ? random_rows(random, 1'000, 1'000, 6 * kKiB) : random_rows(random, 2, 1'000, 100, 50);
     change(model, rows);
-    EXPECT_TRUE(publish(store, rows, end_of(index)));
+    EXPECT_TRUE(publish(store, rows, end_at(index)));
     steps += fold_all(store);
   }
   EXPECT_EQ(steps, 1U);
@@ -382,7 +360,7 @@ TEST(CheckpointRuns, DetectGarbage) {
     CheckpointStore store = open(path);
     const std::vector<Row> rows = random_rows(random, 100, 300, 2 * kKiB);
     change(model, rows);
-    ASSERT_TRUE(publish(store, rows, end_of(index)));
+    ASSERT_TRUE(publish(store, rows, end_at(index)));
   }
   const std::string intact = test::content_of(path);
   int detected = 0;
@@ -410,14 +388,14 @@ TEST(CheckpointRuns, DetectGarbage) {
 
 class CheckpointUpkeep : public testing::Test {
  protected:
-  void write(const std::vector<Row>& rows, protocol::Version version = kWithRuns) {
+  void write(const std::vector<Row>& rows) {
     change(model, rows);
     ++index;
     for (size_t from = 0; from < rows.size(); from += 100) {
       const size_t to = std::min(rows.size(), from + 100);
       writer->submit(
           {{rows.begin() + static_cast<ptrdiff_t>(from), rows.begin() + static_cast<ptrdiff_t>(to)},
-           to == rows.size() ? std::optional(end_of(index, version)) : std::nullopt});
+           to == rows.size() ? std::optional(end_at(index)) : std::nullopt});
       ASSERT_EQ(test::eventually([&] { return writer->take_done(); })->error, "");
     }
   }
@@ -460,25 +438,36 @@ TEST_F(CheckpointUpkeep, ShortensTheFileAfterDeletions) {
   expect_model();
 }
 
-TEST_F(CheckpointUpkeep, MovesTheTableToRunsWhenTheVersionRises) {
-  write(every(10, value), kWithoutRuns);
-  write(every(7, value));
-  test::eventually([&] { return format_of(path) == 4; });
+TEST_F(CheckpointUpkeep, ConvertsATableBeforeTheNextCheckpointOnceThereIsSpace) {
+  writer.reset();
+  change(model, every(10, value));
+  write_table(path, model, {kDirectory, end_at(++index)});
+  writer.emplace(path, kMapBytes, open(path), kDirectory, 1ms, [] {});
+  {
+    const FullDisk full(directory.path() + "/image.new");
+    writer->submit({{}, end_at(++index)});
+    test::eventually([&] { return writer->take_complaint(); });
+    EXPECT_EQ(format_of(path), 3U);
+  }
+  ASSERT_EQ(test::eventually([&] { return writer->take_done(); })->error, "");
+  EXPECT_EQ(format_of(path), 4U);
   write(every(20, std::nullopt));
   expect_model();
 }
 
 TEST_F(CheckpointUpkeep, ReportsAFailedRewriteAndDoesNotRepeatItAtOnce) {
-  write(every(10, value), kWithoutRuns);
+  write(every(1, value));
   {
     const FullDisk full(directory.path() + "/image.new");
-    write(every(20, value));
+    std::vector<Row> deleted = every(1, std::nullopt);
+    deleted.resize(deleted.size() - 10);
+    write(deleted);
     test::eventually([&] { return writer->take_warning(); });
   }
-  for (int i = 0; i < 5; ++i) write(every(20, value));
+  for (int i = 0; i < 5; ++i) write(every(200, value));
   EXPECT_FALSE(writer->take_complaint());
   expect_model();
-  EXPECT_EQ(format_of(path), 3U);
+  EXPECT_GT(file_bytes(), limits::kCheckpointSlackBytes);
 }
 
 TEST_F(CheckpointUpkeep, ReportsDamageThatAFoldFinds) {

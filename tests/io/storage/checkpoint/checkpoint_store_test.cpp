@@ -85,28 +85,6 @@ TEST(CheckpointStore, DeletingALargeRowIsNoDamage) {
   }
 }
 
-TEST(CheckpointStore, AFilledStoreIsValidOnlyAfterItsCommit) {
-  const TemporaryDirectory directory;
-  CheckpointStore store = open(directory.checkpoint_store());
-  const std::string value(300, 'x');
-  Rows all;
-  for (int piece = 10; piece < 20; ++piece) {
-    std::vector<Row> rows;
-    for (int i = 1'000; i < 2'000; ++i) {
-      rows.push_back({std::to_string(piece) + std::to_string(i), RowValue{value, Blob()}});
-      all.emplace(rows.back().key, value);
-    }
-    ASSERT_EQ(store.fill(rows).message(), "");
-  }
-  EXPECT_FALSE(store.about().ok());
-  EXPECT_FALSE(store.fill({{"0", RowValue{value, Blob()}}}).ok()) << "keys must ascend";
-  ASSERT_EQ(store.begin().message(), "");
-  ASSERT_EQ(store.commit(kDirectory, end_at(1)).message(), "");
-  EXPECT_TRUE(store.about().ok());
-  EXPECT_EQ(rows_of(store), all);
-  EXPECT_LT(std::filesystem::file_size(directory.checkpoint_store()), all.size() * value.size() * 5 / 4);
-}
-
 // Its pages would never be used again, and each checkpoint would make the file longer.
 TEST(CheckpointStore, AKilledReaderKeepsNoSpace) {
   const TemporaryDirectory directory;
@@ -179,7 +157,7 @@ RC_GTEST_PROP(CheckpointProperty, HoldsTheLastCheckpoint, (uint64_t seed)) {
     done = i;
     const bool same = rows_of(*checkpoint_store) == model;
     RC_ASSERT(same);
-    RC_ASSERT(about(*checkpoint_store) == (CheckpointInfo{kDirectory, end_at(done), model.size(), false}));
+    RC_ASSERT(about(*checkpoint_store) == (CheckpointInfo{kDirectory, end_at(done), 0, false}));
   }
 }
 
@@ -353,6 +331,7 @@ TEST_F(LoadState, TellsALaterFormatFromDamageByTheChecksum) {
 
 TEST_F(LoadState, DetectsAnEmptiedTableAndAChangedDescription) {
   const std::string path = directory_.checkpoint_store();
+  write_table(path, {{"k", "v"}}, {kDirectory, end_at(1)});
   const std::string intact = test::content_of(path);
   for (const char* name : {"rows", "about"}) {
     edit(name, [](MDB_txn* transaction, MDB_dbi table) { return mdb_drop(transaction, table, 0); });
@@ -360,7 +339,7 @@ TEST_F(LoadState, DetectsAnEmptiedTableAndAChangedDescription) {
     test::put_file(path, intact);
   }
   std::string start;  // of the description: the format and the incarnation
-  Writer(start).u32(1);
+  Writer(start).u32(3);
   Writer(start).u64(kDirectory.value);
   overwrite(path, intact.find("about" + start) + 10, 1, 'x');
   EXPECT_EQ(open(path).about().error().kind, ErrorKind::kCorrupt);

@@ -31,7 +31,6 @@ class SnapshotReadingTest : public testing::Test {
       saved.push_back("n " + key + " t " + std::string(i, 'v'));
     }
     state.write(PutOp{"_system", "key", Blob("v"), "", {}});
-    state.write(PutOp{"n", "expires", Blob("v"), "", {}, 4'001}, {}, 1'000);
     state.write(PutOp{"n", "expired", Blob("v"), "", {}, 4'000}, {}, 1'000);
     CheckpointEnd end = state.store.checkpoint_end();
     end.base.stamp = {5'000, 1'234};
@@ -42,7 +41,6 @@ class SnapshotReadingTest : public testing::Test {
     encoder.finish(bytes);
     expected = {
         .snapshot = encoder.snapshot(), .cluster = {{1, 2}}, .keys = keys, .rows = keys, .wall_ms = 1'234};
-    expected.left_out = {.expiring = 1, .namespaces = {{"n", 1}}};
   }
   // The disk returns fewer bytes than were asked for.
   SnapshotAnswer ask(SnapshotTask task, bool from_start, const std::string& id = "") {
