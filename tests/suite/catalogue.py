@@ -66,7 +66,7 @@ SHARING = {
     r"full_etcd_kubernetes(_move)?:": {"alone": True},
     r"full_containers:|newer_debian:": {"alone": True, "timeout": 3 * HOUR},
     # The CPU time of a container that is killed can't be measured.
-    rf"({'|'.join(ON_MACHINES)}):": {"lock": "machines", "min_load": 0.7},
+    rf"({'|'.join(ON_MACHINES)}):": {"min_load": 0.6},
     # Two of its cases install into the same cached system.
     r"minimal:|full_restore:": {"lock": "machines", "min_load": 0.7},
     # etcdctl check perf sends at a fixed rate, from many connections.
