@@ -183,7 +183,7 @@ hunt: ## look for new faults with fresh seeds, fuzzing and a soak, as root; opti
 test-package: build-dev
 	@deploy/deps.sh package manual
 	@$(BUILD) dev manuals
-	@deploy/package/build.sh $(DEV) $(if $(OTHER_NODE),$(FASTEST) $(OTHER_NODE),$(DEV)) > /dev/null
+	@DPKG_DEB_COMPRESSOR_TYPE=none deploy/package/build.sh $(DEV) $(if $(OTHER_NODE),$(FASTEST) $(OTHER_NODE),$(DEV)) > /dev/null
 
 surface: build-dev ## record new routes, fields, commands, flags and metrics in tests/fixtures/surface.txt and the reference manual
 	@deploy/deps.sh unit
