@@ -25,6 +25,7 @@ from test_patroni import patroni_section
 from waiting import DEADLINE_SECONDS, wait_for
 
 EDIT_PAUSE_SECONDS = 0.05
+WRITE_PAUSE_SECONDS = 0.01
 
 
 class Editor(threading.Thread):
@@ -110,7 +111,7 @@ class Failures(ExportCase):
                 rows, revision = copy.keys_with_revision()
                 self.assertTrue(comparable(rows) == comparable(keys_of_api(cluster.leader(), namespaces, revision=revision)), what)
 
-            with Writers(cluster, 2) as writers, Editor(cluster):
+            with Writers(cluster, 2, pause=WRITE_PAUSE_SECONDS) as writers, Editor(cluster):
                 recovers_from("no failure")
                 first.kill()
                 recovers_from("the exporter")

@@ -10,6 +10,7 @@ import time
 from dataclasses import dataclass
 from typing import Optional
 
+from balanced import PAUSE_SECONDS
 from client import Unreachable
 from haproxy import FrontClient, HAProxy
 from waiting import wait_for
@@ -88,10 +89,13 @@ class History:
 
     def _run(self, thread: int) -> None:
         # Half of them stick to a node, as browsers do; the others are scripts without cookies.
-        client = self._balancer.client(keeps_cookies=thread % 2 == 0)
+        with self._balancer.steady_client(keeps_cookies=thread % 2 == 0) as client:
+            self._work(client, thread)
+
+    def _work(self, client: FrontClient, thread: int) -> None:
         chance = random.Random(thread)
         for number in itertools.count():
-            if self._stopping.is_set() or len(self.faults) > 20:
+            if self._stopping.wait(chance.uniform(0, 2 * PAUSE_SECONDS)) or len(self.faults) > 20:
                 return
             key = f"k{chance.randrange(KEYS)}"
             name = f"t{thread}-{number}"

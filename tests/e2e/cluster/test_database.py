@@ -11,9 +11,9 @@ import threading
 import time
 from typing import Any, Callable, Optional
 
-from balanced import BalancedCluster, Writers
+from balanced import PAUSE_SECONDS, BalancedCluster, Writers
 from case import Case, main
-from client import Unreachable
+from client import Client, Unreachable
 from cluster import Node
 from haproxy import HAProxy
 from waiting import wait_for
@@ -75,7 +75,7 @@ class SiteMaker:
     """A client that makes sites through the balancer, one after the other, and repeats none itself."""
 
     def __init__(self, balancer: HAProxy) -> None:
-        self._client = balancer.client(keeps_cookies=False)
+        self._balancer = balancer
         self._stopping = threading.Event()
         self.made = 0
         self.faults: list[str] = []
@@ -90,19 +90,23 @@ class SiteMaker:
         self._thread.join(30)
 
     def _run(self) -> None:
+        with self._balancer.steady_client(keeps_cookies=False) as client:
+            self._make_sites(client)
+
+    def _make_sites(self, client: Client) -> None:
         while not self._stopping.is_set():
             number = self.made
             body = {"name": f"site {number}", "endpoints": [
                 {"address": f"192.0.2.{number % 250 + 1}:7000", "interface_type": "fiber", "cost_per_gb": 0.25}]}
             try:
-                answer = self._client.post(SITES, body, {"Idempotency-Key": f"site-{number}"})
+                answer = client.post(SITES, body, {"Idempotency-Key": f"site-{number}"})
                 if answer.status == 201:
                     self.made += 1
                 else:
                     self.faults.append(f"{number}: {answer}")
             except Unreachable as error:
                 self.faults.append(f"{number}: {error}")
-            self._stopping.wait(0.01)
+            self._stopping.wait(PAUSE_SECONDS)
 
 
 def component(node: Node) -> Optional[dict[str, Any]]:

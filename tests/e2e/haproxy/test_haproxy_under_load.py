@@ -1,5 +1,5 @@
-"""Nodes restart and die, and HAProxy loads its configuration anew, while ApacheBench and writers ask without a pause. Nobody sees a
-failed request."""
+"""Nodes restart and die, and HAProxy loads its configuration anew, while writers work and ApacheBench asks without a pause. Nobody
+sees a failed request."""
 
 from __future__ import annotations
 

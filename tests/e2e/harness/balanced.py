@@ -9,11 +9,13 @@ from concurrent.futures import ThreadPoolExecutor
 from types import TracebackType
 from typing import Mapping, Optional, Sequence
 
-from client import Unreachable
+from client import Client, Unreachable
 from cluster import ELECTION_TIMEOUT, Cluster, Node
 from haproxy import HAProxy
 
 WRITERS = 2
+# Between the requests of a client. Without it, the load takes all CPU time for as long as its test waits.
+PAUSE_SECONDS = 0.02
 
 
 class BalancedCluster(Cluster):
@@ -71,7 +73,7 @@ HANG_SECONDS = 480.0  # how long a load takes is up to the machine: only one tha
 
 
 class Writers:
-    """Clients that write through the balancer without a break, each keyed or not, and repeat nothing themselves: an
+    """Clients that write steadily through the balancer, each keyed or not, and repeat nothing themselves: an
     answer other than success is a failed request."""
 
     def __init__(self, balancer: HAProxy, keyed: bool = True) -> None:
@@ -95,9 +97,12 @@ class Writers:
 
     def _run(self, thread: int) -> None:
         # The first of them sticks to a node, as browsers do; the other is a script without cookies.
-        client = self._balancer.client(keeps_cookies=thread == 0)
+        with self._balancer.steady_client(keeps_cookies=thread == 0) as client:
+            self._write(client, thread)
+
+    def _write(self, client: Client, thread: int) -> None:
         for number in itertools.count():
-            if self._stopping.is_set():
+            if self._stopping.wait(PAUSE_SECONDS):
                 return
             key = f"w{thread}-{number}-{'keyed' if self._keyed else 'bare'}"
             try:

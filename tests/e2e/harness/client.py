@@ -94,6 +94,9 @@ class Client:
             return _LocalConnection(self.host, self.port, timeout=timeout)
         return _LocalTlsConnection(self.host, self.port, timeout=timeout, context=self.context)
 
+    def _release(self, connection: http.client.HTTPConnection) -> None:
+        connection.close()
+
     def ask(self, method: str, path: str, body: Optional[bytes] = None, headers: Optional[Mapping[str, str]] = None,
             timeout: float = TIMEOUT_SECONDS) -> Answer:
         began = time.monotonic()
@@ -103,9 +106,10 @@ class Client:
             response = connection.getresponse()
             content = response.read()
         except (OSError, http.client.HTTPException) as error:
+            connection.close()
             raise Unreachable(f"{method} {path} on port {self.port}: {type(error).__name__} {error}") from None
         finally:
-            connection.close()
+            self._release(connection)
         names = {name.lower(): value for name, value in response.getheaders()}
         cookies = tuple(response.headers.get_all("Set-Cookie") or ())
         return Answer(response.status, names, content, time.monotonic() - began, cookies)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import csv
+import http.client
 import io
 import itertools
 import os
@@ -16,7 +18,7 @@ import sys
 import time
 from http.cookies import SimpleCookie
 from pathlib import Path
-from typing import Mapping, Optional, Sequence
+from typing import Iterator, Mapping, Optional, Sequence
 
 from certificates import Authority
 from client import TIMEOUT_SECONDS, Answer, Client
@@ -31,6 +33,7 @@ SERVER_COOKIE = "PATRONUS_SERVER"
 # The times of a request in the log, then its status.
 FAILED_REQUEST = re.compile(r"/[-+\d]+ [45]\d\d ")
 FAILED_REQUESTS_PRINTED = 5
+REQUESTS_PER_CONNECTION = 10
 
 
 def haproxy() -> str:
@@ -65,6 +68,27 @@ class FrontClient(Client):
     def server(self) -> str:
         """The node that this client sticks to."""
         return self.cookies.get(SERVER_COOKIE, "")
+
+
+class SteadyClient(FrontClient):
+    """For one thread's load. It keeps a connection for several requests, since a TLS handshake costs twice as much as a write."""
+
+    _connection: Optional[http.client.HTTPConnection] = None
+    _requests = 0
+
+    def _connect(self, timeout: float) -> http.client.HTTPConnection:
+        self._connection = self._connection or super()._connect(timeout)
+        return self._connection
+
+    def _release(self, connection: http.client.HTTPConnection) -> None:
+        self._requests += 1
+        if self._requests % REQUESTS_PER_CONNECTION == 0:
+            self.close()
+
+    def close(self) -> None:
+        if self._connection is not None:
+            self._connection.close()
+        self._connection = None
 
 
 class HAProxy:
@@ -157,6 +181,12 @@ class HAProxy:
         client = FrontClient(self.port, self.authority.client_context(), keeps_cookies, headers)
         client.token = self.token
         return client
+
+    @contextlib.contextmanager
+    def steady_client(self, keeps_cookies: bool) -> Iterator[SteadyClient]:
+        with contextlib.closing(SteadyClient(self.port, self.authority.client_context(), keeps_cookies)) as client:
+            client.token = self.token
+            yield client
 
     @property
     def url(self) -> str:

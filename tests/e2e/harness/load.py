@@ -37,7 +37,9 @@ class Writers:
     """Threads that each write one new key after the other, every write repeated under its Idempotency-Key to one
     node after the other until it is acknowledged."""
 
-    def __init__(self, cluster: Cluster, threads: int = WRITERS, nodes: Optional[Iterable[Node]] = None) -> None:
+    def __init__(self, cluster: Cluster, threads: int = WRITERS, nodes: Optional[Iterable[Node]] = None, pause: float = 0) -> None:
+        """`pause`: the seconds between the writes of a thread, for tests that mostly wait."""
+        self._pause = pause
         self._nodes = list(nodes if nodes is not None else cluster.nodes)
         self._lock = threading.Lock()
         self._acknowledged: list[Acknowledged] = []
@@ -84,7 +86,7 @@ class Writers:
 
     def _run(self, thread: int) -> None:
         for number in itertools.count():
-            if self._stopping.is_set() or self._faults:
+            if self._stopping.wait(self._pause) or self._faults:
                 return
             fault = self._write(f"w{thread}-{number:06}", thread + number)
             if fault:

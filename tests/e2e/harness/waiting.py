@@ -43,5 +43,5 @@ def holds_for(what: str, condition: Callable[[], bool], seconds: float) -> int:
         if not condition():
             raise AssertionError(f"{what}: did not hold after {seconds - (end - time.monotonic()):.2f} s")
         seen += 1
-        time.sleep(POLL_SECONDS)
+        time.sleep(min(max(POLL_SECONDS, seconds / 200), POLL_SECONDS_MAX))
     return seen
