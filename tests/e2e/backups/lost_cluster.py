@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 import time
 from pathlib import Path
-from typing import Mapping, Optional
+from typing import Callable, Mapping, Optional
 from urllib.parse import unquote, urlsplit
 
 from case import Case
@@ -19,9 +19,9 @@ from certificates import patronusctl
 from cluster import ADMIN, PASSWORD, Cluster, Node, clean_environment
 from offsite import Beside, cluster_id, litestream, restore
 from ports import Ports
-from waiting import wait_for
+from waiting import DEADLINE_SECONDS, wait_for
 
-WRITING_SECONDS = 30.0
+WRITE_PAUSE_SECONDS = 0.01
 QUIET_SECONDS = 2.0  # after the point in time, so that what was there then is known for sure
 LAST_WRITES_SECONDS = 1.0  # the cluster is lost while it copies these
 
@@ -36,7 +36,21 @@ class Rows:
 
     def write_for(self, seconds: float) -> None:
         end = time.monotonic() + seconds
-        while time.monotonic() < end:
+        self._write_until(lambda: time.monotonic() > end)
+
+    def write_past_a_checkpoint(self, nodes: list[Node]) -> None:
+        """Until each Litestream has begun another WAL file, so that a restore must put several together."""
+        before, deadline = {node: latest_wal(node) for node in nodes}, time.monotonic() + DEADLINE_SECONDS
+
+        def have_moved_on() -> bool:
+            assert time.monotonic() < deadline, f"no checkpoint of Litestream after {before}"
+            return all(latest_wal(node) > before[node] for node in nodes)
+
+        self._write_until(have_moved_on)
+        self.write_for(LAST_WRITES_SECONDS)
+
+    def _write_until(self, is_enough: Callable[[], bool]) -> None:
+        while not is_enough():
             number = len(self.sites)
             name = f"site {number}"
             made = self.node.post("/api/v1/sites", {"name": name, "endpoints": [
@@ -48,7 +62,12 @@ class Rows:
                 made = self.node.post("/api/v1/users", {"email": email, "name": "N", "role": "viewer", "password": PASSWORD})
                 assert made.status == 201, str(made)
                 self.users[email] = time.time()
-            time.sleep(0.05)
+            time.sleep(WRITE_PAUSE_SECONDS)
+
+
+def latest_wal(node: Node) -> str:
+    """Litestream numbers them."""
+    return max(path.name for path in node.database.with_name(".dashboard.db-litestream").glob("generations/*/wal/*.wal"))
 
 
 def sites_of(node: Node) -> set[str]:
@@ -177,12 +196,12 @@ class LostCluster(Case):
             keys = self.put_keys(cluster)
             self.wait_shipped()
             rows = Rows(cluster.nodes[1])
-            rows.write_for(WRITING_SECONDS / 2)
+            rows.write_past_a_checkpoint(cluster.nodes)
             self.wait_copied(cluster, set(rows.sites))
             at = time.time()
             sites_then, users_then = set(rows.sites), set(rows.users)
             time.sleep(QUIET_SECONDS)
-            rows.write_for(WRITING_SECONDS / 2)
+            rows.write_past_a_checkpoint(cluster.nodes)
             copied_sites, copied_users = set(rows.sites), set(rows.users)
             self.wait_copied(cluster, copied_sites)
             rows.write_for(LAST_WRITES_SECONDS)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import time
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Callable, Iterator
 
 from case import Case, main
@@ -39,10 +40,12 @@ class BesideEtcd(Case):
         self.addCleanup(self.proxies.close)
 
     def test_failovers(self) -> None:
-        for name, store in (("patronus", stored_in_patronus), ("etcd", stored_in_etcd)):
-            with self.subTest(name), store() as (section, kill_leader):
-                times = self._drill(section, kill_leader)
-                self.saw(f"{name}: " + ", ".join(f"{what} {seconds:.1f} s" for what, seconds in times.items()))
+        """Both drills run at once, since they mostly wait for Patroni's lease."""
+        with stored_in_patronus() as ours, stored_in_etcd() as theirs, ThreadPoolExecutor() as threads:
+            drills = {"patronus": threads.submit(self._drill, *ours), "etcd": threads.submit(self._drill, *theirs)}
+            for name, drill in drills.items():
+                with self.subTest(name):
+                    self.saw(f"{name}: " + ", ".join(f"{what} {seconds:.1f} s" for what, seconds in drill.result().items()))
 
     def _drill(self, section: dict[str, Any], kill_leader: Callable[[], None]) -> dict[str, float]:
         links = [[self.proxies.add(self.ports.take(), int(host.split(":")[1])) for host in section["hosts"]] for _ in range(2)]

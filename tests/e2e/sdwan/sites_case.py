@@ -21,13 +21,14 @@ from site_network import CLUSTER_ADDRESS, Site, hub_and_branches
 @unittest.skipUnless(os.geteuid() == 0, "sites out of namespaces need root")
 class SitesCase(Ctl):
     has_passed = False
+    probe_interval = "250ms"
 
     def start_sites(self, branches: int, has_tunnels: bool = True) -> list[Site]:
         require_program("nft")
         self.stack = contextlib.ExitStack()
         self.addCleanup(self.stack.close)
         sites = self.stack.enter_context(hub_and_branches(branches, has_tunnels))
-        self.cluster = Cluster(tls=True, settings={"PATRONUS_PROBE_INTERVAL": "250ms"})
+        self.cluster = Cluster(tls=True, settings={"PATRONUS_PROBE_INTERVAL": self.probe_interval})
         assert self.cluster.authority is not None
         for node in self.cluster.nodes:
             self.cluster.authority.renew(node.name, "--name", CLUSTER_ADDRESS)

@@ -31,6 +31,8 @@ cat >>calls
 class SiteRouting(SitesCase):
     """Bern is the hub. Oslo has the traffic, and the third site has a program for its routes."""
 
+    probe_interval = "100ms"  # A lossy line is usable again once its losses are 60 probes old.
+
     def setUp(self) -> None:
         self.bern, self.oslo, self.third = self.start_sites(2)
 

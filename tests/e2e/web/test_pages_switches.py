@@ -16,6 +16,10 @@ CATCH_DOWNLOADS = """{ const make = URL.createObjectURL; URL.createObjectURL = b
 
 
 class Network(NetworkCase):
+    @classmethod
+    def settings(cls) -> dict[str, str]:
+        return {**super().settings(), "PATRONUS_PROBE_INTERVAL": "250ms"}
+
     def shell(self, line: str) -> None:
         settings = {"XDG_STATE_HOME": str(self.cluster.directory), "PATRONUS_ENDPOINTS": self.node.address, "PATRONUS_CA": "tls/ca.crt",
                     "PATRONUS_TOKEN": str(self.node.token)}
