@@ -194,8 +194,9 @@ surface: build-dev ## record new routes, fields, commands, flags and metrics in 
 
 fixtures: build-dev ## regenerate the samples in tests/fixtures/next after a format change
 	@deploy/deps.sh unit test e2e
-	@$(BUILD) dev -DPATRONUS_TESTS=ON write-encodings write-archive
+	@$(BUILD) dev -DPATRONUS_TESTS=ON write-encodings write-archive write-logs
 	@tests/e2e/run.py tests/e2e/releases/make_fixtures.py next
+	@tests/e2e/run.py tests/e2e/releases/make_logs.py $(DEV)/write-logs tests/fixtures/next/logs
 
 manual: ## build the manual as a searchable site in build/manual
 	@deploy/deps.sh manual
