@@ -1,5 +1,5 @@
 // Edits: changes of keys that depend on what is there, such as adding to a number. In protocol version 1, the
-// commands of Redis are made of them (io/node/version_one/redis_writes.h).
+// commands of Redis were made of them, so old logs and archives have them.
 #pragma once
 
 #include <cstdint>

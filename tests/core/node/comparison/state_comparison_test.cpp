@@ -154,16 +154,15 @@ TEST(StateComparison, ANodeIsRebuiltOnce) {
 }
 
 TEST(StateComparison, WithoutAMajorityNobodyIsTakenForWrong) {
-  SmallCluster cluster({{}, {}, {protocol::kOldest, "0.9"}});
+  SmallCluster cluster{std::vector<Program>(2)};
   diverge(cluster, {"b"});
   cluster.pass(kLongEnough);
-  EXPECT_EQ(cluster.reports_to["c"], 0U) << "it could not decode them";
   for (const char* id : {"a", "b"}) {
     EXPECT_EQ(code_of(cluster, id), "no_majority");
     EXPECT_TRUE(cluster[id].vouches(cluster.now()));
   }
   EXPECT_EQ(cluster.quarantined, Names{});
-  EXPECT_EQ(divergences_in(cluster["c"].store()).size(), 2U);
+  EXPECT_EQ(divergences_in(cluster["a"].store()).size(), 2U);
 }
 
 // It may have got its state from the leader, which would then always win.

@@ -27,8 +27,9 @@ ComponentView component(const Status& status, std::string_view name) {
 Status status_with(std::string_view letters) {
   std::vector<Member> members = voters(letters.size());
   if (letters.back() == 'l') members.back().state = MemberState::kLearner;
-  NodeA a({configuration(1, members)});
-  const uint64_t near = letters[0] == 'b' ? 2 : 1;  // node "a" has applied entry 1
+  const Command raise{{Incarnation{2}, 1, 1}, {}, RaiseVersionOp{protocol::kNewest}};
+  NodeA a({configuration(1, members), command(2, encode_command(raise))});
+  const uint64_t near = letters[0] == 'b' ? 3 : 2;  // node "a" has applied entry 2
   std::vector<MemberView> views;
   for (size_t i = 0; i < letters.size(); ++i) {
     const Index applied{letters[i] == 'b' ? near - 1 : near};

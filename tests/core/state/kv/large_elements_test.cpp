@@ -199,14 +199,12 @@ TEST_P(ElementsInParts, ARestoreBringsThemBackOrCopiesThem) {
   EXPECT_EQ(read_each(), wanted);
 }
 
-TEST_P(ElementsInParts, ARestoreNeedsAllPartsAndACurrentCluster) {
+TEST_P(ElementsInParts, ARestoreNeedsAllParts) {
   run("RPUSH l a " + kLong);
   const std::string snapshot = snapshot_of(store);
   run("DEL l");
   EXPECT_EQ(restore(snapshot, {}, 1), Outcome::kMismatch);
   EXPECT_EQ(run("EXISTS l"), ":0");
-  RestoreSource source(true, 1, {.version = protocol::kCollections});
-  EXPECT_NE(source.feed(snapshot).message().find("large elements"), std::string::npos);
 }
 
 TEST_P(ElementsInParts, WhatWasNotDeliveredReturnsFromItsPieces) {

@@ -9,8 +9,7 @@ namespace patronus::scripts::script_sandbox_test {
 
 TEST(ScriptSandbox, HasNoWayOut) {
   ScriptLeader leader;
-  for (const char* name :
-       {"io", "os", "debug", "package", "require", "dofile", "loadfile", "print", "newproxy"})
+  for (const char* name : {"io", "debug", "package", "require", "dofile", "loadfile", "print", "newproxy"})
     expect_errors(leader, {{std::string("return ") + name, "nonexistent global variable"}});
   expect_errors(leader,
                 {{"return loadstring(string.dump(function() end))()", "attempt to call a nil value"},
@@ -22,7 +21,7 @@ TEST(ScriptSandbox, HasNoWayOut) {
                  {"redis.call('@keep', 'a', 'b')", "Unknown Redis command"},
                  {"redis.call('eval', 'return 1', 0)", "not allowed from script"},
                  {"redis.call('multi')", "not allowed from script"},
-                 {"redis.call('blpop', 'a', 0)", "not allowed from script"},
+                 {"os.execute('true')", "attempt to call"},
                  {"#!lua flags=no-writes\nredis.call('del', 'a')", "not allowed from read-only scripts"}});
   EXPECT_TRUE(leader.run({"eval_ro", "redis.call('del', 'a')", "0"}).starts_with("-ERR Write commands"));
 }
@@ -54,7 +53,8 @@ TEST(ScriptSandbox, NothingIsDoneBeyondALimit) {
        {"pcall(" + bomb + ")", "coroutine.resume(coroutine.create(" + bomb + "))",
         large + "while true do xpcall(function() redis.call('echo', s) end, type) end",
         large + "local t = {} for i = 1, 199 do t[i] = s end pcall(cmsgpack.pack, t)",
-        large + "return {s, s}", std::string("local t = {} t[1] = t t[2] = t return t")}) {
+        large + "local t = {} for i = 1, 33 do t[i] = s end return t",
+        std::string("local t = {} t[1] = t t[2] = t return t")}) {
     const std::string script = "redis.call('set', 'k', 1) " + rest;
     const auto replies = leader.run_job({leader.unit({{"eval", script, "0"}}),
                                          leader.unit({{"eval", "return redis.call('exists', 'k')", "0"}})});

@@ -20,8 +20,8 @@ TEST(OldCluster, ServesOnlyLoginsStatusAndTheWayToAnUpgrade) {
         ids.emplace(operation->id);
     }
   }
-  EXPECT_EQ(ids, (std::set<std::string>{"findings", "finishUpgrade", "forceNewCluster", "node", "nodes",
-                                        "recoveryInfo", "removeNode", "upgrade"}));
+  EXPECT_EQ(ids,
+            (std::set<std::string>{"findings", "finishUpgrade", "node", "nodes", "removeNode", "upgrade"}));
 }
 
 TEST(OldCluster, RefusesClientsAndSaysSoInItsStatus) {

@@ -30,9 +30,7 @@ using limits::kMiB;
 class CheckpointMishaps : public testing::Test {
  protected:
   Result<> commit(CheckpointStore& store) {
-    CheckpointEnd end = end_at(++index);
-    end.version = protocol::kSortedRuns;
-    return store.commit(kDirectory, end);
+    return store.commit(kDirectory, end_at(++index));
   }
   void publish(CheckpointStore& store, const std::string& key, const std::string& value = "v") {
     ASSERT_TRUE(store.begin().ok() && store.write({{key, RowValue{value, {}}}}).ok() && commit(store).ok());
