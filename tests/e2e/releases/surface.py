@@ -137,3 +137,23 @@ def breaks(offered: set[str], now: set[str]) -> list[str]:
     gone = [f"is gone: {line}" for line in offered - now if not _is_demand(line) and line.removesuffix("?") not in now]
     demanded = [f"is new: {line}" for line in now - offered if _is_demand(line) and is_demanded_of_old_callers(line)]
     return sorted(gone + demanded)
+
+
+def upgrade_steps(changelog: str) -> str:
+    """What the newest release of the changelog asks users to do."""
+    return changelog.split("\n## ")[1].partition("**What you must do**")[2]
+
+
+def unexplained(found: list[str], steps: str) -> list[str]:
+    """The breaks whose name is in no code span of the upgrade steps. A command or route that is gone takes its parts with it."""
+    def is_named(name: str) -> bool:
+        word = re.compile(rf"(?<![\w./-]){re.escape(name)}(?![\w./-])")
+        return any(word.search(span) for span in re.findall(r"`([^`]+)`", steps))
+
+    def is_explained(line: str) -> bool:
+        subject, _, part = line.split(": ", 1)[1].partition(": ")
+        if part and f"is gone: {subject}" not in found:
+            return is_named(part.split()[-1].removesuffix("?"))
+        return is_named(subject.partition(" ")[2] or subject)
+
+    return [line for line in found if not is_explained(line)]

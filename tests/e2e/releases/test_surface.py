@@ -1,4 +1,5 @@
-"""What a release offered is still there, and nothing more is required. `make surface` records what is new."""
+"""What the latest release offered is still there, and nothing more is required, unless the changelog has the upgrade step.
+`make surface` records the present surface."""
 
 from __future__ import annotations
 
@@ -9,7 +10,7 @@ from certificates import patronusctl
 from cluster import ROOT, binary
 from fixtures import FIXTURES
 from releases import LATEST
-from surface import breaks, surface
+from surface import breaks, surface, unexplained, upgrade_steps
 
 FILE = FIXTURES / "surface.txt"
 
@@ -18,16 +19,26 @@ def recorded() -> set[str]:
     return set(FILE.read_text().splitlines())
 
 
+def unexplained_breaks(now: set[str]) -> list[str]:
+    released = set((FIXTURES / LATEST / "surface.txt").read_text().splitlines())
+    return unexplained(breaks(released, now), upgrade_steps((ROOT / "CHANGELOG.md").read_text()))
+
+
 class Surface(Case):
-    def test_nothing_is_gone_or_required_and_all_is_recorded(self) -> None:
+    def test_all_is_recorded(self) -> None:
         now = surface(binary(), patronusctl(), ROOT)
-        self.assertEqual(breaks(recorded(), now), [], "programs that were written against a release must keep working")
-        self.assertEqual(sorted(now - recorded()), [], "this is new; record it with make surface")
+        self.assertEqual(sorted(now ^ recorded()), [], "this has changed; record it with make surface")
         self.saw(f"{len(now)} lines")
 
-    def test_the_record_has_all_that_the_latest_release_offered(self) -> None:
-        released = set((FIXTURES / LATEST / "surface.txt").read_text().splitlines())
-        self.assertEqual(breaks(released, recorded()), [])
+    def test_each_break_since_the_latest_release_has_an_upgrade_step(self) -> None:
+        self.assertEqual(unexplained_breaks(recorded()), [], "name these under 'What you must do' in CHANGELOG.md")
+
+    def test_what_counts_as_an_upgrade_step(self) -> None:
+        found = breaks({"ctl go", "ctl go: --fast", "ctl stop", "ctl stop: --now", "metric a_total"}, {"ctl stop"})
+        steps = upgrade_steps("# Changelog\n## 2\n`a_total` is gone.\n**What you must do**\nReplace `ctl go`, --now and `--nowhere`.\n"
+                              "## 1\n**What you must do**\n`a_total`")
+        self.assertEqual(unexplained(found, steps), ["is gone: ctl stop: --now", "is gone: metric a_total"])
+        self.assertEqual(unexplained(found, steps + "Replace `stop --now` and `a_total`."), [])
 
     def test_what_counts_as_a_break(self) -> None:
         offered = {"GET /a", "GET /a: 200 id", "GET /a: 200 note?", "ctl go", "ctl go: --fast", "ctl go: requires --fast"}
@@ -39,9 +50,9 @@ class Surface(Case):
 
 def record() -> None:
     now = surface(binary(), patronusctl(), ROOT)
-    if found := breaks(recorded(), now):
-        sys.exit("nothing is recorded, since programs would break:\n" + "\n".join(found))
-    print(f"{len(now - recorded())} lines are new")
+    if found := unexplained_breaks(now):
+        sys.exit("nothing is recorded, since programs would break and CHANGELOG.md has no upgrade step for them:\n" + "\n".join(found))
+    print(f"{len(now - recorded())} lines are new, and {len(recorded() - now)} are gone")
     FILE.write_text("\n".join(sorted(now)) + "\n")
 
 
