@@ -1,4 +1,5 @@
-"""An earlier release is upgraded, downgraded and upgraded again, node by node, under load of all protocols and with kills."""
+"""The latest release is upgraded, downgraded and upgraded again, node by node, under load of all protocols and with kills. The release
+before it can't run beside this one, and is upgraded by stopping all nodes."""
 
 from __future__ import annotations
 
@@ -6,20 +7,22 @@ import base64
 import itertools
 import subprocess
 import threading
+from contextlib import closing
 from pathlib import Path
 from typing import Callable, Optional
 
 import redis
-import version_four
-import version_three
 from case import main
 from client import Unreachable
 from cluster import Cluster, Node, clean_environment
 from load import Writers, check_stored
 from operators import Ctl, run_at
 from ports import Ports
-from redis_cluster import CLIENT, RedisCluster, address_seen
-from releases import LATEST, ROOT, UPGRADABLE, cluster_version_of, programs_of, source_of, version_of
+from redis_grammar import FORMS, Grammar
+from redis_grammar_bits import BIT_FORMS
+from redis_groups import GROUP_FORMS
+from redis_wire import Wire
+from releases import LATEST, ROOT, TOO_OLD, cluster_version_of, programs_of, source_of, version_of
 from waiting import wait_for
 
 
@@ -95,11 +98,18 @@ def metric(node: Node, name: str) -> float:
     return next(float(line.split()[1]) for line in node.ask("GET", "/metrics").text().splitlines() if line.startswith(name + " "))
 
 
-class FromLatestRelease(Ctl):
-    release = LATEST
+def send_random_commands(node: Node, token: str, seed: int) -> None:
+    with closing(Wire(int(node.environment["PATRONUS_REDIS_ADDR"].split(":")[1]))) as wire:
+        assert wire.ask(b"auth", token.encode()).kind == "+"
+        for forms in (FORMS, GROUP_FORMS, BIT_FORMS):
+            grammar = Grammar(seed, forms)
+            served = sum(wire.ask(*grammar.command()).kind != "-" for _ in range(500))
+            assert served > 150, f"{node} has served only {served} commands"
 
+
+class FromLatestRelease(Ctl):
     def setUp(self) -> None:
-        self.old = programs_of(self.release)
+        self.old = programs_of(LATEST)
         ports = Ports()
         self.addCleanup(ports.release)
         self.cluster = Cluster(settings={"PATRONUS_CHECKPOINT_INTERVAL": "1"})
@@ -143,23 +153,18 @@ class FromLatestRelease(Ctl):
         node.program = self.old / "patronusd"
         node.start()
         self.assertEqual(node.wait_ended(), 1)
-        node.wait_logged("a later version of patronusd has written")
+        node.wait_logged("version of patronusd")
         node.program = None
         node.start()
 
-    def check_what_needs_a_later_version(self, old: Node, new: Node, earlier: Optional[version_three.Replies]) -> None:
+    def check_that_both_programs_agree(self, old: Node, new: Node) -> None:
         """Scripts run at the leader, so each program leads once."""
         for seed, leader in enumerate((old, new)):
             wait_for(f"{leader} to lead", lambda: leader.is_leader() or not new.post(
                 "/api/v1/admin/force-election", {"target": leader.name}))
             self.cluster.wait_ready()
-            if earlier:
-                self.assertEqual(version_three.replies_of(old, self.clients.token), earlier)
-                version_three.check_refused(new, self.clients.token, earlier)
-                continue
             for node in (old, new):
-                version_four.check_refused(node, self.clients.token)
-                version_four.send_random_commands(node, self.clients.token, seed)
+                send_random_commands(node, self.clients.token, seed)
         self.wait_compared()
 
     def test_members_change_in_a_mixed_cluster(self) -> None:
@@ -187,23 +192,17 @@ class FromLatestRelease(Ctl):
         self.saw("a node of the earlier release follows a leader that it doesn't know, leads, and stops after its removal")
 
     def test_there_and_back_and_there(self) -> None:
-        old_version, new_version = cluster_version_of(source_of(self.release)), cluster_version_of(ROOT)
-        # If no format has changed since the release, there is no version to hold back, and the way back stays open.
-        rises = new_version > old_version
-        mixed, held = ((old_version, state if rises else "done") for state in ("mixed", "held"))
+        old_version, new_version = cluster_version_of(source_of(LATEST)), cluster_version_of(ROOT)
+        mixed, held = (old_version, "mixed"), (old_version, "held")
         with self.cluster.start() as cluster, Writers(cluster, 2) as self.writers:
             self.clients = Clients(cluster)
             self.addCleanup(self.clients.stop)
             first, second, third = cluster.nodes
-            earlier = version_three.replies_of(second, self.clients.token) if old_version == 2 else None
-            archives = old_version >= 3
-            if archives:
-                self.old_ctl("backup", "set", f"file://{self.home}/archive")
+            self.old_ctl("backup", "set", f"file://{self.home}/archive")
             self.replace(third, None, kills=False)
-            wait_for("unknown links to count as working", lambda: third.status()["failure_tolerance"] == 1)
+            wait_for("a spare node", lambda: third.status()["failure_tolerance"] == 1)
             # Once the upgrade is held, the node with the other program is a canary, and doesn't lead.
-            if old_version >= 2:
-                self.check_what_needs_a_later_version(second, third, earlier)
+            self.check_that_both_programs_agree(second, third)
             self.assertEqual(self.upgrade("hold"), mixed)
             self.replace(first, None, kills=True)
             self.replace(second, self.old, kills=True)
@@ -216,64 +215,58 @@ class FromLatestRelease(Ctl):
 
             for node, kills in ((second, True), (first, False), (third, True)):
                 self.replace(node, self.old, kills)
-            self.assertEqual({node["version"] for node in first.status()["nodes"]}, {version_of(source_of(self.release))})
+            self.assertEqual({node["version"] for node in first.status()["nodes"]}, {version_of(source_of(LATEST))})
 
             for node, kills in ((first, True), (second, False), (third, True)):
                 self.replace(node, None, kills)
             wait_for("all to be upgraded", lambda: self.upgrade("status") == held)
             self.assertEqual(self.upgrade("finish"), (new_version, "done"))
-            for node in cluster.nodes:
-                version_three.check_served(node, self.clients.token)
-                version_four.check_served(node, self.clients.token)
             self.wait_compared()
             self.old_ctl("user", "list")
 
-            if rises:
-                self.assert_too_late_to_go_back(third)
-            else:
-                self.replace(third, self.old, kills=False)
+            self.assert_too_late_to_go_back(third)
             self.replace(first, None, kills=True)
 
             self.clients.stop()
             writes = self.writers.finish()
             # Both programs have uploaded to this archive.
-            for verb in ("now", "verify", "status") if archives else ():
+            for verb in ("now", "verify", "status"):
                 self.ok(run_at(cluster.nodes, self.home, "backup", verb))
             for node in cluster.nodes:
                 check_stored(node, writes)
                 self.clients.check(node)
                 self.assertEqual(list(node.data.glob("aside-*")), [])
             self.saw(f"{len(writes)} writes over HTTP, and {[load.done for load in self.clients.loads]} rounds of Redis, etcd and locks; "
-                     f"one login throughout, from {self.release}")
+                     f"one login throughout, from {LATEST}")
 
 
-class BehindThePresentHaproxy(Ctl):
-    def test_redis_clients_are_served_throughout_and_known_by_their_addresses_afterwards(self) -> None:
-        ports = Ports()
-        self.addCleanup(ports.release)
-        cluster = RedisCluster(ports)
+class FromTheReleaseBefore(Ctl):
+    def test_it_is_refused_as_a_peer_and_upgraded_by_stopping_all_nodes(self) -> None:
+        cluster, old = Cluster(), programs_of(TOO_OLD) / "patronusd"
         for node in cluster.nodes:
-            node.program = programs_of("34eabf7e") / "patronusd"
+            node.program = old
         with cluster.start():
-            token = cluster.token(["redis"])
+            first, *others = cluster.nodes
+            self.assert_status(first.put("app", "greeting", b"hello"), 201)
+            self.assert_status(first.ask("POST", "/api/v1/cluster/upgrade/hold"), 200)
+            self.assertEqual(first.terminate(), 0)
+            first.program = None
+            first.start()
+            first.wait_logged(version_of(source_of(LATEST)), "stop all nodes")
+            wait_for("the others to serve", lambda: others[0].get("app", "greeting").status == 200)
 
-            for node in cluster.nodes:
-                # HAProxy takes the nodes in turn.
-                for _ in range(6):
-                    with redis.Redis.from_url(cluster.url(token)) as client:
-                        self.assertTrue(client.set("greeting", "hello"))
+            for node in others:
+                self.assertEqual(node.terminate(), 0)
                 node.program = None
-                cluster.restart(node)
-                cluster.balancer.wait_all_up()
-            wait_for("the client's own address", lambda: address_seen(cluster.redis_port, token, source=CLIENT)[0].startswith(CLIENT))
-
-
-class FromClusterVersionTwo(FromLatestRelease):
-    release = "34eabf7e"
-
-
-class FromOldestRelease(FromLatestRelease):
-    release = UPGRADABLE[0]
+            for node in others:
+                node.start()
+            home = self.operator(cluster).home
+            wait_for("only the hold to be left", lambda: first.ask("GET", "/api/v1/cluster/upgrade").json().get("state") == "held")
+            wait_for("a leader", lambda: first.status()["writes"] == "upgrade_pending")
+            self.assertEqual(first.get("app", "greeting").json()["code"], "upgrade_pending")
+            self.ok(run_at(cluster.nodes, home, "upgrade", "finish"))
+            cluster.wait_ready()
+            self.assertEqual([node.get("app", "greeting").body for node in cluster.nodes], [b"hello"] * 3)
 
 
 if __name__ == "__main__":

@@ -13,9 +13,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 # The commits of the releases, the oldest first. deploy/docs/reference/upgrades.md has their formats.
 RELEASES = ("d320393", "20a673b", "34eabf7e", "ee0a7a89", "b0cd6f70")
-# The releases whose nodes can be replaced one by one.
-UPGRADABLE = RELEASES[1:]
-LATEST = RELEASES[-1]
+# Only the latest release can run beside this one.
+TOO_OLD, LATEST = RELEASES[-2:]
 
 
 def source_of(release: str) -> Path:
@@ -59,5 +58,5 @@ def _build(release: str, source: Path) -> None:
 
 
 if __name__ == "__main__":
-    for wanted in sys.argv[1:] or UPGRADABLE:
+    for wanted in sys.argv[1:] or (TOO_OLD, LATEST):
         print(programs_of(wanted))

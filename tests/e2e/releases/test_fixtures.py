@@ -14,8 +14,8 @@ from cluster import ADMIN, PASSWORD, ROOT, Cluster, Node
 from definitions import FREE, definitions
 from fixtures import FIXTURES, NEXT, Fixture, contains
 from offsite import restore
-from operators import Ctl, Operator
-from releases import RELEASES
+from operators import CONFLICT, NO_QUORUM, Ctl, Operator
+from releases import RELEASES, cluster_version_of
 from waiting import wait_for
 
 FIRST, *LATER = *RELEASES, NEXT
@@ -68,6 +68,34 @@ class Fixtures(Ctl):
                     self.assertEqual([path.name for pattern in ("aside-*", "*.damaged-*") for path in node.data.parent.rglob(pattern)], [])
         self.saw(f"{count} items of each of {LATER}, also ten years later")
 
+    def test_an_old_cluster_with_a_dead_member_serves_once_that_member_is_removed(self) -> None:
+        for release in RELEASES[1:-1]:
+            with self.subTest(release), Cluster() as cluster:
+                fixture, dead = self.unpack(release), cluster.nodes.pop()
+                for node in cluster.nodes:
+                    shutil.copytree(fixture.home / node.name, node.data.parent, dirs_exist_ok=True)
+                    node.start()
+                for node in cluster.nodes:
+                    wait_for("a leader", lambda: node.ask("GET", "/api/v1/cluster/status").json()["writes"] == "upgrade_pending")
+                operator = self.operator(cluster)
+                self.ok(operator.run("login", "--email", ADMIN, *operator.flags(), PATRONUS_PASSWORD=PASSWORD))
+                first = cluster.nodes[0]
+                first.token = first.post("/api/v1/auth/login", {"email": ADMIN, "password": PASSWORD}).json()["access_token"]
+                refused = first.get("app", "text")
+                self.assertEqual((refused.status, refused.json()["code"]), (503, "upgrade_pending"))
+                self.assertEqual(first.ask("GET", "/health/ready").status, 503)
+                findings = self.shown(operator.run("doctor", "-o", "json"), NO_QUORUM)["findings"]
+                self.assertIn("upgrade_pending", [one["code"] for one in findings])
+                self.ok(operator.run("status"), NO_QUORUM)
+                self.ok(operator.run("upgrade", "finish"), CONFLICT)
+
+                self.ok(operator.run("node", "remove", dead.name, "--yes"))
+                cluster.wait_ready()
+                for node in cluster.nodes:
+                    node.token = first.token
+                    self.assertEqual(node.status()["cluster_version"], cluster_version_of(ROOT))
+                    fixture.check(node, ("everywhere", "tail"))
+
     def test_snapshot_files(self) -> None:
         for release in (FIRST, *LATER):
             with self.subTest(release), Cluster(1) as cluster:
@@ -102,14 +130,13 @@ class Fixtures(Ctl):
                 self.check_secrets(fixture, node)
 
     def test_a_data_directory_of_the_first_release_is_left_alone_and_the_steps_are_named(self) -> None:
-        with Cluster(settings={"PATRONUS_PROTOCOL_MAX": "7"}) as cluster:
+        with Cluster() as cluster:
             fixture, node = self.unpack(FIRST), cluster.nodes[0]
             shutil.copytree(fixture.home / node.name, node.data.parent, dirs_exist_ok=True)
             stored = {path: path.read_bytes() for path in node.data.iterdir() if path.stat().st_size > 100}
             node.start()
             self.assertEqual(node.wait_ended(), 1)
             node.process = None
-            node.wait_logged("PATRONUS_PROTOCOL_MAX", "first release")
             line = node.wait_logged("patronusctl snapshot save FILE", f"snapshot restore FILE --keep-sessions --data-dir {node.data}")
             self.assertTrue(stored and all(path.read_bytes() == content for path, content in stored.items()))
 
