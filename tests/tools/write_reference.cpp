@@ -43,7 +43,7 @@ std::string heading(const std::vector<std::string_view>& cells) {
 class VersionsPage {
  public:
   void add(protocol::Version since, std::string_view kind, const std::string& name) {
-    if (since != 0) rows_[since].insert(row({kind, name}));
+    if (since > protocol::kPrevious) rows_[since].insert(row({kind, name}));
   }
 
   std::string write() const {
@@ -51,7 +51,8 @@ class VersionsPage {
         "# What needs which cluster version" + std::string(kNotice) +
         "This page matters only for a cluster whose upgrade is not finished. Such a cluster refuses the "
         "routes, fields and settings below until it has\nreached their cluster version. "
-        "[Upgrades](upgrades.md) explains cluster versions, and names the other features that need one.\n";
+        "[Upgrades](upgrades.md) explains cluster versions.\n";
+    if (rows_.empty()) page += "\nNothing in this release needs a later version than the previous release has.\n";
     for (const auto& [version, lines] : rows_) {
       page += "\n## Cluster version " + std::to_string(version) + "\n" + heading({"kind", "name"});
       for (const std::string& line : lines) page += line;
