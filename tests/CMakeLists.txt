@@ -58,9 +58,12 @@ set_source_files_properties(io/services/older_responses_test.cpp
 patronus_tests(io/programs test_driver_headers ${SERVED} patronus_uv patronus_ctl)
 patronus_tests(sim test_driver_headers patronus_simulation)
 
-# For end-to-end tests of nodes whose state is wrong, for fixtures, and for the manual.
-add_executable(faulty-node EXCLUDE_FROM_ALL tools/faulty_node.cpp)
+# For end-to-end tests of nodes whose state is wrong or whose pauses are shorter, for fixtures, and for the manual.
+add_executable(faulty-node EXCLUDE_FROM_ALL tools/faulty_node.cpp tools/haste.cpp)
 target_link_libraries(faulty-node PRIVATE patronus_options patronusd_main patronus_sim_hooks)
+add_executable(hasty-ctl EXCLUDE_FROM_ALL tools/haste.cpp)
+target_link_libraries(hasty-ctl PRIVATE patronus_options patronusctl_main patronus_sim_hooks)
+add_dependencies(faulty-node hasty-ctl)
 add_executable(forge-checkpoint EXCLUDE_FROM_ALL tools/forge_checkpoint.cpp)
 target_link_libraries(forge-checkpoint PRIVATE patronus_options patronus_storage)
 add_executable(write-encodings EXCLUDE_FROM_ALL tools/write_encodings.cpp)

@@ -32,6 +32,7 @@ Value TestHook<Value>::set(Value value) {
   return std::exchange(value_, value);
 }
 
+template class TestHook<int>;
 template class TestHook<const char*>;
 template class TestHook<Rarities*>;
 template class TestHook<const Ceilings*>;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/archive.h"
+#include "core/base/haste.h"
 #include "core/base/result.h"
 #include "io/contract/codec.h"
 #include "io/node/operations/settings_keys.h"
@@ -30,6 +31,7 @@ struct ReportedUploads {
 }  // namespace
 
 Archiver::Archiver(const View& view, const ArchiveOptions& options) : view_(view), pace_(options.pace) {
+  pace_.list_delay_max = hastened(pace_.list_delay_max);
   if (options.targets.empty()) return;
   Result<std::vector<backup::Target>> parsed = backup::parse_targets(options.targets);
   if (parsed.ok()) {

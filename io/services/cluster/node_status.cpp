@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/haste.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/node/node.h"
@@ -333,7 +334,8 @@ Status status_of(const Node& node, Now now) {
   status.responses = store.responses().count();
   status.responses_bytes = store.responses().bytes();
   const auto& refused = store.responses().last_refused();
-  if (refused && node.cluster_stamp(now).lease_ms - refused->lease_ms < in_ms(limits::kResponseRefusalShown))
+  if (refused &&
+      node.cluster_stamp(now).lease_ms - refused->lease_ms < in_ms(hastened(limits::kResponseRefusalShown)))
     status.responses_refused_to = refused->user;
   status.sessions = store.accounts().session_count();
   status.needs_admin = status.cluster_id && store.accounts().user_count() == 0;

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/haste.h"
 #include "core/base/limits.h"
 #include "core/node/limits.h"
 #include "io/services/events/event_write.h"
@@ -22,7 +23,7 @@ using contract::SubjectKind;
 
 Duration first_quiet(const ClusterEvent& event) {
   if (event.subject.is_of_network()) return limits::kAlarmQuiet;
-  return event.code == "backup" ? limits::kBackupQuiet : limits::kEventQuiet;
+  return event.code == "backup" ? limits::kBackupQuiet : hastened(limits::kEventQuiet);
 }
 
 ClusterEvent rest_of(SubjectKind whole, size_t count, EventSeverity severity) {

@@ -13,7 +13,7 @@ import prometheus
 from case import main
 from certificates import patronusctl
 from client import Client
-from cluster import ROOT, Cluster, Node, clean_environment
+from cluster import HASTE, ROOT, Cluster, Node, clean_environment
 from lost_cluster import LostCluster
 from offsite import S3, S3_SECRETS, Beside, litestream, restore
 from operators import run_at
@@ -113,7 +113,7 @@ class Litestream(LostCluster):
             for name in ("patronus_backup_last_success_timestamp_seconds", "patronus_backup_lag_seconds"):
                 self.assertTrue(math.isnan(metrics.value(name)), f"{name} says something although there is no backup")
             away = self.home / "away"
-            self.start_beside(cluster, f"file://{self.home}/near,file://{away}/far?name=far")
+            self.start_beside(cluster, f"file://{self.home}/near,file://{away}/far?name=far", HASTE)
             self.wait_shipped()
             began = time.monotonic()
             asked = self.ctl(node, "backup", "now")

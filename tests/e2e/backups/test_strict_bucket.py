@@ -135,6 +135,7 @@ class StrictBucket(Archived):
         self.saw(told)
 
     def test_a_share_that_is_not_mounted_gets_no_archive(self) -> None:
+        self.cluster.hasten()
         self.ctl(self.cluster, "backup", "set", self.files)
         self.write("a")
         wait_for("the cluster to remember the archive",

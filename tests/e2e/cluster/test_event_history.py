@@ -21,7 +21,7 @@ def events(node: Node, query: str = "") -> list[dict[str, Any]]:
 
 class EventHistory(Ctl):
     def test_a_dead_node_is_an_event_and_a_drained_one_is_not(self) -> None:
-        with Cluster(size=5).start() as cluster:
+        with Cluster(size=5).hasten().start() as cluster:
             operator, leader = self.operator(cluster), cluster.leader()
             drained, dead = cluster.followers()[:2]
 

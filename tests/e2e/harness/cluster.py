@@ -9,7 +9,7 @@ import sys
 import tempfile
 from pathlib import Path
 from types import TracebackType
-from typing import Any, Iterable, Mapping, Optional
+from typing import Any, Iterable, Mapping, Optional, Self
 
 from certificates import Authority
 from client import Answer, Client
@@ -32,12 +32,20 @@ SHORT_TIMEOUT = "500ms"
 ENDLESS_TIMEOUT = "60s"
 # The same for the request timeout.
 ENDLESS_REQUESTS = {"PATRONUS_REQUEST_TIMEOUT": "5m"}
+# Test programs divide the product's long pauses by this (core/base/haste.h).
+HASTE = {"HASTE": "3"}
 # What a sanitizer, an assertion or an uncaught exception leaves in a log.
 SIGNS_OF_A_CRASH = ("AddressSanitizer", "runtime error:", "ThreadSanitizer", "LeakSanitizer", "terminate called")
 
 
 def binary() -> Path:
     return Path(os.environ.get("PATRONUSD") or ROOT / "build" / "patronusd").resolve()
+
+
+def hasty(program: Path) -> Path:
+    """The same program with the hook for HASTE. Only the development build has one; with other builds, tests take longer."""
+    beside = program.with_name({"patronusd": "faulty-node", "patronusctl": "hasty-ctl"}.get(program.name, program.name))
+    return beside if beside.exists() else program
 
 
 def clean_environment(settings: Mapping[str, str]) -> dict[str, str]:
@@ -139,6 +147,13 @@ class Cluster:
         self._settings |= settings or {}
         for node in self.nodes:
             node.environment = {**self._environment_of(node), **self._settings}
+
+    def hasten(self) -> Self:
+        """Shortens the long pauses of its nodes, from their next start."""
+        for node in self.nodes:
+            node.program = hasty(binary())
+            node.environment |= HASTE
+        return self
 
     def new_node(self, name: str) -> Node:
         """One that knows the nodes there are, and they do not know it. It belongs to `nodes` once a test adds it."""

@@ -16,7 +16,7 @@ from typing import Iterator, Mapping, Optional
 
 from certificates import patronusctl
 from client import Client, Unreachable
-from cluster import ROOT, Cluster, Node, clean_environment
+from cluster import HASTE, ROOT, Cluster, Node, clean_environment, hasty
 from processes import end_with_parent
 from programs import require_program
 from waiting import wait_for
@@ -186,7 +186,8 @@ class Beside(Program):
         environment = {"PATRONUS_BACKUP_TARGETS": targets, "PATRONUS_LITESTREAM": str(litestream()),
                        "PATRONUS_DATA_DIR": str(node.data), "PATRONUS_BACKUP_METRICS_ADDR": f"127.0.0.1:{metrics_port}",
                        "PATRONUS_BACKUP_STATE_INTERVAL": "2s", **(settings or {})}
-        super().__init__([str(patronusctl()), "backup", "run"], environment, node.log.parent / "backup.log")
+        program = hasty(patronusctl()) if HASTE.keys() <= environment.keys() else patronusctl()
+        super().__init__([str(program), "backup", "run"], environment, node.log.parent / "backup.log")
 
     def children(self) -> list[int]:
         found = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split()

@@ -33,8 +33,9 @@ class Collector:
 
     def __init__(self, node: Node) -> None:
         self._node = node
+        self.program = node.program or binary()
         script = node.log.with_name("with-collector")
-        script.write_text(f"#!/bin/bash\nexec {shlex.quote(str(binary()))} 2> >(exec cat)\n")
+        script.write_text(f"#!/bin/bash\nexec {shlex.quote(str(self.program))} 2> >(exec cat)\n")
         script.chmod(0o700)
         node.program = script
 
@@ -69,7 +70,9 @@ class Alerts(SharedClusterCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.cluster = MonitoredCluster(election_timeout="3s", heartbeat_interval="300ms", drain_grace="0")
+        cls.cluster = MonitoredCluster(election_timeout="3s", heartbeat_interval="300ms", drain_grace="0").hasten()
+        for node in cls.cluster.nodes:
+            node.environment["PATRONUS_PROBE_INTERVAL"] = "250ms"
         first, _, third = cls.cluster.nodes
         cls.clock = WallClock(cls.cluster)
         cls.clock.give_to(first)
@@ -171,7 +174,7 @@ class Alerts(SharedClusterCase):
             node.post("/api/v1/auth/login", {"email": ADMIN, "password": "wrong"}, {"X-Forwarded-For": f"2001:db8:{next(addresses):x}::1"})
 
         self.prometheus.wait_firing("LogLinesDropped dashboard1", meanwhile=cause_a_line)
-        node.program = None
+        node.program = self.collector.program
         self.assertEqual(node.terminate(), 0)
         node.start()
         self.prometheus.wait_firing()
@@ -265,41 +268,6 @@ class Alerts(SharedClusterCase):
         self.prometheus.wait_firing()
         self.saw("LeaderReachesNoSite")
 
-    def test_a_full_quota(self) -> None:
-        """In a cluster of its own, since a small disk can't take it."""
-        with Cluster(size=1, tls=False, settings={"PATRONUS_MEMORY_LIMIT": "400MiB"}).start() as other:
-            node = other.nodes[0]
-            keys = itertools.count()
-
-            def fill_to(share: float) -> None:
-                while (status := node.status())["state_bytes"] < share * status["state_quota_bytes"]:
-                    self.assert_status(node.put("bulk", f"key{next(keys)}", bytes(1_000_000)), 201)
-
-            def findings() -> set[str]:
-                return {one["code"] for one in node.ask("GET", "/api/v1/cluster/findings").json()["findings"]}
-
-            settings = json.dumps({"quota_bytes": 1000}).encode()
-            self.assert_status(node.ask("PUT", "/api/v1/namespaces/small", settings, {"Content-Type": "application/json"}), 201)
-            self.assert_status(node.put("small", "key", bytes(750)), 201)
-            self.assertIn("namespace_fills", findings())
-            self.assert_status(node.post("/api/v1/applications", {"name": "shop", "redis": True, "quota_bytes": 1000}), 201)
-            self.assert_status(node.put("shop-3", "key", bytes(750)), 201)
-            self.assertIn("application_fills", findings())
-            fill_to(0.91)
-            self.assertIn("quota_fills", findings())
-            fill_to(0.98)
-            self.assertIn("quota_full", findings())
-            self.assertIn("memory_full", findings())
-            self.assertTrue(node.status()["degraded"])
-            metrics = node.ask("GET", "/metrics").body.decode()
-            for name in ("cluster_state_size_bytes", "patronus_state_quota_bytes", 'patronus_namespace_bytes{name="small"}',
-                         "patronus_memory_budget_bytes", 'patronus_memory_pool_bytes{pool="data"}',
-                         'patronus_namespace_quota_bytes{name="small"}', 'patronus_application_bytes{application="shop"}',
-                         'patronus_application_quota_bytes{application="shop"}', 'patronus_application_evicts{application="shop"}'):
-                self.assertIn(f"\n{name} ", metrics)
-        self.saw("what NamespaceNearlyFull, ApplicationNearlyFull, QuotaNearlyFull, QuotaFull and MemoryNearlyFull read; "
-                 "alerts_test.yml has the rules")
-
     def test_a_full_disk(self) -> None:
         if self.disk is None:
             self.skipTest("no small disk can be mounted here")
@@ -338,6 +306,42 @@ class Alerts(SharedClusterCase):
             node.start()
         self.prometheus.wait_firing()
         self.saw("one, two, and all three")
+
+
+class OfQuotas(Case):
+    def test_a_full_quota(self) -> None:
+        with Cluster(size=1, tls=False, settings={"PATRONUS_MEMORY_LIMIT": "400MiB"}).start() as cluster:
+            node = cluster.nodes[0]
+            keys = itertools.count()
+
+            def fill_to(share: float) -> None:
+                while (status := node.status())["state_bytes"] < share * status["state_quota_bytes"]:
+                    self.assert_status(node.put("bulk", f"key{next(keys)}", bytes(1_000_000)), 201)
+
+            def findings() -> set[str]:
+                return {one["code"] for one in node.ask("GET", "/api/v1/cluster/findings").json()["findings"]}
+
+            settings = json.dumps({"quota_bytes": 1000}).encode()
+            self.assert_status(node.ask("PUT", "/api/v1/namespaces/small", settings, {"Content-Type": "application/json"}), 201)
+            self.assert_status(node.put("small", "key", bytes(750)), 201)
+            self.assertIn("namespace_fills", findings())
+            self.assert_status(node.post("/api/v1/applications", {"name": "shop", "redis": True, "quota_bytes": 1000}), 201)
+            self.assert_status(node.put("shop-3", "key", bytes(750)), 201)
+            self.assertIn("application_fills", findings())
+            fill_to(0.91)
+            self.assertIn("quota_fills", findings())
+            fill_to(0.98)
+            self.assertIn("quota_full", findings())
+            self.assertIn("memory_full", findings())
+            self.assertTrue(node.status()["degraded"])
+            metrics = node.ask("GET", "/metrics").body.decode()
+            for name in ("cluster_state_size_bytes", "patronus_state_quota_bytes", 'patronus_namespace_bytes{name="small"}',
+                         "patronus_memory_budget_bytes", 'patronus_memory_pool_bytes{pool="data"}',
+                         'patronus_namespace_quota_bytes{name="small"}', 'patronus_application_bytes{application="shop"}',
+                         'patronus_application_quota_bytes{application="shop"}', 'patronus_application_evicts{application="shop"}'):
+                self.assertIn(f"\n{name} ", metrics)
+        self.saw("what NamespaceNearlyFull, ApplicationNearlyFull, QuotaNearlyFull, QuotaFull and MemoryNearlyFull read; "
+                 "alerts_test.yml has the rules")
 
 
 class OfEnrolledBalancers(Case):

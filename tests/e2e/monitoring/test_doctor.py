@@ -40,7 +40,7 @@ class Doctor(Ctl):
             self.saw("a follower shows another one's components")
 
     def test_the_checklist_for_production_follows_what_is_done(self) -> None:
-        with Cluster().start() as cluster:
+        with Cluster().hasten().start() as cluster:
             me = self.operator(cluster)
 
             def run(*arguments: str):

@@ -58,7 +58,7 @@ class Program:
 
 class Findings(Ctl):
     def test_each(self) -> None:
-        cluster = Cluster()
+        cluster = Cluster().hasten()
         crowded = cluster.nodes[2]
         crowded.files_max = FILES_MAX
         with cluster.start():

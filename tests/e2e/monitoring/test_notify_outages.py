@@ -14,7 +14,7 @@ class Outages(Ctl):
     def test_a_dead_node_and_a_lost_majority_although_their_reporters_die(self) -> None:
         receiver = WebReceiver()
         self.addCleanup(receiver.close)
-        with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:
+        with Cluster(election_timeout=SHORT_TIMEOUT).hasten().start() as cluster:
             self.ok(run_at(cluster.nodes, self.operator(cluster).home, "notify", "add", "ops", receiver.url))
             first, dead = cluster.leader(), cluster.followers()[0]
             second = cluster.others(first, dead)[0]

@@ -24,7 +24,7 @@ from waiting import wait_for
 
 class Targets(Ctl):
     def start(self, size: int = 1) -> None:
-        self.cluster = self.enterContext(Cluster(size, tls=True, election_timeout=SHORT_TIMEOUT).start())
+        self.cluster = self.enterContext(Cluster(size, tls=True, election_timeout=SHORT_TIMEOUT).hasten().start())
         self.user = self.operator(self.cluster)
         self.web = WebReceiver()
         self.addCleanup(self.web.close)

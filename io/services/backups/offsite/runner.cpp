@@ -10,6 +10,7 @@
 #include <thread>
 #include <utility>
 
+#include "core/base/haste.h"
 #include "io/base/time_text.h"
 #include "io/base/values/duration.h"
 #include "io/services/backups/offsite/database_view.h"
@@ -224,7 +225,7 @@ void Runner::start_litestream() {
   started_ms_ = now_ms_;
   shipping_ = Shipping();
   reached_ms_ = 0;
-  stuck_patience_ms_ = std::max(stuck_patience_ms_, in_ms(limits::kBackupStuckMin));
+  stuck_patience_ms_ = std::max(stuck_patience_ms_, in_ms(hastened(limits::kBackupStuckMin)));
 }
 
 void Runner::look_at_litestream() {
@@ -263,7 +264,7 @@ void Runner::replace_stuck_litestream() {
   if (covered > reached_ms_) {
     reached_ms_ = covered;
     moved_ms_ = now_ms_;
-    stuck_patience_ms_ = in_ms(limits::kBackupStuckMin);
+    stuck_patience_ms_ = in_ms(hastened(limits::kBackupStuckMin));
     return;
   }
   if (now_ms_ - std::max(moved_ms_, started_ms_) < stuck_patience_ms_) return;

@@ -1,11 +1,13 @@
 #include "io/services/sdwan/probes/routing_alarms.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "core/base/haste.h"
 #include "core/state/tables/site_agents.h"
 #include "io/contract/sdwan/maintenance_windows.h"
 #include "io/services/sdwan/probes/limits.h"
@@ -63,7 +65,7 @@ std::optional<Alarm> differing_routes(const Tables& tables, const Site& site, co
         {routing.agent->since_wall_ms, routing.record == nullptr ? 0 : routing.record->since_wall_ms,
          selection == nullptr || selection->switches.empty() ? 0 : selection->switches.back().wall_ms});
     const Site& peer = is_source ? *pair.destination : *pair.source;
-    if (now.wall_ms - since_ms < limits::kRouteDiffersAfterMs ||
+    if (now.wall_ms - since_ms < in_ms(hastened(std::chrono::milliseconds(limits::kRouteDiffersAfterMs))) ||
         is_in_maintenance(peer.fields.details, now.wall_ms))
       continue;
     if (alarm.pairs++ > 0) continue;
