@@ -16,7 +16,7 @@ set(PATRONUS_FUZZ OFF CACHE STRING "Build the libFuzzer targets (needs clang): O
 option(PATRONUS_BENCH "Build the benchmarks" OFF)
 option(PATRONUS_TESTS "Build the unit tests" OFF)
 option(PATRONUS_WERROR "Treat warnings as errors, for development" OFF)
-option(PATRONUS_PCH "Precompile headers; the Release build does without, which keeps includes precise" OFF)
+option(PATRONUS_PCH "Precompile headers" OFF)
 option(PATRONUS_UNITY "Compile several files of a library at a time, which is three times faster when all must be compiled" ON)
 set(PATRONUS_UNITY_FILES 10 CACHE STRING "How many files PATRONUS_UNITY compiles at a time")
 option(PATRONUS_SHARED_CACHE "Share ccache's results with other checkouts (needs clang and Ninja)" OFF)
@@ -24,6 +24,7 @@ option(PATRONUS_HOT_CODE_ONLY "Optimise only the core, storage and the request p
 option(PATRONUS_ZOPFLI "Compress the dashboard with zopfli, if it is there" ON)
 option(PATRONUS_FAST_LINKER "Link with mold or lld, if there is one" OFF)
 set(PATRONUS_ARCHIVES "" CACHE PATH "The prefix of static libraries that the system lacks; adds the programs of make dist")
+set(PATRONUS_PROFILE "" CACHE STRING "RECORD for programs that record a profile, or the profile to optimise by (needs clang)")
 option(PATRONUS_MUTANTS "Compile the hooks that tests and the simulator set; never for production" OFF)
 
 find_program(CCACHE ccache)
@@ -86,6 +87,23 @@ if(PATRONUS_FUZZ STREQUAL COUNTERS)
   add_compile_options(-fsanitize-coverage=inline-8bit-counters,pc-table -fsanitize-coverage-ignorelist=${CMAKE_SOURCE_DIR}/fuzz/uncounted.txt)
 elseif(PATRONUS_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)
+endif()
+
+# The node has no hot loop but much warm code, which each wake-up fetches again. A profile lets the compiler keep that code together.
+# Targets with the property PATRONUS_UNPROFILED neither record a profile nor use one.
+if(PATRONUS_PROFILE)
+  if(PATRONUS_PROFILE STREQUAL RECORD)
+    set(PROFILE_OPTIONS "-fprofile-generate -mllvm -vp-counters-per-site=4 -mllvm -inline-threshold=0 -mllvm -inlinehint-threshold=0")
+    add_link_options($<$<NOT:$<BOOL:$<TARGET_PROPERTY:PATRONUS_UNPROFILED>>>:-fprofile-generate>)
+  else()
+    # Another profile has another name, so its users are compiled again.
+    file(SHA1 ${PATRONUS_PROFILE} DIGEST)
+    file(COPY_FILE ${PATRONUS_PROFILE} ${CMAKE_BINARY_DIR}/${DIGEST}.profdata ONLY_IF_DIFFERENT)
+    set(PROFILE_OPTIONS "'-fprofile-use=${CMAKE_BINARY_DIR}/${DIGEST}.profdata' -Wno-backend-plugin")
+  endif()
+  # A profile knows a local function by its file. Without this, that name would include the build's directory.
+  string(APPEND PROFILE_OPTIONS " -mllvm -static-func-full-module-prefix=false")
+  add_compile_options("$<$<NOT:$<BOOL:$<TARGET_PROPERTY:PATRONUS_UNPROFILED>>>:SHELL:${PROFILE_OPTIONS}>")
 endif()
 
 if(PATRONUS_HOT_CODE_ONLY)
@@ -165,6 +183,6 @@ add_subdirectory(deploy)
 if(PATRONUS_FUZZ)
   add_subdirectory(fuzz)
 endif()
-if(PATRONUS_BENCH)
+if(PATRONUS_BENCH OR PATRONUS_PROFILE STREQUAL RECORD)
   add_subdirectory(bench)
 endif()

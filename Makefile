@@ -20,7 +20,6 @@ export UNITY ?= ON
 BUILD := deploy/build.sh
 RELEASE := build-release
 DEV := build-dev
-FASTEST := build-optimised
 NODES := patronusd patronusctl
 
 # $(call link,NAME,PROGRAMS): build/ has links to the programs that were built last, unless it is a CMake build of the user's.
@@ -29,17 +28,6 @@ link = [ -e build/CMakeCache.txt ] || { mkdir -p build && ln -sf $(addprefix ../
 provide = if [ -e build/CMakeCache.txt ]; then \
 	  cmake --build build -j $(JOBS) --target $(2) && echo "build/ is your own CMake build; its optimisation settings were left unchanged."; \
 	else $(BUILD) $(1) $(2) && { $(call link,$(1),$(2)); } && echo "$(3)"; fi
-
-# The package and the benchmarks of real nodes take the node of `make build-optimised`, unless OPTIMISED=0. With OPTIMISED=1, the
-# end-to-end tests take it too.
-WITH_FASTEST := package bench $(addprefix bench-,peers scaling zones profile failover tokens probes sites streams neighbours \
-  applications return archive redis jobs memory)
-OPTIMISED ?= $(if $(filter $(WITH_FASTEST),$(MAKECMDGOALS)),1,0)
-ifeq ($(OPTIMISED),1)
-export PATRONUSD := $(CURDIR)/$(FASTEST)/patronusd
-OTHER_NODE := $(FASTEST)/patronusd
-$(WITH_FASTEST) test test-full: build-optimised
-endif
 
 TARGETS := $(sort $(shell sed -n 's/^\([a-z][a-z0-9-]*\):.*/\1/p' Makefile))
 .PHONY: $(TARGETS)
@@ -62,9 +50,25 @@ deps:
 build: deps ## build everything for production
 	@$(call provide,release,$(NODES) patronus-sim,Fully optimised binaries are in build/.)
 
-build-nodes: deps
+# The programs for production. Each of these steps includes those before it; the suite takes them one by one, since the training
+# has real timeouts.
+build-training: deps
+	@$(BUILD) training patronusd patronus-load
+
+build-profile: deps
+	@$(BUILD) release
+
+build-release: deps
 	@$(BUILD) release $(NODES) manuals
+
+build-nodes: build-release
 	@$(call link,release,$(NODES))
+
+# What the manual's plain CMake command builds, with Debian's default compiler.
+build-plain:
+	@deploy/deps.sh build
+	@CC=gcc CXX=g++ cmake -B build-plain > /dev/null
+	@cmake --build build-plain -j $(JOBS)
 
 # The development build, in five sizes. They share one directory, so each source is compiled once.
 build-dev:
@@ -94,18 +98,6 @@ build-helpers:
 npm-packages:
 	@for folder in $(filter-out %/moleculer,$(wildcard tests/npm/*)) deploy/example; do \
 	  deploy/deps/npm.sh $$folder build-tools/npm/$${folder##*/} || [ '$(INSTALL)' = 0 ] || exit; done
-
-# The node, compiled as a whole and with a profile of itself under load. It has no hot loop but much warm code, and each wake-up
-# fetches that code again. patronusctl is the usual one.
-NODE_TRAINING := build-node-training
-build-optimised: build-nodes ## build the packaged patronusd with profile-guided optimisation; takes another 12 to 30 minutes
-	@deploy/deps.sh optimised
-	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-load
-	@$(BUILD) node-training patronusd
-	@[ $(NODE_TRAINING)/node.profdata -nt $(NODE_TRAINING)/patronusd ] || \
-	  { rm -rf $(FASTEST) && bench/train.py $(NODE_TRAINING)/patronusd $(NODE_TRAINING)/node.profdata; }
-	@$(BUILD) optimised patronusd
-	@ln -sf ../$(RELEASE)/patronusctl $(FASTEST)/patronusctl
 
 build-asan:
 	@deploy/deps.sh build dev unit asan
@@ -171,11 +163,11 @@ test-costs: ## record the CPU times of the latest test run, used for scheduling 
 	@tests/suite/run.py test --record-costs
 
 test-full: ## run all tests with fixed seeds, as root; resumes an interrupted run; options ONLY=REGEX, KEEP=1, FRESH=1
-	@deploy/deps.sh $(CI_GROUPS) release optimised dist arm64 releases browser package-test containers
+	@deploy/deps.sh $(CI_GROUPS) release dist arm64 releases browser package-test containers
 	@$(SUITE) test ci full $(if $(filter 1,$(FRESH)),,--resume) $(if $(filter 1,$(KEEP)),--keep)
 
 hunt: ## look for new faults with fresh seeds, fuzzing and a soak, as root; options ONLY=REGEX, SEED=NUMBER
-	@deploy/deps.sh $(CI_GROUPS) release optimised
+	@deploy/deps.sh $(CI_GROUPS) release
 	@export HUNT_SEED=$(or $(SEED),$$((1000000 + (RANDOM << 15 | RANDOM)))); $(SUITE) hunt || \
 	  { echo "make hunt SEED=$$HUNT_SEED repeats this run; tests/README.md says how to keep a find." >&2; exit 1; }
 
@@ -183,7 +175,7 @@ hunt: ## look for new faults with fresh seeds, fuzzing and a soak, as root; opti
 test-package: build-dev
 	@deploy/deps.sh package manual
 	@$(BUILD) dev manuals
-	@DPKG_DEB_COMPRESSOR_TYPE=none deploy/package/build.sh $(DEV) $(if $(OTHER_NODE),$(FASTEST) $(OTHER_NODE),$(DEV)) > /dev/null
+	@DPKG_DEB_COMPRESSOR_TYPE=none deploy/package/build.sh $(DEV) $(DEV) > /dev/null
 
 surface: build-dev ## record new routes, fields, commands, flags and metrics in tests/fixtures/surface.txt and the reference manual
 	@deploy/deps.sh unit
@@ -204,11 +196,11 @@ manual: ## build the manual as a searchable site in build/manual
 	@echo "Open this page in a browser: $(CURDIR)/build/manual/index.html"
 
 # The Debian package with units for systemd: build/patronus_VERSION_ARCHITECTURE.deb.
-package: build-nodes ## build the Debian package; OPTIMISED=0 builds faster but produces a slower patronusd
+package: build-release ## build the Debian package
 	@deploy/deps.sh package manual
-	@deploy/package/build.sh $(RELEASE) build $(OTHER_NODE)
+	@deploy/package/build.sh $(RELEASE) build
 
-dist: deps ## build a tarball of binaries that depend only on the C and C++ runtime and OpenSSL
+dist: build-release ## build a tarball of binaries that depend only on the C and C++ runtime and OpenSSL
 	@deploy/deps.sh dist manual
 	@deploy/package/static_libraries.sh $(RELEASE)/archives
 	@$(BUILD) release -DPATRONUS_ARCHIVES=$(CURDIR)/$(RELEASE)/archives manuals patronusd-static patronusctl-static
@@ -245,35 +237,35 @@ sim-coverage: build-coverage ## report the simulator's line coverage of core/ an
 mutants: build-sim ## disable each safeguard in turn and check that the simulator detects it
 	@python3 tests/sim/mutants_test.py $(DEV)/patronus-sim
 
-bench: ## benchmark against etcd and Redis in the same run; BENCH=--help
-	@deploy/deps.sh build bench
-	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load patronus-disk patronus-floor core-bench
+bench: build-release ## benchmark against etcd and Redis in the same run; BENCH=--help
+	@deploy/deps.sh bench
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-load patronus-disk patronus-floor core-bench
 	@$(RELEASE)/core-bench --benchmark_min_time=0.2
-	@bench/cluster.py $(if $(filter 1,$(OPTIMISED)),--usual $(RELEASE)/patronusd) $(BENCH)
+	@bench/cluster.py $(BENCH)
 
 # Patronus, etcd, Redis, ZooKeeper and NATS in one run; options in PEERS, such as PEERS='--systems patronus,nats'.
-bench-peers: ## compare reads and writes with etcd, Redis, ZooKeeper and NATS; PEERS=--help
-	@deploy/deps.sh build bench peers
-	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load patronus-disk
+bench-peers: build-release ## compare reads and writes with etcd, Redis, ZooKeeper and NATS; PEERS=--help
+	@deploy/deps.sh bench peers
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-load patronus-disk
 	@bench/peers.py $(PEERS)
 
 # Writes of 64 clients with a million keys, with up to seven nodes, with a slow network, and during checkpoints; options in
 # SCALING, such as SCALING='--cases base,seven'.
-bench-scaling: ## measure writes with many keys, more nodes or a slow network; SCALING=--help
-	@deploy/deps.sh build bench scaling
-	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load patronus-disk patronus-delay
+bench-scaling: build-release ## measure writes with many keys, more nodes or a slow network; SCALING=--help
+	@deploy/deps.sh bench scaling
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-load patronus-disk patronus-delay
 	@bench/scaling.py $(SCALING)
 
-bench-zones: ## compare three-zone latency with etcd, and test the loss of each zone; ZONES=--help
-	@deploy/deps.sh build bench scaling
-	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronusctl patronus-delay
+bench-zones: build-release ## compare three-zone latency with etcd, and test the loss of each zone; ZONES=--help
+	@deploy/deps.sh bench scaling
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-delay
 	@bench/zones.py $(ZONES)
 
 # One write step by step, then where the CPU time of a write and a read goes; options of the latter in PROFILE, such as
 # PROFILE='--clients 1'.
-bench-profile: ## show the timeline of a write and a CPU time breakdown; PROFILE=--help
-	@deploy/deps.sh build bench profile
-	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronusctl patronus-load patronus-disk
+bench-profile: build-release ## show the timeline of a write and a CPU time breakdown; PROFILE=--help
+	@deploy/deps.sh bench profile
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-load patronus-disk
 	@bench/timeline.py
 	@bench/request_profile.py $(PROFILE)
 
@@ -283,9 +275,10 @@ bench-failover: build-nodes ## measure write downtime when the leader fails; FAI
 	@deploy/deps.sh failover
 	@bench/failover.py $(FAILOVER)
 
-bench-address: test-package ## measure virtual IP address failover time when a machine fails, as root; ADDRESS=--help
-	@deploy/deps.sh test e2e machines
-	@PATRONUSD=$(CURDIR)/$(DEV)/patronusd bench/address.py $(ADDRESS)
+bench-address: build-release ## measure virtual IP address failover time when a machine fails, as root; ADDRESS=--help
+	@deploy/deps.sh test e2e machines package manual
+	@deploy/package/build.sh $(RELEASE) $(RELEASE) > /dev/null
+	@PATRONUSD=$(CURDIR)/$(RELEASE)/patronusd bench/address.py $(ADDRESS)
 
 # Checks of tokens per second beside nginx; options in TOKENS.
 bench-tokens: build-nodes ## compare token checks per second with nginx; TOKENS=--help
@@ -314,20 +307,20 @@ bench-applications: build-nodes ## measure the per-node cost of 1,000 connected 
 	@bench/applications.py $(APPLICATIONS)
 
 # How a node that was away comes back by the whole state, and what clients notice; options in RETURN.
-bench-return: ## measure how a node catches up after downtime; RETURN=--help
-	@deploy/deps.sh build bench
-	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load
+bench-return: build-release ## measure how a node catches up after downtime; RETURN=--help
+	@deploy/deps.sh bench
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-load
 	@bench/return.py $(RETURN)
 
-bench-archive: ## measure archiving overhead and the time to archive and restore 3 GiB; ARCHIVE=--help
-	@deploy/deps.sh build bench
-	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronusctl patronus-load
+bench-archive: build-release ## measure archiving overhead and the time to archive and restore 3 GiB; ARCHIVE=--help
+	@deploy/deps.sh bench
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-load
 	@bench/archive.py $(ARCHIVE)
 
 # Figure 16 of the Raft paper, in the simulator: the time without a leader after a crash. Options in FIGURE16, such as
 # FIGURE16='--trials 100'; the drawing is build/figure16.svg.
-bench-figure16: ## reproduce figure 16 of the Raft paper in the simulator; FIGURE16=--help
-	@deploy/deps.sh build bench
+bench-figure16: deps ## reproduce figure 16 of the Raft paper in the simulator; FIGURE16=--help
+	@deploy/deps.sh bench
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-figure16
 	@mkdir -p build
 	@$(RELEASE)/patronus-figure16 --jobs $(JOBS) --svg build/figure16.svg $(FIGURE16)
@@ -350,15 +343,14 @@ soak: build-nodes ## run real applications on three nodes, with kills and partit
 
 # What a state of a million keys or sessions costs: memory, checkpoints, the loop's longest pause meanwhile, a start, the expiry of
 # all at once, and a restore of all keys into the running state; exit code 3 if a target is missed.
-bench-image: ## measure memory, checkpoints, startup, expiry and restore with a million keys or sessions
-	@deploy/deps.sh build bench
+bench-image: deps ## measure memory, checkpoints, startup, expiry and restore with a million keys or sessions
+	@deploy/deps.sh bench
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-image patronus-restore
 	@$(RELEASE)/patronus-image
 	@$(RELEASE)/patronus-restore
 
-bench-redis: ## compare collections, a script and memory usage with Redis; COMMANDS=--help
-	@deploy/deps.sh build bench
-	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd
+bench-redis: build-release ## compare collections, a script and memory usage with Redis; COMMANDS=--help
+	@deploy/deps.sh bench
 	@bench/redis_commands.py $(COMMANDS)
 
 bench-jobs: build-nodes ## compare BullMQ and Sidekiq performance with standalone Redis and Redis Sentinel; QUEUES=--help
@@ -366,9 +358,9 @@ bench-jobs: build-nodes ## compare BullMQ and Sidekiq performance with standalon
 	@bench/jobs.py $(QUEUES)
 
 # Options in MEMORY, such as MEMORY='--keys 10000000 --writes 0'.
-bench-memory: ## compare the memory usage of three nodes holding a million keys with Redis and etcd; MEMORY=--help
-	@deploy/deps.sh build bench
-	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load
+bench-memory: build-release ## compare the memory usage of three nodes holding a million keys with Redis and etcd; MEMORY=--help
+	@deploy/deps.sh bench
+	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-load
 	@bench/memory.py $(MEMORY)
 
 # Each target for FUZZ_SECONDS, with the sanitizers; a finding ends it.

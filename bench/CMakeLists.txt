@@ -1,9 +1,12 @@
-# Built only with -DPATRONUS_BENCH=ON; `make bench` does that and runs bench/cluster.py.
-find_package(PkgConfig REQUIRED)
-
+# Built only with -DPATRONUS_BENCH=ON; `make bench` does that and runs bench/cluster.py. The load generator also trains the node.
 file(GLOB LOAD_SOURCES CONFIGURE_DEPENDS load/*.cpp)
 add_executable(patronus-load ${LOAD_SOURCES})
 target_link_libraries(patronus-load PRIVATE patronus_options lib::nghttp2)
+set_target_properties(patronus-load PROPERTIES PATRONUS_UNPROFILED ON)
+if(NOT PATRONUS_BENCH)
+  return()
+endif()
+find_package(PkgConfig REQUIRED)
 
 # The cost of a checkpoint store with a million keys.
 add_executable(patronus-image parts/image.cpp)

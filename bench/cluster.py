@@ -28,7 +28,6 @@ from systems import NODES, Cluster, Etcd
 ROOT = Path(__file__).resolve().parent.parent
 USUAL_SYSTEMS = ("patronus", "etcd", "redis", "floor")
 SYSTEMS = ("patronus", "etcd", "redis", *WAYS)
-OTHER_BUILDS = ("usual", "before")
 OPS = ("write", "insert", "read")
 # New keys fill the state, whose size is limited. So only this many clients write them, and they use all nodes.
 INSERTING_CLIENTS = 64
@@ -40,7 +39,6 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--build-dir", type=Path, default=ROOT / "build-release", help="where the binaries are (build-release)")
     parser.add_argument("--patronusd", default=os.environ.get("PATRONUSD"), help="another binary than BUILD/patronusd (PATRONUSD)")
     parser.add_argument("--before", metavar="BINARY", help="an earlier patronusd, to compare with in the same run")
-    parser.add_argument("--usual", metavar="BINARY", help="the usual build, to compare an optimised one with in the same run")
     parser.add_argument("--etcd", default="etcd", help="the etcd to compare with")
     parser.add_argument("--systems", default=",".join(USUAL_SYSTEMS), help=f"some of {', '.join(SYSTEMS)} (%(default)s)")
     parser.add_argument("--clients", default="1,64,256", help="numbers of clients (1,64,256)")
@@ -94,7 +92,8 @@ class Bench:
         columns = []
         if "patronus" in self.arguments.systems:
             columns += ["patronus", "patronus-leader", "patronus-grpc"]
-        columns += [other for other in OTHER_BUILDS if getattr(self.arguments, other)]
+        if self.arguments.before:
+            columns += ["before"]
         columns += [way for way in WAYS if way in self.arguments.systems]
         if "etcd" in self.arguments.systems:
             columns += ["etcd-json", "etcd-grpc"]
@@ -108,10 +107,9 @@ class Bench:
                         *arguments.patronus_env]
             self.clusters["patronus"] = Patronus(binary, self.directory / "patronus", settings,
                                                  arguments.patronus_login, arguments.patronus_header)
-        for other in OTHER_BUILDS:
-            if binary := getattr(arguments, other):
-                self.clusters[other] = Patronus(find(binary, f"--{other} wants a patronusd"), self.directory / other,
-                                                arguments.patronus_env)
+        if arguments.before:
+            self.clusters["before"] = Patronus(find(arguments.before, "--before wants a patronusd"), self.directory / "before",
+                                               arguments.patronus_env)
         for way in WAYS.keys() & arguments.systems:
             self.clusters[way] = Floor(find(str(build / "patronus-floor"), "run `make bench`"), self.directory / way, WAYS[way])
         if "etcd" in arguments.systems:

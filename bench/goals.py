@@ -87,7 +87,7 @@ def goals_of(figures: Figures) -> list[Goal]:
 
 
 def render(result: dict[str, Any]) -> str:
-    columns = [column for column in ("patronus", "usual", "before", "floor") if column in result["memory"]]
+    columns = [column for column in ("patronus", "before", "floor") if column in result["memory"]]
     rows = [["", "goal", "", *columns]]
     for goal in goals_of(Figures(result)):
         ours = goal.figure("patronus")

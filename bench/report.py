@@ -6,7 +6,7 @@ from statistics import median
 from typing import Any, Iterable, Optional
 
 Run = dict[str, Any]
-LABELS = {"patronus": "patronus, all nodes", "patronus-leader": "patronus, leader only", "usual": "usual build, all nodes",
+LABELS = {"patronus": "patronus, all nodes", "patronus-leader": "patronus, leader only",
           "patronus-grpc": "patronus gRPC, all", "before": "before, all nodes",
           "etcd-json": "etcd JSON, all nodes", "etcd-grpc": "etcd gRPC, all nodes", "floor": "floor, all nodes",
           "floor_direct": "floor, direct writes", "floor_loop": "floor, sync on loop", "floor_uring": "floor, io_uring",

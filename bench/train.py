@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Runs three nodes that were built with the preset node-training under the usual kinds of load, and writes the profile with
-which the compiler builds the preset optimised. `make build-optimised` calls it."""
+"""Runs three nodes that were built with the preset training under the usual kinds of load, and writes the profile with which the
+compiler builds the preset release. deploy/build.sh calls it."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import sys
 sys.dont_write_bytecode = True  # Write no __pycache__ into the checkout.
 
 import argparse
+import secrets
 import shutil
 import subprocess
 import tempfile
@@ -16,7 +17,7 @@ from pathlib import Path
 
 from interruption import BenchError, run_to_end, say
 from load_generator import run_load
-from patronus import Authority, Patronus, find_binary
+from patronus import Authority, Patronus
 from redis_clients import SETTING, make_token
 from sharing.clients import Redis
 from systems import end_with_parent
@@ -57,19 +58,44 @@ LARGE_COMMANDS = ("HGETALL hash", "SMEMBERS set", "ZRANGE zset 0 -1 WITHSCORES",
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("program", type=Path, help="the patronusd that records a profile")
+    parser.add_argument("build", type=Path, help="the directory with patronus-load, and the patronusd that records a profile")
     parser.add_argument("profile", type=Path, help="the file to write")
     return parser.parse_args()
+
+
+class OpenSslAuthority(Authority):
+    """patronusctl, which usually makes the certificates, can be built only after the training."""
+
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+        directory.mkdir()
+        self.secret.touch(0o600)
+        self.secret.write_text(secrets.token_hex(32))
+        self.make("ca", "-addext", "keyUsage=critical,keyCertSign")
+
+    def issue(self, node: str, *options: str) -> None:
+        self.make(node, "-CA", str(self.certificate), "-CAkey", str(self.key_of("ca")), "-addext", "basicConstraints=critical,CA:FALSE",
+                  "-addext", "extendedKeyUsage=serverAuth,clientAuth", "-addext", f"subjectAltName=URI:patronus:node:{node},IP:127.0.0.1")
+
+    def make(self, name: str, *options: str) -> None:
+        done = subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-days", "365",
+                               "-subj", f"/CN={name}", "-keyout", str(self.key_of(name)), "-out", str(self.certificate_of(name)), *options],
+                              capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            raise BenchError(f"openssl: {done.stderr.strip()}")
+
+    def environment_of(self, node: str) -> dict[str, str]:
+        return {name: value for name, value in super().environment_of(node).items() if value != str(self.revoked)}
 
 
 class Training:
     def __init__(self, arguments: argparse.Namespace) -> None:
         self.profile = arguments.profile
-        self.load = find_binary("patronus-load", "PATRONUS_LOAD", "run `make build-optimised`")
+        self.load = str(arguments.build.resolve() / "patronus-load")
         self.directory = Path(tempfile.mkdtemp(prefix="training-", dir=self.profile.parent)).resolve()
         # Nodes speak TLS with each other, as in production. The load generators speak none.
-        authority = Authority(self.directory / "tls", find_binary("patronusctl", "PATRONUSCTL"))
-        self.cluster = Patronus(str(arguments.program.resolve()), self.directory,
+        authority = OpenSslAuthority(self.directory / "tls")
+        self.cluster = Patronus(str(arguments.build.resolve() / "patronusd"), self.directory,
                                 [SETTING, "PATRONUS_LISTEN_PLAIN=127.0.0.1:{port}", "PATRONUS_ETCD_ADDR=127.0.0.1:{port}",
                                  "PATRONUS_DRAIN_GRACE=0s", "LLVM_PROFILE_FILE={data}-%p.profraw"], authority=authority)
 
@@ -111,8 +137,7 @@ class Training:
         """A node writes its profile when it ends in order."""
         recorded = [str(file) for file in self.directory.glob("*.profraw") if file.stat().st_size > 0]
         if len(recorded) != processes:
-            raise BenchError(f"{len(recorded)} of {processes} processes wrote a profile; was the program built with the preset "
-                             "node-training?")
+            raise BenchError(f"{len(recorded)} of {processes} processes wrote a profile; was the program built with the preset training?")
         subprocess.run(["llvm-profdata-19", "merge", "-o", str(self.profile), *recorded], check=True)
 
     def stop(self) -> None:

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # build.sh PRESET [-DOPTION=VALUE ...] [TARGET ...] configures a preset of CMakePresets.json in build-PRESET, and builds the targets.
+# The preset release is the recipe for production: it first builds the preset training, and records a profile with that node.
 #   JOBS       how many compilers run at a time; by default one for each processor
 #   UNITY=OFF  compiles each file by itself
 set -euo pipefail
@@ -23,6 +24,13 @@ if [ "$preset" = dev ] && [ ! -e build-dev/build.ninja ] && [ ! -e build-dev/Mak
   options+=(--fresh)
   if [ -z "${CXX:-}" ] && clang=$(deploy/deps/find_clang.sh); then export CXX=$clang CC=${clang/++/}; fi
   if [ "${CXX:-}" = clang++-19 ]; then options+=(-DPATRONUS_WERROR=ON); fi
+fi
+if [ "$preset" = release ]; then
+  profile=build-training/node.profdata
+  deploy/build.sh training patronusd patronus-load
+  [ $profile -nt build-training/patronusd ] || PATH=$PATH:$PWD/build-tools/bin bench/train.py build-training $profile
+  # CMake would keep the compiler of a directory that was configured in another way.
+  grep -qs "$profile" build-release/CMakeCache.txt || options+=(--fresh)
 fi
 
 # With huge pages for its heap, clang is a tenth faster.

@@ -68,8 +68,8 @@ patronus_library(contract contract/* contract/*/* PUBLIC patronus_auth patronus_
 # ---- node
 patronus_library(scripts node/scripts/* PRIVATE lib::lua-cjson lib::lua-bitop lib::lua OpenSSL::Crypto patronus_redis PUBLIC patronus_core)
 # A confined process can't write a profile, so the compiler would take this code for unused and make it small rather than fast.
-if(CMAKE_CXX_FLAGS_RELEASE MATCHES "-fprofile-use")
-  target_compile_options(patronus_scripts PRIVATE -fno-profile-use)
+if(NOT PATRONUS_PROFILE STREQUAL RECORD)
+  set_target_properties(patronus_scripts PROPERTIES PATRONUS_UNPROFILED ON)
 endif()
 patronus_library(peer node/peers/session PUBLIC patronus_core)
 patronus_library(io_node node/*/* WITHOUT "scripts/[a-z_]+|peers/session"
@@ -168,3 +168,11 @@ patronus_prefer(patronus_io_base patronus_json patronus_http patronus_auth patro
 patronus_precompile(cold_service_headers patronus_services patronus_backup patronus_dev patronus_node_settings patronus_objects patronus_offsite
   patronus_records patronus_recovery patronusd_main)
 patronus_precompile(cold_ctl_headers patronus_ctl patronusctl_main)
+
+# The commands of patronusctl are a quarter of all code, and mostly wait for nodes. For production they are compiled once, for size.
+if(PATRONUS_PROFILE AND PATRONUS_PCH)
+  foreach(TARGET cold_ctl_headers patronus_ctl patronusctl_main)
+    set_target_properties(${TARGET} PROPERTIES PATRONUS_UNPROFILED ON)
+    target_compile_options(${TARGET} PRIVATE -Os -fno-lto)
+  endforeach()
+endif()

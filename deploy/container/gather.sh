@@ -4,7 +4,7 @@ set -euo pipefail
 
 image=$1
 user=10001
-programs=(build/patronusd build/patronusctl /usr/bin/tini)
+programs=(build-release/patronusd build-release/patronusctl /usr/bin/tini)
 
 install -D -t "$image/usr/bin" "${programs[@]}"
 # patronusctl loads it for an export to PostgreSQL, so ldd doesn't name it.

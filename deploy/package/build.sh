@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# build.sh BUILD DIRECTORY [PATRONUSD] makes DIRECTORY/patronus_VERSION_ARCHITECTURE.deb of what `cmake --install BUILD` installs,
-# with the manual's site, and perhaps with another node. debhelper does the work, in DIRECTORY/package.
+# build.sh BUILD DIRECTORY makes DIRECTORY/patronus_VERSION_ARCHITECTURE.deb of what `cmake --install BUILD` installs,
+# with the manual's site. debhelper does the work, in DIRECTORY/package.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -11,7 +11,6 @@ rm -rf "$tree"
 mkdir -p "$tree"
 cp -r deploy/package/debian "$tree/debian"
 DESTDIR=$(realpath "$tree") cmake --install "$build" --prefix /usr >/dev/null
-if [ -n "${3:-}" ]; then cp "$3" "$tree/usr/bin/patronusd"; fi
 mv "$tree/usr/lib/sysusers.d/patronus.conf" "$tree/debian/patronus.sysusers"
 
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null || date +%s)

@@ -16,7 +16,7 @@ TESTS = ROOT / "tests"
 DEV, ASAN, TSAN, ARM64, RELEASE = (ROOT / f"build-{name}" for name in ("dev", "asan", "tsan", "arm64", "release"))
 SIM = DEV / "patronus-sim"
 FOR_DEVELOPMENT = {"PATRONUSD": os.environ.get("PATRONUSD") or DEV / "patronusd", "PATRONUSCTL": DEV / "patronusctl"}
-FOR_PRODUCTION = {"PATRONUSD": os.environ.get("PATRONUSD") or ROOT / "build-optimised/patronusd", "PATRONUSCTL": RELEASE / "patronusctl"}
+FOR_PRODUCTION = {"PATRONUSD": os.environ.get("PATRONUSD") or RELEASE / "patronusd", "PATRONUSCTL": RELEASE / "patronusctl"}
 FIXED_SEEDS = {"RC_PARAMS": "seed=1", "PATRONUS_E2E_SEED": 1}
 
 # The targets of make that tests need, each with those before it. What lets waiting tests start comes first.
@@ -25,11 +25,12 @@ BUILDS = [
     build("npm-packages", lock=""),
     build("build-helpers", "build-dev"),
     build("test-package", "build-dev"),
-    build("build-nodes"),
-    build("build-optimised", "build-nodes"),
-    build("package", "build-optimised"),
-    build("dist", "build-nodes"),
     build("build-releases"),
+    build("build-training"),
+    build("build-profile", "build-training", lock="", background=False, min_load=1.2),
+    build("build-release", "build-profile"),
+    build("package", "build-release"),
+    build("dist", "build-release"),
     build("build-sim", "build-dev"),
     build("build-tests", "build-sim"),
     build("build-sim-tests", "build-sim"),
@@ -37,6 +38,7 @@ BUILDS = [
     build("build-tsan"),
     build("build-arm64"),
     build("build-asan-fuzzers", "build-asan"),
+    build("build-plain"),
 ]
 
 # The end-to-end tests of make test, which need neither npm nor a browser.
@@ -197,11 +199,11 @@ def add_installation_tests(tests: list[Test]) -> None:
     packages = Group(tests, "full", "packages")
     packages.e2e("install/tarball", "full_install", "tarball", make=["dist", "build-sim"])
     packages.e2e("install/debian_package", "full_install", "debian_package", make=["package", "build-sim"])
-    packages.e2e("install/plain_cmake", "full_install", "plain_cmake", make=["build-nodes", "build-sim"])
+    packages.e2e("install/plain_cmake", "full_install", "plain_cmake", make=["build-plain", "build-sim"])
     packages.add("deploy/full_package", TESTS / "deploy/package_test.sh", make=["package"], inputs=inputs.of_script("full_install"))
     # The package's programs have full optimisation, and no test hooks. Their pages run in the whole browser, not in its headless shell.
     for name in FEATURES:
-        packages.e2e(f"release/{name}", f"test_{name}", make=["build-optimised", "build-helpers"],
+        packages.e2e(f"release/{name}", f"test_{name}", make=["build-release", "build-helpers"],
                      env=FOR_PRODUCTION | {"CHROMIUM": "chromium"})
 
     containers = Group(tests, "full", "containers")
@@ -210,7 +212,7 @@ def add_installation_tests(tests: list[Test]) -> None:
     containers.e2e("e2e/full_truth", "full_truth", make=["test-package"], min_load=1.5, timeout=2 * HOUR)
     containers.e2e("install/minimal", "full_minimal", make=["test-package", "dist"])
     containers.e2e("e2e/full_restore", "full_restore", make=["test-package"])
-    containers.e2e("e2e/full_containers", "full_containers", make=["build-nodes", "build-sim"])
+    containers.e2e("e2e/full_containers", "full_containers", make=["build-release", "build-sim"])
 
 
 def add_tests_of_other_builds(tests: list[Test]) -> None:
@@ -231,7 +233,7 @@ def add_tests_of_other_builds(tests: list[Test]) -> None:
     arm64.e2e("arm64/mixed", "full_arm64", launcher=emulated, min_load=1)
 
     releases = Group(tests, "full", "earlier-releases", ("build-releases",))
-    releases.e2e("e2e/full_upgrade", "full_upgrade", make=["build-optimised"], env=FOR_PRODUCTION, min_load=1)
+    releases.e2e("e2e/full_upgrade", "full_upgrade", make=["build-release"], env=FOR_PRODUCTION, min_load=1)
     releases.e2e("e2e/full_pages_upgrade", "full_pages_upgrade")
     releases.e2e("e2e/full_earlier_agent", "full_earlier_agent")
 
@@ -253,7 +255,7 @@ def add_longer_tests(longer: Group) -> None:
     longer.add("lint/all_files", "make", "-C", ROOT, "lint", background=True, lock="lint", inputs=inputs.CODE)
     for name, settings in (("failover_drills", {"DRILL_REQUESTS": 10000}), ("site_routing", {"WAIT_FOR_HOLD_TIME": 1}),
                            ("branch", {"IDLE_SECONDS": 480})):
-        longer.e2e(f"e2e/full_{name}", f"test_{name}", make=["build-optimised"], env=FOR_PRODUCTION | settings)
+        longer.e2e(f"e2e/full_{name}", f"test_{name}", make=["build-release"], env=FOR_PRODUCTION | settings)
     for name in ("redis_differential", "etcd_differential"):
         add_search(longer, f"e2e/full_{name}", name, 2)
 
@@ -268,7 +270,7 @@ def add_search(group: Group, name: str, search: str, seed: int, worlds: int = 1)
         group.seeds(name, seed, seed + worlds - 1, *WORLDS[search][0])
     elif f"test_{search}" in SCRIPTS:
         settings = {"REDIS_COMMANDS": 50000, "ETCD_REQUESTS": 20000, "REDIS_SEED": seed, "ETCD_SEED": seed, "PATRONUS_E2E_SEED": seed}
-        group.e2e(name, f"test_{search}", make=["build-optimised"], env=FOR_PRODUCTION | settings)
+        group.e2e(name, f"test_{search}", make=["build-release"], env=FOR_PRODUCTION | settings)
     else:
         file = {file.name: file for file in unit_files()}[search]
         group.unit_file(name.rpartition("/")[0], ASAN, file, make=["build-asan"], env={"RC_PARAMS": f"seed={seed}"})
@@ -291,7 +293,7 @@ def add_hunt(hunt: Group, seed: int) -> None:
             add_search(hunt, f"hunt/{search}", search, seed)
     for name in FUZZERS:
         hunt.add(f"hunt/fuzz/{name}", ROOT / "fuzz/run.sh", ASAN, 30, name, make=["build-asan-fuzzers"], min_load=0.8)
-    hunt.e2e("hunt/soak", "test_soak", make=["build-optimised"], env=FOR_PRODUCTION | {"SOAK_SECONDS": 300})
+    hunt.e2e("hunt/soak", "test_soak", make=["build-release"], env=FOR_PRODUCTION | {"SOAK_SECONDS": 300})
 
 
 def all_tests() -> list[Test]:

@@ -104,7 +104,7 @@ class Podman:
             self.run("import", str(archive), BASE)
 
     def make_image(self) -> None:
-        """With the programs of the tarball's build, if this machine has the image's libraries."""
+        """With the programs of build-release, if this machine has the image's libraries."""
         fits = platform.freedesktop_os_release().get("VERSION_CODENAME") == "bookworm"
         # The digest is a part of the path, because podman's cache of layers ignores the content of volumes.
         programs = ROOT / "build-release"

@@ -44,10 +44,10 @@ def the_one(pattern: str) -> Path:
 
 
 def compile_commands(build: Path) -> set[str]:
-    """Without the checkout's place, the names of objects, and the options that the preset release adds."""
+    """Without the checkout's place and the names of objects."""
     commands = (entry["command"].replace(str(build), "").replace(str(build.parent), "")
                 for entry in json.loads((build / "compile_commands.json").read_text()))
-    return {" ".join(re.sub(r" -(o \S+|flto\S*|fno-fat-lto-objects|fno-plt)", "", command).split()) for command in commands}
+    return {" ".join(re.sub(r" -o \S+", "", command).split()) for command in commands}
 
 
 class Install(Case):
@@ -70,12 +70,12 @@ class Install(Case):
         self.assertIn(f"ExecStart={final_prefix}/bin/patronusd ", (prefix / "lib/systemd/system/patronusd.service").read_text())
 
     def test_plain_cmake_as_an_ordinary_user(self) -> None:
-        """It compiles what the tarball's build has compiled, so that build is installed. test_newer_debian runs a whole plain build."""
+        """It would compile what make build-plain has compiled, so that build is installed."""
         source, prefix = self.copy_sources(self.home / "source"), self.home / "installed"
-        run("cmake", "-B", "build", **{**self.as_user, "cwd": source})
+        run("env", "CC=gcc", "CXX=g++", "cmake", "-B", "build", **{**self.as_user, "cwd": source})
         self.assertNotIn("-Werror", (source / "build/compile_commands.json").read_text())
-        self.assertEqual(compile_commands(source / "build") - compile_commands(ROOT / "build-release"), set())
-        run("cmake", "--install", ROOT / "build-release", "--prefix", prefix)
+        self.assertEqual(compile_commands(source / "build"), compile_commands(ROOT / "build-plain"))
+        run("cmake", "--install", ROOT / "build-plain", "--prefix", prefix)
         self.assert_complete(prefix, prefix)
         assert_no_test_hooks(prefix / "bin")
         takes_a_write(User(self.home, prefix / "bin", **AS_NOBODY))
