@@ -409,6 +409,11 @@ lint lint-quick:
 	@tests/lint/lint.py $(LINT_OPTIONS)
 lint: ## run format, lint and type checks on all new code
 
+lint-includes: ## check that each C++ file of the programs and the simulator includes what it uses
+	@deploy/deps.sh build unit lint
+	@UNITY=OFF $(BUILD) lint embedded_pages
+	@tests/lint/includes.py
+
 clean: ## stop the local cluster and delete all builds
 	@deploy/local.sh stop > /dev/null 2>&1 || true
 	@rm -rf build build-*/ .run

@@ -87,6 +87,7 @@ add_custom_command(OUTPUT embedded_pages.inc
     -DMANUAL=${MANUAL} -DMARKED=${marked_SCRIPT} -DCHARTJS=${chartjs_MODULE} -DNODE_PATH=${d3geo_NODE_PATH} -DESBUILD=${esbuild_PROGRAM}
     -DZOPFLI=$<$<BOOL:${PATRONUS_ZOPFLI}>:${zopfli_PROGRAM}> -P ${WEB}/embed.cmake
   DEPENDS ${PAGES} ${chartjs_MODULE} ${marked_SCRIPT} ${d3geo_NODE_PATH}/d3-geo/package.json ${WEB}/embed.cmake VERBATIM)
+add_custom_target(embedded_pages DEPENDS embedded_pages.inc)
 
 # The services that applications call with each request, and duties of each turn of the event loop; then the other services.
 set(EACH_TURN backups/duties cluster/duties cluster/node_status notifications/notifier sdwan/site_agent sdwan/site_plans services)

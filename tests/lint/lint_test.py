@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""lint.py finds faults in new files of each language, and leaves old files alone."""
+"""lint.py finds faults in new files of each language, and leaves old files alone. includes.py finds missing includes."""
 
 import json
 import os
@@ -130,6 +130,19 @@ class Lint(unittest.TestCase):
         self.base = "0123456789"
         self.assertIn("NOT RUN: ", self.assert_clean())
         self.assertEqual(self.lint(ci="true")[0], 1)
+
+    def test_a_neighbour_in_a_unity_build_does_not_hide_a_missing_include(self):
+        self.write("build/compile_commands.json", json.dumps([
+            {"file": str(self.root / name), "command": f"c++ -std=c++20 -o CMakeFiles/both.dir/{name}.o -c {name}"}
+            for name in ("core/a.cpp", "core/b.cpp")]))
+        self.write("core/a.h", "#pragma once\n#include <bitset>\nint count();\n")
+        self.write("core/a.cpp", '#include "core/a.h"\nnamespace {}\n')
+        for text, code in (('#include "core/a.h"\nnamespace { int own; }\nstd::bitset<8> bits = count() + own;\n', 0),
+                           ("int number = count();\n", 1), ("#include <string>\nstd::bitset<8> bits;\n", 1)):
+            self.write("core/b.cpp", text)
+            done = subprocess.run([HERE / "includes.py", "--root", self.root, "--compile-commands", self.root / "build"],
+                                  capture_output=True, text=True, check=False)
+            self.assertEqual((done.returncode, "core/b.cpp:" in done.stdout), (code, bool(code)), done.stdout + done.stderr)
 
 
 if __name__ == "__main__":

@@ -110,8 +110,8 @@ class Install(Case):
         takes_a_write(User(self.home, self.home / "root/usr/bin", **AS_NOBODY))
 
     def test_newer_debian(self) -> None:
-        """Another compiler and CMake, other versions of all libraries, and llhttp as a library. Each source is compiled by itself,
-        since in a unity build it may lack an include that another source has. The system and its ccache stay for the next run."""
+        """Another compiler and CMake, other versions of all libraries, and llhttp as a library. The system and its ccache stay for the
+        next run."""
         root = ROOT / "build" / f"debian-{NEWER_DEBIAN}"
         if not (root / "complete").exists():
             shutil.rmtree(root, ignore_errors=True)
@@ -125,7 +125,7 @@ class Install(Case):
         run(*inside, "deploy/deps.sh", "build", "unit")
         run(*inside, "install", "-d", "-o", "nobody", "/cache")
         cmake = (*inside, "setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", "env", "CCACHE_DIR=/cache", "cmake")
-        run(*cmake, "-B", "build", "-DPATRONUS_UNITY=OFF", "-DCMAKE_CXX_FLAGS_RELEASE=-O0",
+        run(*cmake, "-B", "build", "-DPATRONUS_UNITY_FILES=48", "-DCMAKE_CXX_FLAGS_RELEASE=-O0",
             *(f"-DPATRONUS_{option}=ON" for option in ("PCH", "TESTS", "MUTANTS")))
         run(*cmake, "--build", "build", "-j", JOBS, "--target", "all", "patronus-sim", "--", "--keep-going", "--silent")
         run(*cmake, "--install", "build", "--prefix", "/source/installed")
