@@ -25,7 +25,8 @@ def is_in_ci(test: Test) -> bool:
 
 def cost_of(test: Test, costs: Costs) -> tuple[float, float]:
     """A case that runs with another build costs about what it does with the development build."""
-    return costs.get(test.name) or costs.get("e2e/" + test.name.partition("/")[2], SHORT if is_in_ci(test) else LONG)
+    repeats_ci = test.case.startswith("test_") and not test.name.startswith("e2e/")
+    return costs.get(test.name) or costs.get("e2e/" + test.name.partition("/")[2], SHORT if is_in_ci(test) or repeats_ci else LONG)
 
 
 def worth_recording(tests: list[Test], measured: Costs) -> Costs:

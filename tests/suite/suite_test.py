@@ -153,6 +153,10 @@ class Costs(unittest.TestCase):
     def test_an_unknown_test_outside_ci_counts_as_long(self):
         self.assertEqual([costs.cost_of(Test("new/one", [], level), {}) for level in (*LEVELS, HUNT)], [costs.SHORT] * 2 + [costs.LONG] * 2)
 
+    def test_a_case_with_another_build_costs_what_it_does_in_ci(self):
+        again = Test("release/tls:Https", [], "full", case="test_tls.Https")
+        self.assertEqual([costs.cost_of(again, known) for known in ({"e2e/tls:Https": (1, 9)}, {})], [(1, 9), costs.SHORT])
+
     def test_only_short_tests_of_ci_get_no_line(self):
         tests = [Test("short", [], "ci"), Test("long", [], "ci"), Test("full", [], "full"), Test("starved", [], "full", background=True)]
         with tempfile.NamedTemporaryFile() as file, mock.patch.object(costs, "FILE", Path(file.name)):
