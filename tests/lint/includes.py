@@ -47,8 +47,9 @@ def write_modules(root: Path, sources: list[str], directory: Path) -> None:
     files = {"system/standard": "".join(f"#include <{name}>\n" for name in STANDARD)}
 
     def through_module(include: re.Match[str]) -> str:
-        # OpenSSL's headers depend on one another's macros.
-        name = "system/" + ("standard" if include[1] in STANDARD else re.sub(r"(?<=^openssl)/.*", "", include[1]).replace("/", "-"))
+        # The headers of these two libraries work only in a common module.
+        header = re.sub(r"^(openssl|prometheus)/.*", r"\1", include[1])
+        name = "system/" + ("standard" if header in STANDARD else header.replace("/", "-"))
         if include[0] not in files.setdefault(name, '#include "system/standard"\n'):
             files[name] += include[0] + "\n"
         return f'#include "{name}"'
