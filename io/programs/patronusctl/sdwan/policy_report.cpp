@@ -73,7 +73,7 @@ void add_pair_facts(Rows& facts, const contract::PairView& pair) {
   }
 }
 
-void print_section(const std::vector<std::string>& names, const Table& rows) {
+void print_part(const std::vector<std::string>& names, const Table& rows) {
   if (rows.empty()) return;
   print_line("");
   print_table(names, rows);
@@ -92,7 +92,7 @@ void print_path_choices(const contract::PairView& pair) {
          measured(path.jitter_ms), decimal_of(path.packet_loss_pct), shown(path.score),
          choice.use + ": " + choice.why + (adds_reason ? "; degraded because " + path.reason : "")});
   }
-  print_section({"PATH", "UPLINKS", "STATUS", "LATENCY MS", "JITTER MS", "LOSS %", "SCORE", "USE"}, rows);
+  print_part({"PATH", "UPLINKS", "STATUS", "LATENCY MS", "JITTER MS", "LOSS %", "SCORE", "USE"}, rows);
 }
 
 void print_policy_alarms(Cluster& cluster, const contract::PolicyView& policy, const std::string& source) {
@@ -106,7 +106,7 @@ void print_policy_alarms(Cluster& cluster, const contract::PolicyView& policy, c
                          std::ranges::count(alarm.policies, policy.id, &contract::NamedEntity::id) > 0;
     if (is_concerned) rows.push_back({alarm.severity, alarm.text + "; " + alarm.remedy});
   }
-  print_section({"ALARM", "CAUSE"}, rows);
+  print_part({"ALARM", "CAUSE"}, rows);
 }
 
 // A node of an earlier release has no pairs; then `pair` is empty.
@@ -135,7 +135,7 @@ int print_pair_report(Cluster& cluster, const contract::PolicyView& policy, cons
     rows.push_back({shown(change.at), path_title(pair, change.from), path_title(pair, change.to),
                     switch_reason(change)});
   }
-  print_section({"CHANGED", "FROM PATH", "TO PATH", "REASON"}, rows);
+  print_part({"CHANGED", "FROM PATH", "TO PATH", "REASON"}, rows);
   return kOk;
 }
 
@@ -158,7 +158,7 @@ int print_tag_report(Cluster& cluster, const contract::PolicyView& policy) {
     }
   }
   std::ranges::sort(rows);
-  print_section({"SOURCE SITE", "PROBLEM"}, rows);
+  print_part({"SOURCE SITE", "PROBLEM"}, rows);
   print_policy_alarms(cluster, policy, "");
   const std::string name = shell_quoted(policy.fields.name);
   print_line("");
