@@ -6,7 +6,7 @@ image=$1
 user=10001
 programs=(build-release/patronusd build-release/patronusctl /usr/bin/tini)
 
-install -D -t "$image/usr/bin" "${programs[@]}"
+install --strip -D -t "$image/usr/bin" "${programs[@]}"
 # patronusctl loads it for an export to PostgreSQL, so ldd doesn't name it.
 libpq=$(/sbin/ldconfig -p | sed -n 's/^\slibpq\.so\.5 .* => //p')
 # Their libraries and the loader, where the loader looks for them. With several files, ldd also prints each one's own name.
