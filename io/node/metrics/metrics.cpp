@@ -98,16 +98,6 @@ void service_families(Families& all, const Status& status) {
         static_cast<double>(status.settings_version));
 }
 
-// The first release had other names for these.
-void renamed_families(Families& all, const Status& status, const Metrics& metrics) {
-  gauge(all, "patronus_image_applied_index", "Alias of patronus_checkpoint_applied_index",
-        static_cast<double>(status.checkpoint_applied.value));
-  counter(all, "patronus_image_damage_total", "Alias of patronus_checkpoint_damage_total",
-          static_cast<double>(metrics.checkpoint_damage));
-  counter(all, "patronus_artefact_sent_bytes_total", "Alias of patronus_snapshot_sent_bytes_total",
-          static_cast<double>(metrics.snapshot_bytes_sent));
-}
-
 // Whether the nodes' states are equal, and by which version they work.
 void state_families(Families& all, const Status& status) {
   const auto state = std::ranges::find(status.components, "state", &ComponentView::name);
@@ -401,7 +391,6 @@ std::string render_metrics(const Status& status, const Metrics& metrics, const P
   cluster_families(all, status);
   service_families(all, status);
   state_families(all, status);
-  renamed_families(all, status, metrics);
   node_families(all, status, metrics, version);
   request_families(all, metrics);
   redis_families(all, metrics);

@@ -29,7 +29,7 @@ class Recovery(Recovering):
     def enrol_machines(self, machine: Machine) -> dict[str, Callable[[Machine], bool]]:
         """A site agent and a load balancer. The result tells whether each is admitted."""
         credential = "c" * 43
-        site = machine.json("site", "add", "bergen", "--endpoint", "127.0.0.1:10,fiber")["id"]
+        site = machine.json("site", "add", "bergen", "--uplink", "127.0.0.1:10,fiber")["id"]
         invitation = machine.json("api", "POST", "/api/v1/site-invitations", "--body", f'{{"sites":["{site}"]}}')["secret"]
         self.assert_status(machine.client().post("/api/v1/site-agent/join", {"credential": credential},
                                                  {"Authorization": f"Join {invitation}"}), 200)
@@ -52,7 +52,7 @@ class Recovery(Recovering):
         enrolled = self.enrol_machines(machine)
         token = machine.json("token", "add", "report")["token"]
         invitation = machine.json("node", "invite")["id"]
-        machine.run("site", "add", "oslo", "--endpoint", "127.0.0.1:9,fiber")
+        machine.run("site", "add", "oslo", "--uplink", "127.0.0.1:9,fiber")
         probe_key = machine.json("site", "probe-key", "oslo")["key"]
         site_invitation = machine.json("site", "invite", "oslo")["id"]
 

@@ -10,7 +10,6 @@ from etcd_cluster import Etcdctl, GrpcCluster
 from etcd_server import EtcdCluster
 from etcd_wire import GrpcClient
 from operators import CONFLICT, ERROR, OK, USAGE
-from waiting import wait_for
 
 EVERYTHING = {"key": b"\0", "range_end": b"\0"}
 # HSET hash a b, and SETBIT bits 79992 1, which makes a long string.
@@ -31,10 +30,8 @@ def codes(report: Any, level: str) -> set[str]:
 
 
 class Moves(Case):
-    def _start(self, *etcd_flags: str, version: str = "") -> None:
+    def _start(self, *etcd_flags: str) -> None:
         self.cluster = GrpcCluster()
-        for node in self.cluster.nodes if version else []:
-            node.environment["PATRONUS_PROTOCOL_MAX"] = version
         self.enterContext(self.cluster.start())
         self.etcd = self.enterContext(EtcdCluster(1, *etcd_flags))
         self.address = f"127.0.0.1:{self.etcd.members[0].port}"
@@ -156,34 +153,6 @@ class Moves(Case):
         with temporary:
             self._ctl(OK, "etcd", "import", f"127.0.0.1:{temporary.members[0].port}", "--app", "shop")
         self.assertEqual(contents(ours), {b"a": (b"1", 7)})
-
-    def test_a_cluster_of_version_three_says_what_it_cannot_do(self) -> None:
-        self._start(version="3")
-        self.theirs.ask("grant", {"ID": 7, "TTL": 600})
-        self.theirs.ask("put", {"key": b"a", "value": b"1", "lease": 7})
-        tokens = {name: self._ctl(OK, "app", "add", name, "--etcd")[0]["token"] for name in ("shop", "blog")}
-        self.assertIn("revisions", codes(self._move(OK, "import", "--app", "shop", "--check")[0], "warning"))
-        for name, token in tokens.items():
-            operator = self.cluster.operator
-            done = operator.run(*operator.flags(self.cluster.running()), "etcd", "import", self.address, "--namespace", name,
-                                PATRONUS_TOKEN=token)
-            self.assertEqual(done.returncode, OK, done.stderr)
-            self.assertIn("restart all clients that watch", done.stdout)
-            self.assertIn("revisions were not raised", done.stderr)
-            self.assertEqual("another application uses the IDs of 1 lease" in done.stderr, name == "blog", done.stderr)
-        self.assertEqual(self._client(self.cluster.etcd_port, tokens["shop"]).ask("renew", {"ID": 7})["TTL"], 600)
-
-        for node in self.cluster.nodes:
-            node.kill()
-            del node.environment["PATRONUS_PROTOCOL_MAX"]
-            node.start()
-            self.cluster.wait_ready()
-        wait_for("version 4", lambda: all(node.status()["cluster_version"] >= 4 for node in self.cluster.nodes))
-        self._move(OK, "import", "--app", "blog", "--replace")
-        blog, shop = (self._client(self.cluster.node_ports[0], tokens[name]) for name in ("blog", "shop"))
-        self.assertEqual(blog.ask("renew", {"ID": 7})["TTL"], 600)
-        shop.ask("revoke", {"ID": 7})
-        self.assertEqual((contents(blog), contents(shop)), ({b"a": (b"1", 7)}, {}))
 
 
 if __name__ == "__main__":

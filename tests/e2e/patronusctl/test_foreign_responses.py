@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shlex
 import subprocess
 import tempfile
@@ -100,6 +101,66 @@ class ForeignResponses(unittest.TestCase):
 
     def test_an_empty_object(self) -> None:
         self.assert_all_fail("application/json", b"{}", "'{}'")
+
+
+class OldNode(unittest.TestCase):
+    """A node of a release that patronusctl no longer supports. It knows only the status."""
+
+    HINT = "use the patronusctl of that release"
+
+    def setUp(self) -> None:
+        self.status: dict[str, Any] = {"cluster_id": "ab", "leader": "a", "healthy": True, "writes": "served", "term": 1}
+        self.requests: set[str] = set()
+        case = self
+
+        class Handler(BaseHTTPRequestHandler):
+            def log_message(self, *_arguments: Any) -> None:
+                pass
+
+            def respond(self) -> None:
+                case.requests.add(self.path)
+                is_known = self.path == "/api/v1/cluster/status"
+                body = json.dumps(case.status if is_known else {"code": "no_such_path", "detail": "there is nothing at this path"})
+                self.send_response(200 if is_known else 404)
+                self.send_header("X-Patronus-Node", "a")
+                self.send_header("Content-Length", str(len(body)))
+                self.end_headers()
+                self.wfile.write(body.encode())
+
+            do_GET = do_POST = do_DELETE = respond
+
+        server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Handler))
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        self.addCleanup(server.shutdown)
+        self.address = f"127.0.0.1:{server.server_port}"
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="patronus-old-node-")))
+
+    def assert_fails(self, line: str, code: int, text: str) -> None:
+        settings = {"HOME": str(self.directory), "PATRONUS_TOKEN": "token", "PATRONUS_ENDPOINTS": f"http://{self.address}"}
+        done = subprocess.run([patronusctl(), "--yes", *line.split()], env=clean_environment(settings), cwd=self.directory, text=True,
+                              timeout=60, check=False, stdin=subprocess.DEVNULL, capture_output=True)
+        self.assertEqual((done.returncode, done.stdout), (code, ""), f"{line}: {done.stderr}")
+        self.assertIn(text, done.stderr, line)
+
+    def test_a_status_without_health_is_an_error(self) -> None:
+        for line in ("status", "doctor"):
+            self.assert_fails(line, 1, self.HINT)
+
+    def test_a_missing_route_names_the_remedy(self) -> None:
+        for line in ("upgrade status", "node invite", "doctor --production"):
+            self.assert_fails(line, 1, self.HINT)
+
+    def test_logging_in_is_advised_during_an_unfinished_upgrade(self) -> None:
+        self.status.update(degraded=True, healthy=False, writes="upgrade_pending")
+        self.assert_fails("doctor --network", 5, "run patronusctl login")
+
+    def test_copies_and_restores_do_not_begin_below_the_previous_version(self) -> None:
+        self.status.update(degraded=False, cluster_version=3, quorum=1)
+        (self.directory / "state.snapshot").touch()
+        for line in (f"redis import redis://{self.address}", f"etcd import {self.address}",
+                     "snapshot restore state.snapshot --into-cluster"):
+            self.assert_fails(line, 6, "upgrade status")
+        self.assertEqual(self.requests, {"/api/v1/cluster/status"})
 
 
 if __name__ == "__main__":

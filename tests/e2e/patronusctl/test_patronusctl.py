@@ -185,7 +185,6 @@ class Tls(Case):
         self.addCleanup(ports.release)
         node = FakeNode("n1", ports.take(), authority)
         self.addCleanup(node.close)
-        # With only the fields that release 0.1.0 sends.
         node.bodies = {"/api/v1/cluster/status": {"cluster_id": "c", "leader": "n1", "healthy": True, "writes": "served", "term": 1},
                        "/api/v1/cluster/history": {"changes": [], "total": 0, "revision": 1}}
         elsewhere = self.directory.parent / "ca.crt"

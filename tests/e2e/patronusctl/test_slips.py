@@ -61,11 +61,11 @@ class Slips(SharedClusterCase):
         self.said("state put shop k old", "state export shop shop.json", "state put shop k new")
         self.assert_asks("state import shop shop.json", "overwrite 1 value")
         self.assert_asks("state export shpo shop.json", "with an empty export")
-        self.said("site add a --endpoint 127.0.0.1:1,fiber,2 --tags x", "site add b", "site set a --tags ''",
+        self.said("site add a --uplink 127.0.0.1:1,fiber,2 --tags x", "site add b", "site set a --tags ''",
                   "policy add voice --source a --destination b")
         (self.cluster.directory / "sites.csv").write_text("name,address,interface_type\na,127.0.0.1:2,lte\n")
         self.assert_asks("site import sites.csv", "removes the line 127.0.0.1:1 (fiber, cost 2); policies that lose a path: voice")
-        self.assert_asks("site set a --remove-endpoint 127.0.0.1:2", "voice")
+        self.assert_asks("site set a --remove-uplink 127.0.0.1:2", "voice")
 
     def test_access_that_widens_or_stays(self) -> None:
         self.said("namespace set team-2 --private", "namespace grant team-2 --group ops --access write")

@@ -151,14 +151,6 @@ class Servers(MoveCase):
         self.assertIn("does not support HPEXPIRE", self.move(1, "export")["differences"][0]["reason"])
         self.assertEqual(self.source.hlen("hash"), 2999)
 
-    def test_a_cluster_of_version_3_loses_the_expiry_of_fields(self) -> None:
-        self.node = self.enterContext(Cluster(1, settings={"PATRONUS_PROTOCOL_MAX": "3"}).start()).nodes[0]
-        port = self.start_redis(program=self.current_servers()[0])
-        self.client(port).hset("hash", "f", "v")
-        self.client(port).execute_command("HEXPIRE", "hash", 3600, "FIELDS", 1, "f")
-        self.assertLessEqual({("problem", "field_expiry"), ("problem", "cluster_version")}, set(self.check(1, "import", port=port)))
-        self.assertIn("does not support HPEXPIRE", self.move(1, "import", port=port)["differences"][0]["reason"])
-
     def test_an_rdb_file_moves_through_a_temporary_server(self) -> None:
         self.source.rpush("queue", "a", "b")
         self.source.set("session", "s", ex=3600)

@@ -10,7 +10,6 @@ from typing import Any
 
 from case import main
 from certificates import Authority
-from cluster import Cluster
 from redis_moving import HOUR_MS, LOGIN, MIB, SECRET, MoveCase, contents_of
 
 
@@ -74,14 +73,6 @@ class Move(MoveCase):
         port = self.start_redis()
         self.assertEqual(self.move(0, "export", port=port)["verified"], 4)
         self.assertTrue(contents_of(self.client(port)) == contents_of(self.source))
-
-    def test_large_values_wait_for_an_upgrade(self) -> None:
-        self.node = self.enterContext(Cluster(1, settings={"PATRONUS_PROTOCOL_MAX": "2"}).start()).nodes[0]
-        self.source.mset({"fine": "1", "text": b"t" * (2 * MIB)})
-        self.source.rpush("list", "small", b"l" * (2 * MIB))
-        differences = self.move(1, "import")["differences"]
-        self.assertEqual({one["key"]: "upgraded" in one["reason"] for one in differences}, {"text": True, "list": True})
-        self.assertEqual(set(self.node.list_all(self.namespace)), {"fine"})
 
     def test_what_does_not_fit_is_named(self) -> None:
         self.source.mset({"fine": "1", "": "1", "..": "1", "k" * 5000: "1", "huge": b"v" * (32 * MIB + 1)})

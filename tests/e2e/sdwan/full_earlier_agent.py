@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from case import main
-from releases import programs_of
+from releases import LATEST, programs_of
 from site_network import FIBER
 import test_own_tunnels
 
 
 class EarlierAgent(test_own_tunnels.OwnTunnels):
     def test_reports_are_true(self) -> None:
-        self.programs[self.oslo] = programs_of("ee0a7a89") / "patronusctl"
+        self.programs[self.oslo] = programs_of(LATEST) / "patronusctl"
         self.join(self.bern, self.invitation, "--route", "10.0.0.0/8", "--wireguard")
         self.join(self.oslo, self.invitation, "--route", "10.0.0.0/8")
         self.start_traffic()

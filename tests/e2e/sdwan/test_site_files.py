@@ -43,9 +43,9 @@ class SiteFilesCase(Case):
 class SiteFiles(SiteFilesCase):
     def test_sites_and_policies_are_named_by_their_names(self):
         ctl = self.user.ctl
-        ctl("site", "add", "Oslo/1", "--endpoint", "127.0.0.1:1,fiber")
-        ctl("site", "add", "export", "--endpoint", "127.0.0.1:2,fiber,0,5", "--tags", "eu, hub", "--latitude", "46,95", "--longitude", "7")
-        ctl("site", "set", "export", "--name", "Bern", "--endpoint", "127.0.0.1:3,lte", "--maintenance", "2h")
+        ctl("site", "add", "Oslo/1", "--uplink", "127.0.0.1:1,fiber")
+        ctl("site", "add", "export", "--uplink", "127.0.0.1:2,fiber,0,5", "--tags", "eu, hub", "--latitude", "46,95", "--longitude", "7")
+        ctl("site", "set", "export", "--name", "Bern", "--uplink", "127.0.0.1:3,lte", "--maintenance", "2h")
         bern = self.shown("site", "show", "Bern")
         self.assertEqual([one["cost_per_gb"] for one in bern["endpoints"]], [0.5, 0])
         self.assertEqual((bern["tags"], bern["latitude"]), (["eu", "hub"], 46.95))
@@ -71,8 +71,8 @@ class SiteFiles(SiteFilesCase):
         (self.home / "more.csv").write_text("Site,IP Address,Port,Type\nShop 2,127.0.1.2,9,4G/LTE\n")
         ctl("site", "import", "shops.csv", "--default-port", "9")
         ctl("site", "import", "more.csv", "--add")
-        ctl("site", "add", "Hub", "--endpoint", "127.0.0.99:9,Dark Fiber,0,15 €,gateway=127.0.0.254", "--networks", "10.1.0.0 255.255.0.0")
-        ctl("site", "set", "--endpoint", "127.0.0.99:9,interface=eth1", "Hub")
+        ctl("site", "add", "Hub", "--uplink", "127.0.0.99:9,Dark Fiber,0,15 €,gateway=127.0.0.254", "--networks", "10.1.0.0 255.255.0.0")
+        ctl("site", "set", "--uplink", "127.0.0.99:9,interface=eth1", "Hub")
         hub = self.shown("site", "list", "--address", "10.1.2.3")["items"][0]
         self.assertEqual([hub["endpoints"][0][field] for field in ("interface_type", "cost_per_gb", "gateway", "interface")],
                          ["Dark-Fiber", 0.15, "127.0.0.254", "eth1"])

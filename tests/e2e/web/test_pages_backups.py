@@ -13,8 +13,6 @@ from pages_data_case import CTL, PAGES_FROM_DISK, accessibility_findings, close_
 from waiting import wait_for
 
 MARKUP = "<img src=x>"
-WITHOUT_ARCHIVES = ("{ const parse = Response.prototype.json; Response.prototype.json = async function () {"
-                    " const all = await parse.call(this); delete all.archives; return all; } } 0")
 
 
 class Archive(Case):
@@ -118,7 +116,7 @@ class Archive(Case):
         self.preview("Restore everything", "Keys, sites and policies will be replaced with the data from", name="")
         self.assertRegex(shown(self.page, "backup restore", "dialog"), r"--revision \d+$")
 
-    def test_verification_the_overview_and_nodes_without_archives(self) -> None:
+    def test_verification_and_the_overview(self) -> None:
         page = self.page
         page.click("text=Verify now")
         page.click("dialog button.main")
@@ -126,9 +124,6 @@ class Archive(Case):
         self.assertEqual(text.count("verified "), 3, text)
         close_dialog(page)
         go(page, "overview", " lag", "restore verified")
-        page.run(WITHOUT_ARCHIVES)
-        page.wait_text("no off-site backup")
-        go(page, "backups", "No off-site backups")
 
 
 if __name__ == "__main__":

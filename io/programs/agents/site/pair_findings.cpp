@@ -73,7 +73,7 @@ bool Pairs::judge(size_t index, Instant now) {
     entry.has_answered_inside = false;
     entry.taken_at = now;
   }
-  // A responder of an early release doesn't answer agents.
+  // A peer without an agent may accept probes only from the nodes.
   const bool should_answer = pair.peer_agent || entry.has_answered;
   if (!entry.is_silent && should_answer && liveness_.is_silent(index, now)) {
     entry.is_silent = true;

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <map>
 #include <string>
 
 #include "core/base/limits.h"
@@ -23,25 +22,12 @@ struct AuditGiven {
   uint64_t revision = 0;
 };
 
-// For nodes of release 0.3.0, whose records have no names. By user id, for users that still exist. With many
-// users, of the first page.
-std::map<std::string, std::string> emails_of_users(Cluster& cluster) {
-  std::map<std::string, std::string> emails;
-  if (cluster.format() == Format::kJson) return emails;
-  const auto page = attempt(cluster, to(contract::kListUsers));
-  for (const contract::User& user : page->items) emails.emplace(user.id, user.email);
-  return emails;
-}
-
 int list_records(Cluster& cluster, const AuditGiven& given) {
   const auto request = to(contract::kListAudit)
                            .query("limit", shown(std::min(given.limit, limits::kListItemsMax)))
                            .query("user", user_id(cluster, given.user))
                            .query("action", given.action);
-  const std::map<std::string, std::string> emails = emails_of_users(cluster);
-  const auto named = [&](const std::string& id, const std::string& name) {
-    return !name.empty() ? name : emails.contains(id) ? emails.at(id) : id;
-  };
+  const auto named = [](const std::string& id, const std::string& name) { return name.empty() ? id : name; };
   const auto row_of = [&](const contract::AuditRecord& record) {
     return Rows{
         {"REVISION", shown(record.revision)},

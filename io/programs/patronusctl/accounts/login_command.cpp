@@ -36,7 +36,7 @@ int keep_session(Cluster& cluster, const Answer<contract::Tokens>& reply) {
 
 int log_in_by_browser(Cluster& cluster) {
   const auto begun = attempt(cluster, to(contract::kBeginDeviceLogin).without_token().repeatable());
-  if (begun.status == 404 || begun.status == 409)
+  if (problem_of(begun).code == "upgrade_pending")
     throw Stop{kUsage, "this cluster version does not support browser login; use login --email ADDRESS"};
   if (begun.status != 201) return explain(begun);
   const std::string url = begun->url.empty() ? cluster.endpoints().front() + "/#/device" : begun->url;

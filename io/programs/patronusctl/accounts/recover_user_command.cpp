@@ -34,10 +34,6 @@ int recover_user(Cluster& cluster, const RecoverUserGiven& given) {
     return Answer<contract::User>(successful(reply));
   };
   const auto user = ask({given.email});
-  if (user->mod_revision == Index{})
-    throw Stop{
-        kError,
-        "the node's response is missing mod_revision; use the same release of patronusctl as on the nodes"};
   const std::string password = read_new_password("new password for " + given.email);
   tell(cluster, ask({given.email, password, user->mod_revision}),
        "reset the password for " + user->email + " (" + user->role + ")" +

@@ -65,15 +65,14 @@ int add_token(Cluster& cluster, const TokenGiven& given) {
     throw Stop{kUsage, "--private requires at least one namespace; add --namespace, --redis or --etcd"};
   const ListedTokens others =
       redis.empty() ? ListedTokens() : items_of(cluster, to(contract::kListTokens), OnFailure::kSilence);
-  if (!given.hosts.empty()) wanted.hosts = given.hosts;
+  // An explicit empty list, so that a node that cannot restrict hosts refuses the token.
+  if (!given.hosts.empty() || (wanted.role == "member" && !is_limited)) wanted.hosts = given.hosts;
   // A number alone is more likely a year than seconds.
   const bool has_unit = wanted.expires_at.find_first_not_of("0123456789") != std::string::npos;
   if (const std::optional<Duration> life = has_unit ? parse_duration(wanted.expires_at) : std::nullopt)
     wanted.expires_at = rfc3339(wall_now_ms() + in_ms(*life));
   const auto made = call(cluster, to(contract::kCreateToken).with(wanted));
   if (!redis.empty()) warn_of_used_databases(cluster, redis, others);
-  if (wanted.role == "member" && !is_limited && !made->hosts)
-    print_warning("this token grants access to every application; replace it once all nodes are upgraded");
   if (given.is_private) make_private(cluster, wanted, made->id);
   // Standard output has the token alone, for T=$(patronusctl token add ...).
   tell(cluster, made, made->token);
@@ -164,7 +163,6 @@ void add_token_commands(const Verb& top) {
   const Verb token = top.group("token", "Manage API tokens (administrators only).");
   token.add("list", "List all tokens. Secrets are not shown.", list_tokens);
   token.add("add", "Create a token and print it.", {add_token, given}, new_token);
-  token.add("create", "Alias for add.", {add_token, given}, new_token);
   token.add("revoke", "Revoke a token on every node.", {revoke_token, given},
             {{"ID", given.id, "token ID, from token list"}});
   token.add("certificate",

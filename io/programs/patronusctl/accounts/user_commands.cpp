@@ -157,19 +157,10 @@ struct RemovedUser {
   }
 };
 
-std::vector<contract::ListedToken> tokens_created_by(Cluster& cluster, const std::string& id) {
-  const auto report = attempt(cluster, to(contract::kGetUserAccess, id).query("limit", "1"));
-  if (is_success(report)) return report->created_tokens;
-  // Earlier releases have no such report.
-  std::vector<contract::ListedToken> tokens = items_of(cluster, to(contract::kListTokens));
-  std::erase_if(tokens, [&](const contract::ListedToken& one) { return one.created_by != id; });
-  return tokens;
-}
-
 int remove_user(Cluster& cluster, const UserGiven& given) {
   const std::string id = user_id(cluster, given.user);
-  const RemovedUser removed{.created_tokens = tokens_created_by(cluster, id),
-                            .tokens_revoked = given.revokes_tokens};
+  const auto access = call(cluster, to(contract::kGetUserAccess, id).query("limit", "1"));
+  const RemovedUser removed{.created_tokens = access->created_tokens, .tokens_revoked = given.revokes_tokens};
   std::vector<std::string> tokens;
   tokens.reserve(removed.created_tokens.size());
   for (const contract::ListedToken& one : removed.created_tokens)

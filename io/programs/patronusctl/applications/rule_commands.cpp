@@ -98,20 +98,15 @@ int list_rules(Cluster& cluster, const RuleGiven& given) {
 int add_rule(Cluster& cluster, const RuleGiven& given) {
   contract::LoginRule rule = given.rule;
   rule.path = stored_path(given);
+  // Also if they are blank: without these fields, the nodes keep the present conditions.
+  rule.methods = given.methods;
+  rule.networks = given.networks;
+  rule.second_factor = given.needs_factor;
   const auto change = [&](contract::Application& application) {
     for (contract::LoginHost* host : chosen_hosts(application, given)) {
       const auto has_path = [&](const contract::LoginRule& one) { return one.path == rule.path; };
-      // Without these fields, the nodes keep the present conditions. Earlier releases refuse them.
-      const bool names_conditions = !given.methods.empty() || !given.networks.empty() || given.needs_factor ||
-                                    std::ranges::any_of(host->rules, [&](const contract::LoginRule& one) {
-                                      return has_path(one) && one.methods;
-                                    });
       if (!given.keeps_others) std::erase_if(host->rules, has_path);
       host->rules.push_back(rule);
-      if (!names_conditions) continue;
-      host->rules.back().methods = given.methods;
-      host->rules.back().networks = given.networks;
-      host->rules.back().second_factor = given.needs_factor;
     }
   };
   const auto changed = update(cluster, to(contract::kPutApplication, given.name), change);

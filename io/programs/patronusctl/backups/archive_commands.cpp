@@ -66,7 +66,7 @@ std::string await_archives(Cluster& cluster, const contract::NodeView& node,
   }
 }
 
-// The earlier target at the same place, if the nodes' release can keep its settings.
+// The stored target at the same place; null if there is none.
 const contract::StoredTargetView* former_of(const backup::Target& target,
                                             const contract::StoredTargets& before) {
   const auto found = std::ranges::find_if(before.targets, [&](const contract::StoredTargetView& one) {
@@ -103,7 +103,6 @@ contract::WantedTargets wanted_targets(Cluster& cluster, const SetGiven& given) 
   std::set<backup::TargetKind> kinds_with_shared_keys;
   for (const backup::Target& target : targets) {
     const contract::StoredTargetView* former = former_of(target, before);
-    const bool can_keep = former != nullptr && former->retention_seconds > 0;
     backup::Credentials keys = given.uses_role ? backup::Credentials{} : backup::own_credentials(target);
     const std::string variable = backup::variable_of(target);
     if (keys.secret.empty() && !keys.key.empty())
@@ -116,7 +115,7 @@ contract::WantedTargets wanted_targets(Cluster& cluster, const SetGiven& given) 
                       variable + "ACCESS_KEY_ID and " + variable + "SECRET_ACCESS_KEY");
     }
     const bool lacks_keys = keys.secret.empty() && !given.uses_role;
-    const bool keeps_keys = lacks_keys && can_keep && former->has_credentials;
+    const bool keeps_keys = lacks_keys && former != nullptr && former->has_credentials;
     if (target.kind == backup::TargetKind::kFile) {
       print_warning(target.path +
                     " is a path on the nodes; it must point to the same shared storage on every node, not to "
@@ -128,7 +127,7 @@ contract::WantedTargets wanted_targets(Cluster& cluster, const SetGiven& given) 
     const std::optional<std::string> retention =
         backup::parameter_in(typed[body.targets.size()], "retention");
     body.targets.push_back({url_to_send(target, retention, former), keys.key, keys.secret, keeps_keys});
-    body.prunes_now = body.prunes_now || (can_keep && cluster.yes());
+    body.prunes_now = body.prunes_now || (former != nullptr && cluster.yes());
   }
   return body;
 }
@@ -157,15 +156,11 @@ int set_targets(Cluster& cluster, const SetGiven& given) {
     print_line("  " + target.url + " with a retention of " +
                spell_duration(or_stop(backup::parse_target(target.url)).retention));
   }
-  const Answer<contract::KitStatus> kit = attempt(cluster, to(contract::kGetKit));
-  if (kit->made_at.unix_ms != 0) return kOk;
+  if (attempt(cluster, to(contract::kGetKit))->made_at.unix_ms != 0) return kOk;
   print_line("");
   print_line("If all nodes are lost, restoring cluster " + stored->cluster_id +
              " requires the targets, their access keys and the cluster secret.");
-  print_line(
-      is_success(kit)
-          ? "Save these in a recovery kit and store it outside the cluster: patronusctl backup kit FILE"
-          : "Store these outside the cluster, together with the CA directory.");
+  print_line("Save these in a recovery kit and store it outside the cluster: patronusctl backup kit FILE");
   return kOk;
 }
 

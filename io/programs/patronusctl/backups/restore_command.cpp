@@ -39,7 +39,8 @@ class Restoring {
 
   int run() {
     check_selection();
-    id_ = given_.file.empty() ? given_.snapshot_id : read_file();
+    const protocol::Version version = require_supported_version(cluster_);
+    id_ = given_.file.empty() ? given_.snapshot_id : read_file(version);
     print_stake(cluster_, "before");
     // The first node that answers is used for everything, since the snapshot is uploaded there.
     node_ = given_.node;
@@ -73,18 +74,13 @@ class Restoring {
     const SelectionGiven& selection = given_.selection;
     if (selection.as && !selection.app && selection.namespaces.size() != 1)
       throw Stop{kUsage, "--as requires exactly one --namespace, or --app"};
-    if (selection.is_given() && cluster_version() < protocol::kPartialRestores)
-      throw Stop{kError, "restoring individual namespaces requires cluster version " +
-                             std::to_string(protocol::kPartialRestores) +
-                             "; finish upgrading all nodes first"};
   }
 
   // Returns the snapshot's id.
-  std::string read_file() {
+  std::string read_file(protocol::Version cluster_version) {
     const SnapshotSummary summary = or_stop(check_snapshot(given_.file));
     content_.snapshot = summary.snapshot;
-    if (!given_.selection.is_given())
-      content_ = or_stop(restorable_content(given_.file, {cluster_version()}));
+    if (!given_.selection.is_given()) content_ = or_stop(restorable_content(given_.file, {cluster_version}));
     return snapshot_id(content_.snapshot);
   }
 
@@ -98,11 +94,6 @@ class Restoring {
     question.is_safe_to_repeat = dry_run;
     question.patience = kSnapshotAnswer;
     return question;
-  }
-
-  protocol::Version cluster_version() {
-    const uint64_t told = status_of(cluster_)->cluster_version.value_or(0);
-    return std::max(static_cast<protocol::Version>(told), protocol::kOldest);
   }
 
   // The node knows more than the file: which leases live.
@@ -187,7 +178,7 @@ class Restoring {
     print_line("snapshot " + id_ + " of cluster " + body.cluster_id + ", taken at " + shown(body.taken_at) +
                (body.same_cluster ? "" : " (from a different cluster)"));
     body.namespaces ? tell_selection(body) : tell_everything(body);
-    // A status has the same fields for this, and tells whether the node has sent them.
+    // A status has the same fields for this.
     tell_left_out(contract::from_json<contract::RestoreStatus>(reply.body));
   }
 
@@ -220,8 +211,7 @@ class Restoring {
                " after the restore");
     print_line(counted(body.sessions_end, "session") + (given_.dry_run ? " would" : " will") +
                " be revoked; users, passwords, roles, signing keys and nodes are not affected");
-    if (body.restores_settings)
-      print_line("namespaces without settings inherit the settings and grants from the snapshot");
+    print_line("namespaces without settings inherit the settings and grants from the snapshot");
   }
 
   int wait() {

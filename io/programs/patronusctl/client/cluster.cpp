@@ -28,6 +28,13 @@ constexpr std::string_view kDefaultEndpoint = "https://127.0.0.1:8443";
 constexpr int64_t kRefreshEarlySeconds = 10;
 constexpr const char* kNodeAuthorities = "/etc/patronus/tls/ca.crt";  // patronusctl setup writes this file
 
+// The node lacks a route, a parameter or a field of the request.
+bool is_unknown_to_node(const contract::Problem& problem) {
+  const std::string& code = problem.code;
+  return code == "no_such_path" || code == "unknown_parameter" || code == "unexpected_body" ||
+         std::ranges::count(problem.errors, "is not a known field", &contract::WrongField::reason) > 0;
+}
+
 }  // namespace
 
 Result<> complete_endpoint(std::string& endpoint) {
@@ -213,8 +220,8 @@ HttpReply Cluster::ask_about(const std::string& node, const std::string& address
   const std::string path = question.path;
   question.path += (path.find('?') == std::string::npos ? "?node=" : "&node=") + percent_encoded(node);
   HttpReply reply = ask(question);
-  // The nodes may be cut off from each other, or of a version that doesn't know the parameter.
-  if (reply.status != 400 && reply.status != 502 && reply.status != 503) return reply;
+  // The nodes may be cut off from each other.
+  if (reply.status != 502 && reply.status != 503) return reply;
   const bool repeats = question.method == "GET" || question.is_safe_to_repeat;
   if (!repeats && problem_of(reply).maybe_applied) return reply;
   question.path = path;
@@ -267,15 +274,14 @@ int explain(const HttpReply& reply) {
   std::string line = problem.detail.empty() ? reply.error : problem.detail;
   if (line.empty()) line = "the node responded with HTTP status " + std::to_string(reply.status);
   if (reply.status == 401) line += "; to log in, run patronusctl login --email ADDRESS";
-  // The node's text names an HTTP header, which a user of patronusctl doesn't write. Earlier releases word it
-  // differently.
-  if (reply.status == 401 && (problem.detail.starts_with("authentication required: ") ||
-                              problem.detail.starts_with("this needs a token: ")))
+  // The node's text names an HTTP header, which a user of patronusctl doesn't write.
+  if (reply.status == 401 && problem.detail.starts_with("authentication required: "))
     line = "login required; run patronusctl login --email ADDRESS, or pass a token with --token";
   // The user hasn't seen the request's body, so name only the wrong fields.
   if (!problem.errors.empty()) line.clear();
   for (const auto& [field, reason] : problem.errors)
     line += (line.empty() ? "" : "; ") + field + " " + reason;
+  if (is_unknown_to_node(problem)) line += kOldNodeHint;
   print_error(line);
   const bool no_quorum = code == "no_leader" || code == "no_quorum" || code == "cannot_vouch" ||
                          code == "commit_unknown" || code == "not_taken_over";

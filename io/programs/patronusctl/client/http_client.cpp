@@ -57,6 +57,7 @@ HttpReply checked(const std::string& endpoint, const Question& request, HttpRepl
   reply.error = endpoint + " did not respond like a Patronus node: its response to " + request.method + " " +
                 request.path.substr(0, request.path.find('?')) + " " + origin.message() + " (" +
                 summary_of_reply(reply) + ")";
+  if (!reply.header("x-patronus-node").empty()) reply.error += kOldNodeHint;
   if (reply.status / 100 != 2) return reply;
   return {.error = std::move(reply.error), .was_sent = true, .failure = curl::Failure::kForeign};
 }

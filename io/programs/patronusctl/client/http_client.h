@@ -51,6 +51,10 @@ struct Question {
 
 using HttpReply = curl::Reply;
 
+// Follows an error that a node of an unsupported release would cause.
+inline constexpr std::string_view kOldNodeHint =
+    "; if the node runs an older release than this patronusctl, use the patronusctl of that release";
+
 // For a reply without a status: what has gone wrong at this endpoint.
 [[nodiscard]] std::string failure_at(const std::string& endpoint, const HttpReply& reply);
 

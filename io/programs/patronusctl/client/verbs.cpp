@@ -12,20 +12,38 @@
 
 namespace patronus::ctl {
 
-std::string how_to_see_more(bool has_leader) {
-  if (has_leader) return "run patronusctl login";
+bool accepts_logins(const contract::ClusterStatus& status) {
+  return status.healthy || status.writes == contract::WriteService::kUpgradePending;
+}
+
+std::string how_to_see_more(bool can_log_in) {
+  if (can_log_in) return "run patronusctl login";
   return "logging in requires a leader, so run this command as root on a node, or with --cluster-secret-file "
          "FILE";
 }
 
 int explain_diagnostic(Cluster& cluster, const HttpReply& reply) {
-  if (reply.status != 401 || status_of(cluster)->healthy) return explain(reply);
+  if (reply.status != 401 || accepts_logins(*status_of(cluster))) return explain(reply);
   print_error("not logged in; " + how_to_see_more(false));
   return kNotAllowed;
 }
 
 Answer<contract::ClusterStatus> status_of(Cluster& cluster) {
-  return Answer<contract::ClusterStatus>(cluster.ask_status());
+  Answer<contract::ClusterStatus> status(cluster.ask_status());
+  // A script must not take a missing field for health.
+  if (is_success(status) && !status->degraded.has_value())
+    throw Stop{kError, "the node's status is missing the field degraded" + std::string(kOldNodeHint)};
+  return status;
+}
+
+protocol::Version require_supported_version(Cluster& cluster) {
+  const uint64_t version = status_of(cluster)->cluster_version.value_or(protocol::kNewest);
+  if (version < protocol::kPrevious) {
+    throw Stop{kConflict, "the cluster is at version " + shown(version) +
+                              ", but this command requires version " + shown(protocol::kPrevious) +
+                              " or later; finish the upgrade first (see patronusctl upgrade status)"};
+  }
+  return static_cast<protocol::Version>(version);
 }
 
 void print_stake(Cluster& cluster, const char* when) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/protocol.h"
 #include "io/contract/cluster/cluster_status.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/cluster.h"
@@ -12,8 +13,10 @@
 
 namespace patronus::ctl {
 
+// Also true while an unfinished upgrade keeps clients out.
+[[nodiscard]] bool accepts_logins(const contract::ClusterStatus& status);
 // What somebody can do who isn't logged in.
-[[nodiscard]] std::string how_to_see_more(bool has_leader);
+[[nodiscard]] std::string how_to_see_more(bool can_log_in);
 // Like explain(), but it sends nobody to a login that can't work.
 [[nodiscard]] int explain_diagnostic(Cluster& cluster, const HttpReply& reply);
 // Like call(), for a GET that must work in an outage.
@@ -24,8 +27,12 @@ Answer<Response> diagnose(Cluster& cluster, const Request<Response, Body>& reque
   return answer;
 }
 
-// Cluster::ask_status() with its body.
+// Cluster::ask_status() with its body. Throws Stop if the node is too old to report its health.
 [[nodiscard]] Answer<contract::ClusterStatus> status_of(Cluster& cluster);
+
+// For a command of many requests, which an old node could refuse halfway. Throws Stop if the cluster version
+// is below the previous release's. Returns the version, or the newest if the credentials may not read it.
+protocol::Version require_supported_version(Cluster& cluster);
 
 // Prints who leads, how many nodes take part and how many more may fail. For people, before and after a
 // destructive verb.

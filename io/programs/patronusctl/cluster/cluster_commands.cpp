@@ -86,15 +86,12 @@ std::string verdict(const contract::ClusterStatus& status, int code) {
 
 int code_of(const contract::ClusterStatus& status) {
   if (!status.healthy) return kNoQuorum;
-  return status.degraded.value_or(contract::are_degraded(status.nodes, status.failure_tolerance)) ? kDegraded
-                                                                                                  : kOk;
+  return status.degraded == true ? kDegraded : kOk;
 }
 
-int explain_unknown(const Cluster& cluster) {
+int explain_refusal() {
   print_error(
-      cluster.is_refused()
-          ? "the token or session was rejected, so the nodes are not shown; log in again or replace the token"
-          : "you must be logged in to see the health of these nodes; run patronusctl login");
+      "the token or session was rejected, so the nodes are not shown; log in again or replace the token");
   return kNotAllowed;
 }
 
@@ -104,19 +101,19 @@ int show_status(Cluster& cluster) {
   const contract::ClusterStatus& status = *reply;
   const int code = code_of(status);
   // Then nobody knows whether all nodes are well.
-  const bool is_unknown =
-      code == kOk && !status.is_complete() && (cluster.is_refused() || !status.degraded.has_value());
+  const bool is_unknown = code == kOk && !status.is_complete() && cluster.is_refused();
   if (cluster.format() == Format::kJson) {
     print_line(reply.body);
-    return is_unknown ? explain_unknown(cluster) : code;
+    return is_unknown ? explain_refusal() : code;
   }
   Rows rows{
       {"cluster", shown(status.cluster_id)}, {"leader", shown(status.leader)}, {"term", shown(status.term)}};
   if (!status.is_complete()) {
     print_rows(rows);
-    print_line(verdict(status, code) + (code == kNoQuorum ? "\nto see the nodes: " + how_to_see_more(false)
-                                                          : "; log in to see the nodes"));
-    return is_unknown ? explain_unknown(cluster) : code;
+    print_line(verdict(status, code) + (!accepts_logins(status)
+                                            ? "\nto see the nodes: " + how_to_see_more(false)
+                                            : "; log in to see the nodes"));
+    return is_unknown ? explain_refusal() : code;
   }
   rows.insert(rows.end(), {{"quorum", shown(status.quorum)},
                            {"tolerance", shown(status.failure_tolerance)},

@@ -122,7 +122,7 @@ std::vector<Examined> examine_at_once(const std::vector<std::string>& endpoints,
 
 // Asks the configured endpoints, and then the other nodes that these name.
 std::vector<Examined> examine_all(Cluster& cluster, const Connection& given) {
-  (void)cluster.ask_status();  // finds credentials, and renews the session if necessary
+  (void)status_of(cluster);  // finds credentials, and renews the session if necessary
   Connection connection = given;
   connection.ca = cluster.ca();
   connection.token = cluster.token();
@@ -302,20 +302,17 @@ int doctor(Cluster& cluster, const Connection& connection, const DoctorOptions& 
       return one.status && one.status->leader == one.node && one.status->zone_tolerance > 0U;
     });
     if (safe != examined.end()) print_line(findings::zone_sentence(*safe->status));
+    const bool can_log_in = std::ranges::any_of(
+        examined, [](const Examined& one) { return one.status && accepts_logins(*one.status); });
     if (!in_full && answers)
-      print_line("not logged in, so only limited information is available; " +
-                 how_to_see_more(worst != Severity::kCritical));
+      print_line("not logged in, so only limited information is available; " + how_to_see_more(can_log_in));
     else if (worst == Severity::kOk && !alarms.empty())
       print_line("the cluster is healthy, but there are active network alarms");
     else if (worst == Severity::kOk)
       print_line(found.empty() ? "all checks passed" : "no problems found");
   }
-  // A script must not take silence for health: once its login has ended, or from nodes of an earlier version.
-  const bool says_if_well = std::any_of(examined.begin(), examined.end(), [](const Examined& one) {
-    return one.status && one.status->degraded.has_value();
-  });
-  if (worst == Severity::kOk && !in_full && answers && (!cluster.token().empty() || !says_if_well))
-    return kNotAllowed;
+  // A script must not take silence for health once its login has ended.
+  if (worst == Severity::kOk && !in_full && answers && !cluster.token().empty()) return kNotAllowed;
   return worst == Severity::kCritical ? kNoQuorum : worst == Severity::kWarning ? kDegraded : kOk;
 }
 

@@ -28,33 +28,22 @@ struct UninviteGiven {
   bool dry_run = false;
 };
 
-// Only what differs from the defaults, which nodes of release 0.2.0 take too.
 contract::InvitationWanted invitation_wanted(const InviteGiven& given) {
   const std::optional<Duration> life = parse_duration(given.expires);
   if (!life || *life < limits::kJoinTokenLifeMin || *life > limits::kJoinTokenLifeMax)
     throw Stop{kUsage, "invalid --expires '" + given.expires +
                            "': expected a duration from 1s to 7d, such as 30m or 12h"};
   contract::InvitationWanted wanted;
-  if (ascii_lower(given.kind) == "balancer") wanted.kind = InvitationKind::kBalancer;
-  if (given.count != 1) wanted.count = given.count;
-  if (*life != limits::kJoinTokenLife)
-    wanted.expires_in_seconds = std::chrono::ceil<std::chrono::seconds>(*life).count();
+  wanted.kind = ascii_lower(given.kind) == "balancer" ? InvitationKind::kBalancer : InvitationKind::kNode;
+  wanted.count = given.count;
+  wanted.expires_in_seconds = std::chrono::ceil<std::chrono::seconds>(*life).count();
   return wanted;
 }
 
 int invite_machines(Cluster& cluster, const InviteGiven& given) {
   const contract::InvitationWanted wanted = invitation_wanted(given);
   const bool is_for_balancers = wanted.kind == InvitationKind::kBalancer;
-  auto request = to(contract::kCreateJoinToken);
-  if (is_for_balancers || wanted.count || wanted.expires_in_seconds) request.with(wanted);
-  const auto made = attempt(cluster, request);
-  if (const std::string code = problem_of(made).code;
-      code == "unexpected_body" || code == "upgrade_pending") {
-    throw Stop{kConflict,
-               "--kind, --count and --expires require the cluster upgrade to be finished (patronusctl "
-               "upgrade status); until then, invitations are valid for one machine and one hour"};
-  }
-  if (!is_success(made)) return explain(made);
+  const auto made = call(cluster, to(contract::kCreateJoinToken).with(wanted));
   const std::string until = "until " + shown(made->expires_at);
   return tell(cluster, made,
               (given.count == 1 ? "Run this on the new machine. The token is single-use and valid " + until

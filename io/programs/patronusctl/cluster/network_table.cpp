@@ -59,7 +59,7 @@ int show_network(Cluster& cluster) {
   if (reply.status != 200) return explain(reply);
   const contract::ClusterStatus& status = *reply;
   if (!status.is_complete()) {
-    print_error("you must be logged in to see the network links; " + how_to_see_more(status.healthy));
+    print_error("you must be logged in to see the network links; " + how_to_see_more(accepts_logins(status)));
     return kNotAllowed;
   }
   if (cluster.format() == Format::kJson) {

@@ -39,28 +39,20 @@ ThisMachine look_at_machine() {
   return here;
 }
 
-// Blank if the cluster is too old to have it.
-template <typename Response>
-Response if_offered(Cluster& cluster, const contract::Route<Response>& route) {
-  HttpReply reply = cluster.ask(to(route));
-  if (reply.status == 404 || reply.status == 409) return {};
-  return *Answer<Response>(successful(std::move(reply)));
-}
-
 Installation gather_installation(Cluster& cluster) {
   Installation all{.users = items_of(cluster, to(contract::kListUsers))};
   all.status = *call(cluster, to(contract::kGetStatus));
-  all.balancers = if_offered(cluster, contract::kListBalancers);
-  all.notifications = if_offered(cluster, contract::kGetNotifications);
+  all.balancers = *call(cluster, to(contract::kListBalancers));
+  all.notifications = *call(cluster, to(contract::kGetNotifications));
   all.factor_roles = call(cluster, to(contract::kGetConfig))->value(kFactorRolesSetting).value_or("");
-  all.backups.push_back(if_offered(cluster, contract::kGetBackupStatus));
+  all.backups.push_back(*call(cluster, to(contract::kGetBackupStatus)));
   for (const contract::NodeView& node : all.status.nodes) {
     if (!node.healthy || node.is_replica() || node.id == all.backups.front().node) continue;
     const Answer<contract::BackupStatus> answer(
         cluster.ask_node(node.address, to(contract::kGetBackupStatus)));
     if (is_success(answer)) all.backups.push_back(*answer);
   }
-  all.kit = if_offered(cluster, contract::kGetKit);
+  all.kit = *call(cluster, to(contract::kGetKit));
   all.first_node = findings::first_node(all.status, [&](const NodeId& id) -> std::optional<bool> {
     const std::optional<contract::NodeReport> report = attempt(cluster, to(contract::kGetNode, id))->report;
     return report ? std::optional(report->is_first_node) : std::nullopt;

@@ -56,7 +56,7 @@ HttpReply ask_node(const Config& config, const std::string& endpoint, const X509
   request.trusts_anyone = shows_it;
   if (shows_it) request.pinned_key = key_pin_of(own);
   HttpReply alone = client.ask("https://" + config.advertised_api, request);
-  return alone.status == 0 || alone.status == 404 ? reply : alone;
+  return alone.status == 0 ? reply : alone;
 }
 
 }  // namespace

@@ -19,21 +19,6 @@ namespace {
 using contract::Upgrade;
 
 constexpr auto kRisePatience = std::chrono::seconds(15);
-// A load balancer takes turns, and a cluster has at most this many nodes.
-constexpr int kTurns = 7;
-
-// Nodes of the release before don't have these routes, so it looks for one that does.
-HttpReply ask_upgraded_node(Cluster& cluster, const Question& question) {
-  HttpReply reply = cluster.ask(question);
-  if (reply.status != 404) return reply;
-  const auto status = status_of(cluster);
-  for (const contract::NodeView& node : status->nodes) {
-    HttpReply direct = cluster.ask_node(node.address, question);
-    if (direct.status != 0 && direct.status != 404) return direct;
-  }
-  for (int turn = 0; turn < kTurns && reply.status == 404; ++turn) reply = cluster.ask(question);
-  return reply;
-}
 
 std::string upgrade_sentence(const Upgrade& upgrade) {
   const std::string text = "the cluster is " + std::string(upgrade.held ? "held " : "") + "at version " +
@@ -50,11 +35,6 @@ std::string upgrade_sentence(const Upgrade& upgrade) {
 }
 
 int print_upgrade(const Cluster& cluster, const HttpReply& reply) {
-  if (reply.status == 404)
-    throw Stop{kError,
-               "no reachable node supports this command yet; specify an upgraded node with --endpoint. To be "
-               "able to downgrade, start the first upgraded node with PATRONUS_PROTOCOL_MAX=1; otherwise a "
-               "single-node cluster raises its version immediately"};
   const Answer<Upgrade> upgrade(successful(reply));
   Table rows;
   for (const contract::Speaker& node : upgrade->nodes)
@@ -65,12 +45,11 @@ int print_upgrade(const Cluster& cluster, const HttpReply& reply) {
 }
 
 int show_upgrade(Cluster& cluster) {
-  (void)cluster.ask_status();
-  return print_upgrade(cluster, ask_upgraded_node(cluster, cluster.diagnostic(to(contract::kGetUpgrade))));
+  return print_upgrade(cluster, cluster.ask_diagnostic(to(contract::kGetUpgrade)));
 }
 
 int hold_upgrade(Cluster& cluster) {
-  return print_upgrade(cluster, ask_upgraded_node(cluster, to(contract::kHoldUpgrade).repeatable()));
+  return print_upgrade(cluster, cluster.ask(to(contract::kHoldUpgrade).repeatable()));
 }
 
 // As far as it can: a node may speak less than the newest version.
@@ -81,12 +60,11 @@ bool has_risen(const Upgrade& upgrade) {
 
 int finish_upgrade(Cluster& cluster) {
   // A script gets no warning of a step that will be refused.
-  const bool is_early =
-      ::isatty(STDIN_FILENO) == 0 &&
-      Answer<Upgrade>(ask_upgraded_node(cluster, to(contract::kGetUpgrade)))->state == Upgrade::State::kMixed;
+  const bool is_early = ::isatty(STDIN_FILENO) == 0 &&
+                        attempt(cluster, to(contract::kGetUpgrade))->state == Upgrade::State::kMixed;
   if (!is_early && !may_go_on(cluster, "finish the upgrade, after which nodes can no longer be downgraded"))
     return kUsage;
-  HttpReply reply = ask_upgraded_node(cluster, to(contract::kFinishUpgrade).repeatable());
+  HttpReply reply = cluster.ask(to(contract::kFinishUpgrade).repeatable());
   const auto until = std::chrono::steady_clock::now() + kRisePatience;
   while (reply.status == 200 && !has_risen(*Answer<Upgrade>(reply))) {
     if (std::chrono::steady_clock::now() > until) {

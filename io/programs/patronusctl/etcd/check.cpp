@@ -11,12 +11,10 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/base/protocol.h"
 #include "io/base/values/size.h"
 #include "io/contract/keys/namespaces.h"
 #include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/client/calls.h"
-#include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/etcd/cluster_side.h"
 #include "io/programs/patronusctl/keys/differences.h"
 #include "io/programs/patronusctl/keys/key_pages.h"
@@ -149,23 +147,6 @@ void judge_survey(const Survey& survey, const Side& source, const MoveOptions& o
   }
 }
 
-void judge_version(Cluster& cluster, CheckReport& report) {
-  const std::optional<uint64_t> version = status_of(cluster)->cluster_version;
-  if (!version) {
-    report.warning("revisions_unknown",
-                   "cannot read the cluster version with these credentials; below version 4, all clients "
-                   "must be restarted");
-  } else if (*version >= protocol::kEtcdImports) {
-    report.ok("revisions",
-              "revisions will be higher than etcd's, so clients that resume a watch will relist their keys");
-  } else {
-    report.warning(
-        "revisions",
-        "until the cluster upgrade is complete, all clients must be restarted after the import, and only the "
-        "identity that imported a lease can renew it; see patronusctl upgrade status");
-  }
-}
-
 void judge_capacity(const EtcdStatus& status, uint64_t added_bytes, CheckReport& report) {
   for (const std::string& error : status.errors) report.problem("etcd_error", "etcd reports: " + error);
   const bool is_known = status.quota_bytes != 0;
@@ -190,7 +171,8 @@ CheckReport check_import(Cluster& cluster, const MoveTarget& target, EtcdSide& e
   const uint64_t added = survey.written_bytes + survey.lease_seconds.size() * kLeaseQuotaBytes;
   check_quotas(cluster, MovedProtocol::kEtcd, {{target.ns, added - std::min(added, survey.replaced_bytes)}},
                report);
-  judge_version(cluster, report);
+  report.ok("revisions",
+            "revisions will be higher than etcd's, so clients that resume a watch will relist their keys");
   if (survey.has_kubernetes &&
       !call(cluster, to(contract::kGetNamespace, target.ns))->settings.history_bytes) {
     report.warning("history", "Kubernetes needs a longer history; run patronusctl namespace set " +

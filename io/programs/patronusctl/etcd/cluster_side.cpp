@@ -6,9 +6,7 @@
 #include "core/base/number_text.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/kv/leases/lease_ops.h"
-#include "io/base/json/writer.h"
 #include "io/contract/keys/locks.h"
-#include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/keys/key_pages.h"
@@ -24,11 +22,6 @@ constexpr uint64_t kRevisionStep = 1'000'000'000;
 constexpr uint64_t kExportedValueBytesMax = 10 * limits::kMiB;
 
 uint64_t lease_number(const std::string& text) { return lease_id(text).value_or(LeaseId{}).value; }
-
-// The node's release or the cluster's version doesn't have the route.
-bool lacks_route(const HttpReply& reply) {
-  return reply.status == 404 || problem_of(reply).code == "upgrade_pending";
-}
 
 int64_t granted_seconds(const MovedLease& lease) {
   return std::clamp<int64_t>(lease.ttl_seconds, 1, limits::kKeyTtlSecondsMax);
@@ -52,9 +45,7 @@ std::optional<std::vector<uint64_t>> ClusterSide::leases() {
   std::string cursor;
   do {
     const auto page =
-        attempt(cluster_, to(contract::kGetEtcdState, ns_).query("limit", "1000").query("cursor", cursor));
-    if (lacks_route(page)) return std::nullopt;
-    if (!is_success(page)) throw Stop{explain(page)};
+        call(cluster_, to(contract::kGetEtcdState, ns_).query("limit", "1000").query("cursor", cursor));
     for (const contract::EtcdLease& lease : page->leases) {
       note_lease(lease);
       ids.push_back(lease_number(lease.etcd_id));
@@ -119,36 +110,11 @@ std::optional<std::string> ClusterSide::check_key(const MovedKey& key) const {
 void ClusterSide::prepare(uint64_t source_revision) {
   const contract::EtcdImport wanted{((source_revision + kRevisionMargin) / kRevisionStep + 1) *
                                     kRevisionStep};
-  const auto raised = attempt(cluster_, to(contract::kImportEtcdState, ns_).with(wanted).repeatable());
-  has_raised_revisions_ = is_success(raised);
-  if (!has_raised_revisions_ && !lacks_route(raised)) throw Stop{explain(raised)};
-}
-
-void ClusterSide::grant_as_caller(const MovedLease& lease) {
-  Question grant = question_to(http::Method::kPost, "/v3/lease/grant", {});
-  json::Writer(grant.body.emplace())
-      .begin_object()
-      .field("ID", static_cast<int64_t>(lease.id))
-      .field("TTL", granted_seconds(lease))
-      .finish();
-  grant.is_safe_to_repeat = true;
-  const HttpReply reply = cluster_.ask(grant);
-  if (reply.status == 412) {  // it exists
-    if (attempt(cluster_, to(contract::kRenewLease, to_hex(lease.id)).repeatable()).status == 403)
-      ++foreign_leases_;
-  } else if (reply.status == 0) {
-    throw Stop{explain(reply)};
-  } else if (reply.status != 200) {
-    throw Stop{reply.status == 403 ? kNotAllowed : kError,
-               "could not copy a lease: " + text_of(json_of(reply), "message")};
-  }
+  call(cluster_, to(contract::kImportEtcdState, ns_).with(wanted).repeatable());
+  has_raised_revisions_ = true;
 }
 
 void ClusterSide::add_leases(std::span<const MovedLease> leases) {
-  if (!has_raised_revisions_) {
-    for (const MovedLease& lease : leases) grant_as_caller(lease);
-    return;
-  }
   while (!leases.empty()) {
     contract::EtcdImport wanted;
     for (; !leases.empty() && wanted.leases.size() < limits::kImportedLeasesMax; leases = leases.subspan(1))

@@ -22,11 +22,9 @@ class ClusterSide final : public Side {
  public:
   ClusterSide(Cluster& cluster, std::string ns) : cluster_(cluster), ns_(std::move(ns)) {}
 
-  // After prepare(): false if the cluster's version is too low to raise revisions and keep leases apart.
+  // False until prepare(), so also after an import that has changed nothing.
   [[nodiscard]] bool has_raised_revisions() const { return has_raised_revisions_; }
-  // Only then: how many of the leases belong to another application.
-  [[nodiscard]] size_t foreign_leases() const { return foreign_leases_; }
-  // What etcd's clients saw when the last read began; 0 if the nodes' release doesn't report it.
+  // What etcd's clients saw when the last read began.
   [[nodiscard]] uint64_t etcd_revision() const { return etcd_revision_; }
 
   [[nodiscard]] std::string name() const override { return "the cluster"; }
@@ -46,7 +44,6 @@ class ClusterSide final : public Side {
   void note_lease(const contract::EtcdLease& lease);
   [[nodiscard]] std::string stored_lease(uint64_t lease) const;
   [[nodiscard]] MovedKey key_of(const contract::KeyItem& item, Read read);
-  void grant_as_caller(const MovedLease& lease);
 
   Cluster& cluster_;
   std::string ns_;
@@ -57,7 +54,6 @@ class ClusterSide final : public Side {
   std::map<std::string, uint64_t> etcd_ids_;
   std::set<uint64_t> displaced_;
   bool has_raised_revisions_ = false;
-  size_t foreign_leases_ = 0;
 };
 
 }  // namespace patronus::ctl::etcd_move

@@ -111,20 +111,6 @@ void print_report(const CopyReport& report, const MoveOptions& options) {
              "; differences: " + (is_unknown ? "unknown" : std::to_string(report.differences.size())));
 }
 
-void warn_of_unfinished_upgrade(const ClusterSide& ours, const CopyReport& report) {
-  print_warning(
-      "the cluster upgrade is not complete, so its revisions were not raised above etcd's; restart all "
-      "clients, or run patronusctl upgrade finish and import again");
-  if (report.leases > 0)
-    print_warning(
-        "until then, an application can renew the leases only if its token was in PATRONUS_TOKEN for this "
-        "import");
-  if (ours.foreign_leases() > 0) {
-    print_warning("another application uses the IDs of " + counted(ours.foreign_leases(), "lease") +
-                  ", so this application cannot renew them; after the upgrade, import again with --replace");
-  }
-}
-
 int copy_and_report(Cluster& cluster, const RawConnection::Options& address, const MoveArguments& given,
                     const std::string& ns) {
   const bool imports = given.target.imports;
@@ -149,7 +135,6 @@ int copy_and_report(Cluster& cluster, const RawConnection::Options& address, con
   flush_output();
   if (stop) throw Stop{stop->code, "the copy did not finish; run the same command again to resume"};
   if (imports) warn_if_open(cluster, {ns});
-  if (imports && !ours.has_raised_revisions()) warn_of_unfinished_upgrade(ours, report);
   judge_differences(
       report.differences,
       std::string(imports ? "etcd" : "the namespace") + " changed during the copy; stop its clients",
@@ -168,6 +153,7 @@ int move_etcd_keys(Cluster& cluster, const Connection& connection, const MoveArg
   given.options.confirm = [&](const std::string& step) { return may_go_on(cluster, step); };
   const bool imports = given.target.imports;
   const RawConnection::Options address = read_endpoint(given, connection.request_timeout());
+  require_supported_version(cluster);
   const MoveTarget target = resolve_target(cluster, given.target);
   if (given.checks) {
     EtcdSide theirs = connect_to_etcd(address, given.user);

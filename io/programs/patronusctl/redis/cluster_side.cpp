@@ -14,7 +14,6 @@
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/client/calls.h"
-#include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/redis/limits.h"
 
 namespace patronus::ctl::moving {
@@ -37,7 +36,7 @@ class HistoryFeed : public ChangeFeed {
       if (only_database.value_or(database) != database) continue;
       const Reply reply = read_({{"CHANGES", std::to_string(database)}}).front();
       if (reply.text.starts_with("NOPERM")) continue;
-      if (reply.is_error()) throw Stop{kError, "the node is too old for --follow; upgrade the cluster first"};
+      if (reply.is_error()) throw Stop{kError, gap_text(database, reply.text)};
       revisions_[database] = reply.at(0).number;
     }
   }
@@ -168,11 +167,9 @@ class ClusterSide : public Side {
 
   // At least one.
   static Replies replies_in(const HttpReply& reply) {
-    if (reply.status == 404)
-      throw Stop{kError, "the node is too old for this operation; upgrade the cluster first"};
-    // As from a node whose release lacks the command.
+    // Callers send some commands to either side, such as INFO, which the HTTP API doesn't serve.
     if (reply.status == 422 && problem_of(reply).code == "invalid_command")
-      return {{Reply::Kind::kError, "ERR the node does not support this command; upgrade the cluster first"}};
+      return {{Reply::Kind::kError, "ERR " + problem_of(reply).detail}};
     if (reply.status != 200) throw Stop{explain(reply), ""};
     ReplyReader reader([](std::string&) { throw Stop{kError, "incomplete response from the node"}; },
                        reply.body);
@@ -186,15 +183,11 @@ class ClusterSide : public Side {
   // A single command that is larger than an entry of the log.
   Reply run_large(std::string body, bool writes) {
     const size_t bytes = body.size();
-    const auto refuse = [&](size_t bytes_max, const std::string& remedy = "") {
-      return Reply{Reply::Kind::kError, too_large_text("a value or element", bytes, bytes_max) + remedy};
+    const auto refuse = [&](size_t bytes_max) {
+      return Reply{Reply::Kind::kError, too_large_text("a value or element", bytes, bytes_max)};
     };
     if (!writes) return refuse(limits::kWideValueBytesMax);
     if (bytes > limits::kHttpLongBodyBytesMax) return refuse(limits::kRedisValueBytesMax);
-    if (!version_) version_ = status_of(cluster_)->cluster_version;
-    // The status may not tell this user the version.
-    if (version_.value_or(protocol::kNewest) < protocol::kLongWrites)
-      return refuse(limits::kWideValueBytesMax, " until all nodes are upgraded");
     const HttpReply reply = post(std::move(body), true);
     if (reply.status == 413) return {Reply::Kind::kError, problem_of(reply).detail};
     return std::move(replies_in(reply).front());
@@ -226,8 +219,7 @@ class ClusterSide : public Side {
   std::string application_;
   bool is_source_;
   std::string ns_;
-  std::set<int64_t> closed_;         // databases that the user may not read
-  std::optional<uint64_t> version_;  // of the cluster
+  std::set<int64_t> closed_;  // databases that the user may not read
   bool has_answered_ = false;
 };
 

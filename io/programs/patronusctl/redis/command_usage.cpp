@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -35,24 +34,23 @@ bool is_listed_in(std::string_view list, std::string_view name) {
   return list.find(" " + std::string(name) + " ") != std::string_view::npos;
 }
 
-// The cluster version from which the core has the command. Redis 6 counts without subcommands.
-std::optional<protocol::Version> first_version_with(const std::string& name) {
+// Redis 6 counts without subcommands.
+bool is_core_command(const std::string& name) {
   for (const redis::Family& family : redis::families()) {
     for (const redis::CommandInfo& command : family.commands) {
-      if (command.name == name || command.name.starts_with(name + "|")) return command.since;
+      if (command.name == name || command.name.starts_with(name + "|")) return true;
     }
   }
-  return std::nullopt;
+  return false;
 }
 
 // The code of the finding; empty if the command does not prevent a move.
-std::string problem_with_command(const std::string& name, protocol::Version cluster_version) {
+std::string problem_with_command(const std::string& name) {
   const std::string first = name.substr(0, name.find('|'));
   if (is_listed_in(kOperationCommandNames, name) || is_listed_in(kOperationCommandNames, first)) return "";
   if (first == "fcall" || first == "fcall_ro" || first == "function") return "functions";
   if (first.starts_with("geo")) return "geo";
-  if (const std::optional<protocol::Version> since = first_version_with(name))
-    return *since <= cluster_version ? "" : "cluster_version";
+  if (is_core_command(name)) return "";
   return is_listed_in(kConnectionCommandNames, first) && !is_listed_in(kMissingSubcommandNames, name)
              ? ""
              : "commands";
@@ -60,8 +58,7 @@ std::string problem_with_command(const std::string& name, protocol::Version clus
 
 }  // namespace
 
-void check_command_usage(std::string_view statistics, protocol::Version cluster_version,
-                         CheckReport& report) {
+void check_command_usage(std::string_view statistics, CheckReport& report) {
   std::map<std::string, std::vector<std::string>> by_code;
   size_t used = 0;
   std::vector<std::string> lines = info_lines(statistics, "cmdstat_");
@@ -71,15 +68,14 @@ void check_command_usage(std::string_view statistics, protocol::Version cluster_
     const int64_t calls = number_after(line, ":calls=");
     if (calls <= 0) continue;
     ++used;
-    const std::string code = problem_with_command(name, cluster_version);
+    const std::string code = problem_with_command(name);
     if (!code.empty())
       by_code[code].push_back(name + " (" + counted(static_cast<uint64_t>(calls), "call") + ")");
   }
   const std::map<std::string, std::string> explanations{
       {"functions", "functions, which Patronus does not support (use Lua scripts with EVAL instead)"},
       {"geo", "geo commands, which Patronus does not support"},
-      {"commands", "commands that Patronus does not support"},
-      {"cluster_version", "commands that are available only after all nodes are upgraded"}};
+      {"commands", "commands that Patronus does not support"}};
   for (const auto& [code, names] : by_code)
     report.problem(code, "the source's clients use " + explanations.at(code) + ": " + shown(names));
   if (by_code.empty()) {

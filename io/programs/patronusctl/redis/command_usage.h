@@ -3,13 +3,12 @@
 
 #include <string_view>
 
-#include "core/base/protocol.h"
 #include "io/programs/patronusctl/moving/check_report.h"
 
 namespace patronus::ctl::moving {
 
 // `statistics` is the text of INFO commandstats, of Redis 6 or later or of Valkey. Adds the problems
-// "functions", "geo", "commands" and "cluster_version", or else one finding that all is well.
-void check_command_usage(std::string_view statistics, protocol::Version cluster_version, CheckReport& report);
+// "functions", "geo" and "commands", or else one finding that all is well.
+void check_command_usage(std::string_view statistics, CheckReport& report);
 
 }  // namespace patronus::ctl::moving

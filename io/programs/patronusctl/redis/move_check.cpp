@@ -10,7 +10,6 @@
 #include "io/contract/keys/namespaces.h"
 #include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/client/calls.h"
-#include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/moving/quota_check.h"
 #include "io/programs/patronusctl/redis/command_usage.h"
 #include "io/programs/patronusctl/redis/info_text.h"
@@ -43,10 +42,7 @@ void check_source_features(Cluster& cluster, const MoveTarget& target, Side& ser
         "commands_unknown",
         server.name() + " does not report INFO commandstats, so command compatibility cannot be checked");
   } else {
-    check_command_usage(
-        statistics,
-        static_cast<protocol::Version>(status_of(cluster)->cluster_version.value_or(protocol::kNewest)),
-        report);
+    check_command_usage(statistics, report);
   }
   std::vector<std::string> libraries;
   const Reply functions = server.read_one({"FUNCTION", "LIST"});

@@ -131,6 +131,7 @@ int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& g
   std::optional<CutoverRequests> requests;
   if (given.follows && !given.checks) requests.emplace();
   const RedisUrl url = checked_url(given);
+  require_supported_version(cluster);
   const MoveTarget target = resolve_target(cluster, given.target);
   if (imports && given.mirrors) refuse_mirror_of_other_keys(cluster, target);
   const std::unique_ptr<Side> theirs = server_side(url, given.tls, connection.request_timeout());

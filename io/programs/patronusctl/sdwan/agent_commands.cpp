@@ -222,8 +222,7 @@ int revoke_agent_of_site(Cluster& cluster, const AgentVerbGiven& given) {
 }  // namespace
 
 std::string agent_line(Cluster& cluster, const std::string& site_id) {
-  const auto agent = attempt(cluster, to(contract::kGetSiteAgent, site_id));
-  if (!is_success(agent)) return {};
+  const auto agent = call(cluster, to(contract::kGetSiteAgent, site_id));
   if (!agent->status) return "none; create an invitation with patronusctl site invite";
   if (agent->state == contract::AgentState::kRevoked) return "revoked at " + shown(agent->since);
   const AgentStatus& status = *agent->status;

@@ -7,7 +7,7 @@
 
 namespace patronus::ctl {
 
-// One line, such as "online on shop-7, routing on". Empty if the nodes' release has no agents.
+// One line, such as "online on shop-7, routing on".
 [[nodiscard]] std::string agent_line(Cluster& cluster, const std::string& site_id);
 
 }  // namespace patronus::ctl

@@ -109,15 +109,10 @@ void print_policy_alarms(Cluster& cluster, const contract::PolicyView& policy, c
   print_part({"ALARM", "CAUSE"}, rows);
 }
 
-// A node of an earlier release has no pairs; then `pair` is empty.
 int print_pair_report(Cluster& cluster, const contract::PolicyView& policy, const contract::PairView& pair) {
   Rows facts = policy_facts(cluster, policy);
   if (policy.pairs) facts.emplace_back("source_site", pair.source.name + " (" + pair.source.site + ")");
-  if (pair.policy.empty()) {
-    facts.emplace_back("selected_path", shown(policy.selected_path));
-  } else {
-    add_pair_facts(facts, pair);
-  }
+  add_pair_facts(facts, pair);
   const auto past = attempt(
       cluster, to(contract::kGetSwitches, policy.id).query("site", policy.pairs ? pair.source.site : ""));
   if (is_success(past)) {
@@ -172,11 +167,11 @@ int print_tag_report(Cluster& cluster, const contract::PolicyView& policy) {
 
 int report_policy(Cluster& cluster, const contract::PolicyView& policy) {
   if (policy.pairs) return print_tag_report(cluster, policy);
-  const auto page = attempt(
+  const auto page = call(
       cluster,
       to(contract::kListPolicyPairs, policy.id).query("paths", "1").query("consistency", "linearizable"));
-  return print_pair_report(
-      cluster, policy, is_success(page) && !page->items.empty() ? page->items.front() : contract::PairView{});
+  if (page->items.empty()) throw Stop{kConflict, "the policy changed while it was being read; try again"};
+  return print_pair_report(cluster, policy, page->items.front());
 }
 
 int report_pair(Cluster& cluster, const contract::PolicyView& policy, const TableItem& source) {

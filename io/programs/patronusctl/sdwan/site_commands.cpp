@@ -53,19 +53,13 @@ std::string some_of(std::vector<std::string> names) {
   return shown(names) + (more > 0 ? " and " + shown(more) + " more" : "");
 }
 
-// By name. The tag is compared here, since nodes of earlier releases don't know that parameter.
+// Sorted by name.
 std::vector<TableItem> chosen_sites(Cluster& cluster, const SitesChosen& chosen,
                                     const std::string& name = {}) {
-  auto list = to(contract::kListSites).query("name", name).query("find", chosen.find);
-  std::vector<TableItem> items = items_by_name(
-      cluster, list.query("status", ascii_lower(chosen.status)).query("address", chosen.address));
-  const std::string tag = sheets::cleaned(chosen.tag);
-  std::erase_if(items, [&](const TableItem& item) {
-    if (chosen.tag.empty()) return false;
-    const std::vector<std::string> tags = contract::from_json<contract::SiteView>(item.json).tags;
-    return std::ranges::count(tags, chosen.tag) + std::ranges::count(tags, tag) == 0;
-  });
-  return items;
+  auto list =
+      to(contract::kListSites).query("name", name).query("find", chosen.find).query("tag", chosen.tag);
+  return items_by_name(cluster,
+                       list.query("status", ascii_lower(chosen.status)).query("address", chosen.address));
 }
 
 int list_sites(Cluster& cluster, const SiteListGiven& given) {
@@ -121,8 +115,7 @@ int show_site(Cluster& cluster, const SiteGiven& given) {
              {"tags", shown(site.tags)},
              {"networks", shown(site.networks)}};
   add_maintenance_rows(site, facts);
-  if (std::string agent = agent_line(cluster, site.id); !agent.empty())
-    facts.emplace_back("agent", std::move(agent));
+  facts.emplace_back("agent", agent_line(cluster, site.id));
   print_rows(facts);
   Table rows;
   for (const contract::LineView& one : site.endpoints) {
@@ -202,7 +195,7 @@ int set_sites(Cluster& cluster, const SiteGiven& typed_in) {
   SiteGiven given = typed_in;
   const bool has_choice =
       given.all || !given.chosen.tag.empty() || !sheets::cleaned(given.chosen.find).empty();
-  // These options take all arguments that follow them, also the site in "site set --endpoint LINE Bern".
+  // These options take all arguments that follow them, also the site in "site set --uplink LINE Bern".
   for (std::vector<std::string>* list : {&given.fields.endpoints, &given.fields.removed_endpoints}) {
     if (has_choice || !given.sites.empty() || list->size() < 2) continue;
     given.sites.push_back(list->back());
@@ -262,7 +255,7 @@ void add_site_commands(const Verb& top) {
        {"--name", given.fields.name, "new site name"},
        {"--add-tags", given.fields.added_tags, "comma-separated tags to add; existing tags are kept"},
        {"--remove-tags", given.fields.removed_tags, "comma-separated tags to remove"},
-       {"--remove-uplink,--remove-endpoint", given.fields.removed_endpoints,
+       {"--remove-uplink", given.fields.removed_endpoints,
         "address of an uplink to remove; may be repeated"}});
   add_site_options(set, given.fields);
   add_shared_table_verbs(site, kSiteKind);

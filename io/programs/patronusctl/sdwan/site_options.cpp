@@ -160,7 +160,7 @@ void change_maintenance(const SiteOptions& given, const std::string& zone, auto&
 
 void add_site_options(const Verb& verb, SiteOptions& given) {
   verb.with(
-      {Option("--uplink,--endpoint", given.endpoints,
+      {Option("--uplink", given.endpoints,
               "uplink, as ADDRESS,KIND or ADDRESS,KIND,COST, such as 192.0.2.1:7700,lte,0.5; COST may "
               "be unknown. Use auto@DEVICE as the ADDRESS of an uplink without a static address. For "
               "routing, add ,gateway=IP or ,interface=DEVICE; an empty value removes it. May be "

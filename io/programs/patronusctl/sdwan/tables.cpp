@@ -167,12 +167,8 @@ TableItem find_entity(Cluster& cluster, const TableKind& kind, const std::string
   }
   // The name as it was typed, then without stray spaces and in another form of Unicode.
   for (const std::string& name : {text, sheets::cleaned(text)}) {
-    auto list = to(kind.list).query("consistency", "linearizable");
-    auto named = list;
-    named.query("name", name);
-    // Nodes of earlier releases find only sites by their names.
-    const bool is_refused = kind.noun != "site" && cluster.ask(named).status == 400;
-    for (TableItem& item : items_by_name(cluster, is_refused ? list : named)) {
+    const auto named = to(kind.list).query("consistency", "linearizable").query("name", name);
+    for (TableItem& item : items_by_name(cluster, named)) {
       if (item.name == name) return std::move(item);
     }
   }

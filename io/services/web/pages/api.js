@@ -42,6 +42,9 @@ export function explain(problem, wrote = false) {
     : `${text} No changes were made.`;
 }
 
+/** Also true while an unfinished upgrade keeps clients out. @param {{healthy: boolean, writes: string}} [status] */
+export const accepts_logins = status => Boolean(status?.healthy) || status?.writes === "upgrade_pending";
+
 export function random_id() {
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), byte => byte.toString(16).padStart(2, "0")).join("");
 }

@@ -25,13 +25,6 @@ export const input = field;
 /** @type {(field: string, reason: string) => Problem} */
 export const invalid = (field, reason) => new Problem(422, { errors: [{ field, reason }] });
 
-// Nodes of release 20a673b report no version.
-const needs_version = (/** @type {number} */ version) =>
-  app.data.status?.value?.cluster_version >= version ? "" : `This feature requires cluster version ${version}. Finish upgrading all nodes.`;
-export const needs_version_2 = () => needs_version(2);
-export const needs_version_3 = () => needs_version(3);
-export const needs_version_4 = () => needs_version(4);
-
 /** Shows what a form would destroy, and lets it pass when it is sent again. @param {string[]} losses */
 export function confirm_losses(losses) {
   const { dialog } = /** @type {any} */ (app);

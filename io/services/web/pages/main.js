@@ -1,7 +1,7 @@
 // Starts the dashboard: routes, the frame of all pages, shortcuts, and the loops that ask for everything.
 import { h, render, visible } from "./view.js";
 import { app, dismiss, notify, on_update, update } from "./state.js";
-import { contact, log_out, may_have_session, read, refresh, session } from "./api.js";
+import { accepts_logins, contact, log_out, may_have_session, read, refresh, session } from "./api.js";
 import { POLL_MS, fetch_one, pause, wake, wakes } from "./poll.js";
 import { keep_open } from "./live.js";
 import { ask, dialog_view } from "./dialog.js";
@@ -64,7 +64,7 @@ async function fetch_status() {
 async function ask_status() {
   await fetch_one({ name: "status", path: "cluster/status", load: fetch_status, every: 1 });
   // After a reload during an outage, the session continues when there is a leader again.
-  if (!session.token && may_have_session() && app.data.status.value?.healthy) await refresh().catch(() => {});
+  if (!session.token && may_have_session() && accepts_logins(app.data.status.value)) await refresh().catch(() => {});
   check_age();
   notice_leader();
   notice_node();

@@ -3,7 +3,7 @@ import { app, update } from "./state.js";
 import { read } from "./api.js";
 
 export const POLL_MS = 1000;
-const RETRY_MISSING_S = 60; // what a node doesn't have yet, it may have after an upgrade
+const RETRY_MISSING_S = 60; // for an object that was not found
 const GATHER_MS = 100; // changes within this time are loaded together
 const LOAD_SHARE = 5; // a change loads a list early only after five times as long as its last load took
 const SLOWER = 3; // for what the cluster reports by itself

@@ -276,6 +276,6 @@ const columns = status => [
 ];
 export const node_table = status => table("nodes", status.nodes, columns(status));
 
-// Where a node keeps backups. Nodes of earlier releases report no archives.
+// Where a node keeps backups.
 /** @type {(backup: Record<string, any>) => Record<string, any>[]} */
-export const places = backup => [...(backup.archives ?? []), ...backup.targets];
+export const places = backup => [...backup.archives, ...backup.targets];

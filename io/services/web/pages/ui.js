@@ -1,7 +1,7 @@
 // What all pages are made of.
 import { h, visible } from "./view.js";
 import { app, notify, update } from "./state.js";
-import { explain, may } from "./api.js";
+import { accepts_logins, explain, may } from "./api.js";
 
 // Each state has a shape of its own, so that nobody depends on its colour.
 const SHAPES = {
@@ -171,7 +171,7 @@ export const title = (text, ...actions) =>
 export function pending(name) {
   const data = app.data[name];
   if (data?.value) return null;
-  const has_leader = app.data.status?.value?.healthy !== false;
+  const has_leader = !app.data.status?.value || accepts_logins(app.data.status.value);
   const is_refused = data?.problem?.code === "cannot_vouch";
   return data?.problem
     ? h(

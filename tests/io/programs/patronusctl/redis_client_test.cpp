@@ -60,9 +60,9 @@ TEST(RedisClient, OtherBytesEndTheCopy) {
     EXPECT_THROW((void)reply_in(bytes), Stop) << bytes;
 }
 
-std::string findings_in(const std::string& statistics, protocol::Version version = protocol::kNewest) {
+std::string findings_in(const std::string& statistics) {
   CheckReport report;
-  check_command_usage("# Commandstats\r\n" + statistics, version, report);
+  check_command_usage("# Commandstats\r\n" + statistics, report);
   std::string codes;
   for (const CheckFinding& finding : report.findings)
     codes += finding.level == CheckFinding::Level::kPassed ? "ok " : finding.code + " ";
@@ -77,7 +77,6 @@ TEST(RedisClient, StatisticsShowTheCommandsThatPatronusLacks) {
   EXPECT_EQ(findings_in("cmdstat_JSON.SET:calls=2\r\ncmdstat_georadius_ro:calls=1\r\ncmdstat_fcall:calls=1"),
             "commands functions geo ");
   EXPECT_EQ(findings_in("cmdstat_client|pause:calls=1\r\n"), "commands ");
-  EXPECT_EQ(findings_in("cmdstat_setbit:calls=1\r\n", 2), "cluster_version ");
 }
 
 }  // namespace

@@ -3,9 +3,9 @@ import { h } from "./view.js";
 import { app, notify } from "./state.js";
 import { contact, explain, may, read, read_all, session, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { ask_live, invalid, needs_version_2 } from "./forms.js";
+import { ask_live, invalid } from "./forms.js";
 import { factors_card, own_factors } from "./factors.js";
-import { group_needs, groups_card } from "./groups.js";
+import { all_groups, groups_card } from "./groups.js";
 import { login_help } from "./installation.js";
 import { own_tokens, personal_tokens_card } from "./personal_tokens.js";
 import { expire } from "./poll.js";
@@ -20,7 +20,6 @@ const ROLES = [
   ["admin", "admin: full access"],
 ];
 
-const roles = () => ROLES.slice(needs_version_2() ? 1 : 0);
 const DAY_MS = 86_400_000;
 const LIVES = [["", "never"], ...[1, 7, 30, 90, 365].map(days => [days, `in ${days} day${days > 1 ? "s" : ""}`])];
 const is_last_admin = user =>
@@ -41,7 +40,7 @@ const invite_user = () =>
     fields: [
       { name: "name", label: "Name", required: true },
       { name: "email", label: "Email address", type: "email", required: true, autocomplete: "off" },
-      { name: "role", label: "Role", options: roles(), value: "viewer" },
+      { name: "role", label: "Role", options: ROLES, value: "viewer" },
     ],
     command: ({ name, email, role }) =>
       `patronusctl user invite ${quoted(email || "EMAIL")} --name ${quoted(name || "NAME")} --role ${role}`,
@@ -59,7 +58,7 @@ const edit_user = user =>
     fields: [
       { name: "name", label: "Name", value: user?.name, required: true },
       { name: "email", label: "Email address", type: "email", value: user?.email, required: true, autocomplete: "off" },
-      user?.username && {
+      user && {
         name: "username",
         label: "Username",
         value: user.username,
@@ -70,7 +69,7 @@ const edit_user = user =>
       {
         name: "role",
         label: "Role",
-        options: is_last_admin(user) ? ROLES.slice(-1) : roles(),
+        options: is_last_admin(user) ? ROLES.slice(-1) : ROLES,
         value: user?.role ?? "viewer",
         hint: is_last_admin(user) && "The last administrator can't be demoted or disabled.",
       },
@@ -84,8 +83,7 @@ const edit_user = user =>
       },
       user &&
         user.id !== session.user?.id &&
-        !user.provider &&
-        !needs_version_2() && {
+        !user.provider && {
           name: "reset",
           label: "Reset the password, create a reset link and revoke all sessions",
           type: "checkbox",
@@ -117,9 +115,7 @@ const edit_user = user =>
     },
   });
 async function remove_user(user) {
-  const report = user.username
-    ? await read(`users/${user.id}/access?limit=1`).catch(problem => void notify("critical", explain(problem)))
-    : { created_tokens: [] };
+  const report = await read(`users/${user.id}/access?limit=1`).catch(problem => void notify("critical", explain(problem)));
   if (!report) return;
   const created = report.created_tokens.map(token => token.name);
   ask({
@@ -171,30 +167,30 @@ const add_token = () =>
     label: "Create token",
     fields: [
       { name: "name", label: "Name", required: true, hint: "Describe the client that will use this token." },
-      { name: "role", label: "Role", options: roles(), value: "viewer" },
+      { name: "role", label: "Role", options: ROLES, value: "viewer" },
       { name: "days", label: "Expires", options: LIVES },
       {
         name: "namespaces",
         label: "Namespaces",
         hint: "Restrict the token to these namespaces (space-separated). Leave empty to allow everything the role permits.",
       },
-      !needs_version_2() && {
+      {
         name: "redis_namespace",
         label: "Dedicated Redis databases",
         hint: "Namespace for database 0. Restricts the token to its 16 databases and the namespaces above.",
       },
-      !needs_version_2() && {
+      {
         name: "etcd_namespace",
         label: "Dedicated etcd namespace",
         hint: "Namespace for the token's etcd keys. Restricts the token to this namespace and those above.",
       },
-      app.data.status?.value?.cluster_version >= 3 && {
+      {
         name: "hosts",
         label: "Application hosts",
         hint: "Hosts the token can log in to (space-separated). Defaults to none for the member role and all hosts for other roles.",
       },
     ],
-    command: ({ name, role, days, namespaces, redis_namespace, etcd_namespace, hosts = "" }) =>
+    command: ({ name, role, days, namespaces, redis_namespace, etcd_namespace, hosts }) =>
       [
         `patronusctl token add --role ${role}`,
         days && `--expires ${days}d`,
@@ -207,7 +203,7 @@ const add_token = () =>
       ]
         .filter(Boolean)
         .join(" "),
-    run: async ({ name, role, days, namespaces, redis_namespace, etcd_namespace, hosts = "" }) => {
+    run: async ({ name, role, days, namespaces, redis_namespace, etcd_namespace, hosts }) => {
       const only = names_in(namespaces);
       const expires_at = days ? new Date(Date.now() + contact.ahead_ms + days * DAY_MS).toISOString() : undefined;
       const own = { ...(redis_namespace && { redis_namespace }), ...(etcd_namespace && { etcd_namespace }) };
@@ -299,7 +295,7 @@ const overview = {
       ? [
           { name: "users", every: 5, load: async () => ({ items: await read_all("users", false) }) },
           { name: "tokens", path: "tokens", every: 5 },
-          ...group_needs(),
+          all_groups,
         ]
       : []),
   ],
@@ -336,9 +332,7 @@ const overview = {
                 class: "middle",
                 width: "12%",
                 value: () => "",
-                view: user =>
-                  user.invited_until !== undefined &&
-                  button("Show", () => show_sessions(user), { kind: "plain", role: "admin", name: `Show sessions for ${user.name}` }),
+                view: user => button("Show", () => show_sessions(user), { kind: "plain", role: "admin", name: `Show sessions for ${user.name}` }),
               },
               {
                 name: "Actions",
@@ -357,7 +351,7 @@ const overview = {
             ])
           : loading("users"),
         search("users", "users"),
-        button("Invite user", invite_user, { role: "admin", why_not: needs_version_2() }),
+        button("Invite user", invite_user, { role: "admin" }),
         button("Add user", () => edit_user(), { role: "admin" }),
       ),
     may("admin") && groups_card(),

@@ -2,7 +2,7 @@
 // cluster, as far as anybody may know it.
 import { h } from "./view.js";
 import { app, update } from "./state.js";
-import { create_admin, explain, may_have_session, use_invitation } from "./api.js";
+import { accepts_logins, create_admin, explain, may_have_session, use_invitation } from "./api.js";
 import { command, icon } from "./ui.js";
 import { field } from "./dialog.js";
 import { setup_token_command, where_to_run } from "./installation.js";
@@ -125,7 +125,7 @@ export function entry() {
   const status = app.data.status?.value;
   const found = verdict(status);
   // This browser has a session that nobody can renew now.
-  const waits = status && !status.healthy && may_have_session();
+  const waits = status && !accepts_logins(status) && may_have_session();
   return h(
     "main",
     { key: "entry" },
@@ -146,7 +146,7 @@ export function entry() {
                 h("p", {}, h("b", {}, found.text), " ", found.more),
                 found.command && command(found.command),
                 status &&
-                  !status.healthy &&
+                  !accepts_logins(status) &&
                   h(
                     "p",
                     {},

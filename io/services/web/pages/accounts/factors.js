@@ -11,8 +11,7 @@ const app = state;
 const QUIET_ZONE = 4;
 const FRESH = "You must have logged in within the last 10 minutes.";
 
-// Nodes of release 20a673b know of none.
-const has_factors_here = () => session.user?.factors && !session.user.provider;
+const has_factors_here = () => session.user && !session.user.provider;
 export const own_factors = () => (has_factors_here() ? [{ name: "factors", path: "auth/factors", every: 5 }] : []);
 
 /** @type {(method: string, path: string, body?: object) => Promise<any>} */

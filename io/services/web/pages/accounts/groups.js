@@ -3,7 +3,6 @@ import { h } from "./view.js";
 import { app, update } from "./state.js";
 import { read_all, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { needs_version_2 } from "./forms.js";
 import { expire } from "./poll.js";
 import { button, card, count, empty, folded, pending, quoted, table } from "./ui.js";
 
@@ -84,7 +83,7 @@ const remove_group = group =>
     },
   });
 
-export const group_needs = () => (needs_version_2() ? [] : [{ name: "groups", every: 5, load: () => read_all("groups", false) }]);
+export const all_groups = { name: "groups", every: 5, load: () => read_all("groups", false) };
 
 const COLUMNS = [
   { name: "Name", value: (/** @type {Group} */ group) => group.name },
@@ -101,7 +100,6 @@ const COLUMNS = [
 ];
 
 export function groups_card() {
-  if (needs_version_2()) return null;
   const groups = app.data.users?.value && app.data.groups?.value;
   return card(
     "Groups",

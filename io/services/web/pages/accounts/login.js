@@ -118,9 +118,8 @@ async function ask_methods() {
   methods = {};
   try {
     methods = await read("auth/methods", { anonymous: true });
-  } catch (/** @type {any} */ problem) {
-    // Nodes of release 20a673b have only passwords.
-    if (problem.status !== 404) setTimeout(ask_methods, ASK_AGAIN_MS);
+  } catch {
+    setTimeout(ask_methods, ASK_AGAIN_MS);
   }
   update();
 }

@@ -15,8 +15,7 @@ const DAY_SECONDS = 86_400;
 const DAYS = [7, 30, 90, 365];
 const DAYS_WITH_PROVIDER_MAX = 30;
 
-// Users have a username from the cluster version on that has personal tokens.
-export const own_tokens = () => (session.user?.username ? [{ name: "personal", path: "auth/personal-tokens", every: 5 }] : []);
+export const own_tokens = () => (session.user ? [{ name: "personal", path: "auth/personal-tokens", every: 5 }] : []);
 
 /** @param {{name: string, host: string}[]} applications */
 const add = applications =>

@@ -18,9 +18,8 @@ export function expiry({ expires_at: time }) {
   return h("time", { datetime: time, title: time_of(time) }, time.slice(0, 10));
 }
 
-// Nodes of release 20a673b don't record it.
 /** @param {Partial<Token>} token */
-export const last_use = token => (token.last_used_at === undefined ? "unknown" : ago(token.last_used_at));
+export const last_use = token => ago(token.last_used_at);
 
 /** @param {Partial<Token>} token */
 export const revoke = token =>

@@ -24,12 +24,6 @@ const USES = {
   other: { text: "Login or HTTP API only", options: "", settings: {} },
 };
 
-/** The options of a button that changes applications. @returns {any} */
-export const for_admin = () => ({
-  role: "admin",
-  why_not: known("status")?.cluster_version >= 3 ? "" : "This feature requires cluster version 3. Finish upgrading all nodes.",
-});
-
 /** @type {(verb: string, name: string, ...options: unknown[]) => string} */
 function line(verb, name, ...options) {
   const words = name.startsWith("-") ? [...options, "--", quoted(name)] : [quoted(name), ...options];
@@ -179,14 +173,14 @@ const remove = one =>
     },
   });
 
-export const add_button = () => button("Add application", add, { ...for_admin(), kind: "main" });
+export const add_button = () => button("Add application", add, { role: "admin", kind: "main" });
 
 /** @type {(one: Values) => object[]} */
 export const application_buttons = one =>
   one.adopted
     ? [
-        button("Change limits", () => edit(one), for_admin()),
-        button("Rotate token", () => rotate(one), for_admin()),
-        button("Remove", () => remove(one), for_admin()),
+        button("Change limits", () => edit(one), { role: "admin" }),
+        button("Rotate token", () => rotate(one), { role: "admin" }),
+        button("Remove", () => remove(one), { role: "admin" }),
       ]
-    : [button("Adopt", () => adopt(one), { ...for_admin(), kind: "main" })];
+    : [button("Adopt", () => adopt(one), { role: "admin", kind: "main" })];

@@ -1,8 +1,7 @@
 // The hosts at which users log in to an application, and who may open each path.
 import { h } from "./view.js";
 import { update } from "./state.js";
-import { change, for_admin } from "./application_forms.js";
-import { known } from "./application_list.js";
+import { change } from "./application_forms.js";
 import { ask, field } from "./dialog.js";
 import { button, card, table } from "./ui.js";
 
@@ -27,7 +26,6 @@ const DEFAULT_RULE = { path: "/", public: false, role: "member", groups: [] };
 const audience_of = (/** @type {Rule} */ rule) => (rule.public ? "public" : rule.role);
 const split = (/** @type {string} */ text) => text.split(/[\s,]+/).filter(Boolean);
 
-const has_conditions_here = () => known("status")?.cluster_version >= 4;
 /** @type {(rule: Rule) => string} */
 const conditions_of = ({ methods, networks, second_factor }) =>
   [methods?.length && ` using ${methods.join(" or ")}`, networks?.length && ` from ${networks.join(" or ")}`, second_factor && " with a second factor"]
@@ -60,11 +58,9 @@ function rule_rows(rules) {
       input("who", "Access", { value: audience_of(row), options: Object.entries(AUDIENCES) }),
       input("groups", "Groups", { value: row.groups.join(", "), placeholder: "any" }),
       h("button", { type: "button", class: "plain", onclick: remove, "aria-label": `Remove rule ${at + 1}` }, "Remove"),
-      has_conditions_here() && [
-        input("methods", "Methods", { value: row.methods?.join(", "), placeholder: "any" }),
-        input("networks", "Networks", { value: row.networks?.join(", "), placeholder: "anywhere" }),
-        input("factor", "Second factor", { value: row.second_factor ? "needed" : "", options: [["", "not required"], ["needed", "required"]] }),
-      ],
+      input("methods", "Methods", { value: row.methods?.join(", "), placeholder: "any" }),
+      input("networks", "Networks", { value: row.networks?.join(", "), placeholder: "anywhere" }),
+      input("factor", "Second factor", { value: row.second_factor ? "needed" : "", options: [["", "not required"], ["needed", "required"]] }),
     );
   };
   return {
@@ -83,8 +79,7 @@ function rule_rows(rules) {
         const who = form[`who_${key}`].value;
         const is_public = who === "public";
         const list = (/** @type {string} */ name) => split(form[`${name}_${key}`].value);
-        const factor = form[`factor_${key}`];
-        const conditions = factor && { methods: list("methods"), networks: list("networks"), second_factor: factor.value !== "" };
+        const conditions = { methods: list("methods"), networks: list("networks"), second_factor: form[`factor_${key}`].value !== "" };
         return { path: form[`path_${key}`].value.trim(), public: is_public, role: is_public ? "member" : who, groups: list("groups"), ...conditions };
       }),
   };
@@ -140,14 +135,14 @@ function host_card(one, host) {
     `Login rules for ${host.host}`,
     table(`rules of ${host.host}`, rules, COLUMNS, rule => rule.path + conditions_of(rule), "Path"),
     host.upstreams.length > 0 && h("span", { class: "soft small" }, `served by ${host.upstreams.join(", ")}`),
-    button("Edit", () => edit_host(one, host), { ...for_admin(), name: `Edit ${host.host}` }),
-    button("Remove", () => remove_host(one, host), { ...for_admin(), name: `Remove ${host.host}` }),
+    button("Edit", () => edit_host(one, host), /** @type {any} */ ({ role: "admin", name: `Edit ${host.host}` })),
+    button("Remove", () => remove_host(one, host), /** @type {any} */ ({ role: "admin", name: `Remove ${host.host}` })),
   );
 }
 
 /** @type {(one: Values) => unknown} */
 export function host_cards(one) {
-  const add = button("Add host", () => edit_host(one), for_admin());
+  const add = button("Add host", () => edit_host(one), { role: "admin" });
   return one.hosts.length
     ? [one.hosts.map((/** @type {Host} */ host) => host_card(one, host)), h("div", { key: "add host" }, add)]
     : card("Login", h("p", { class: "body soft" }, "Add a host to have the load balancer restrict the application's pages to this cluster's users."), add);

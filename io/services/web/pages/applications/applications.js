@@ -8,7 +8,7 @@ import { COLUMNS, application_rows, badges_of, known, list_needs, missing_note, 
 import { settings_view } from "./application_settings.js";
 import { login_help } from "./installation.js";
 import { holder_needs, holder_view } from "./reach.js";
-import { card, command, count, empty, icon, pending, search, table, title } from "./ui.js";
+import { command, count, empty, icon, pending, search, table, title } from "./ui.js";
 
 /** @typedef {import("./application_list.js").Values} Values */
 
@@ -45,8 +45,6 @@ const none_yet = () =>
 
 function list_view() {
   const rows = application_rows();
-  if (app.data.applications?.problem?.status === 404)
-    return [title("Applications"), card("This node's version doesn't support applications", h("p", { class: "body" }, "Finish upgrading all nodes."))];
   return [
     title("Applications", rows.length > 0 && search("applications", "applications"), add_button()),
     missing_note(known("activity")),

@@ -4,7 +4,7 @@ import { app, dismiss, notify, update } from "./state.js";
 import { Problem, about, ask_nodes, explain, may, read, who_answers, write } from "./api.js";
 import { ask } from "./dialog.js";
 import { turn_on_backups } from "./backup_setup.js";
-import { invalid, needs_version_3 } from "./forms.js";
+import { invalid } from "./forms.js";
 import { file_command } from "./installation.js";
 import { expire } from "./poll.js";
 import { download, upload } from "./snapshot_files.js";
@@ -341,7 +341,7 @@ export const backups = {
   view() {
     const known = app.data.backups?.value;
     if (!known?.size) return [title("Backups"), pending("backups"), exports()];
-    const archives = [...known].flatMap(([node, backup]) => (backup.archives ?? []).map((/** @type {Values} */ one) => ({ ...one, node })));
+    const archives = [...known].flatMap(([node, backup]) => backup.archives.map((/** @type {Values} */ one) => ({ ...one, node })));
     const has_copies = [...known.values()].some(backup => backup.targets.length > 0);
     const has_targets = has_copies || archives.length > 0;
     const nodes = app.data.status.value.nodes.filter(node => !["expected", "replica"].includes(node.standing));
@@ -368,7 +368,7 @@ const no_copies = () =>
   empty(
     "No off-site backups are configured",
     "If all nodes are lost, so is the data. Turn on backups to archive every change, encrypted.",
-    button("Turn on backups", turn_on_backups, { role: "admin", kind: "main", why_not: needs_version_3() }),
+    button("Turn on backups", turn_on_backups, { role: "admin", kind: "main" }),
   );
 
 /** @type {(id: string, backup: Values | undefined, has_copies: boolean) => unknown} */

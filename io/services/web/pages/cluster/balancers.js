@@ -3,7 +3,6 @@ import { h } from "./view.js";
 import { app } from "./state.js";
 import { may, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { needs_version_3 } from "./forms.js";
 import { installed } from "./installation.js";
 import { invite } from "./invitations.js";
 import { cluster_now, named } from "./network.js";
@@ -189,13 +188,11 @@ function content(all) {
 }
 
 export function balancer_card() {
-  const { value, problem } = app.data.balancers ?? {};
-  const is_old = !value && problem && (problem.status === 404 || needs_version_3());
-  const waiting = is_old ? h("p", { class: "soft" }, "Load balancers will be listed here after the nodes are upgraded.") : pending("balancers");
-  const why_not = app.data.status?.value?.signs_certificates ? needs_version_3() : "Invitations are unavailable because this cluster doesn't sign certificates.";
+  const value = app.data.balancers?.value;
+  const why_not = app.data.status?.value?.signs_certificates ? "" : "Invitations are unavailable because this cluster doesn't sign certificates.";
   return card(
     "Load balancers",
-    value ? content(value) : h("div", { class: "body" }, waiting),
+    value ? content(value) : h("div", { class: "body" }, pending("balancers")),
     // Other installations bring their load balancers along.
     installed({ usual: true, local: false, compose: false, kubernetes: false, dev: false }) &&
       button("Add load balancer", () => invite("balancer"), { role: "admin", why_not }),

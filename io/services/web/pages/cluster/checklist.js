@@ -46,8 +46,6 @@ function item_view(one) {
 
 function content() {
   if (!may("admin")) return empty("Administrators only", "The checklist requires the admin role.");
-  if (app.data.checklist?.problem?.status === 404)
-    return empty("Not available yet", "Finish upgrading the nodes, or run:", command("patronusctl doctor --production"));
   /** @type {Item[] | undefined} */
   const items = app.data.checklist?.value?.items;
   if (!items) return pending("checklist");

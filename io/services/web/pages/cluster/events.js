@@ -127,12 +127,10 @@ const by_urgency = (a, b) =>
   Number(b.severity === "critical") - Number(a.severity === "critical") || Date.parse(b.began_at) - Date.parse(a.began_at);
 
 export function open_events_card() {
-  const { value, problem } = app.data.open_events ?? {};
+  const value = app.data.open_events?.value;
   const status = app.data.status?.value;
   /** @type {(content: unknown) => object} */
   const only = content => card("Open events", body(content));
-  if (status?.cluster_version < 3 || (!value && problem?.status === 404))
-    return only(h("p", { class: "soft" }, "Events will be recorded once all nodes are upgraded."));
   if (!value) return only(pending("open_events"));
   const others = value.filter((/** @type {ClusterEvent} */ event) => event.id !== linked()?.value?.id).sort(by_urgency);
   const is_blind = status?.healthy === false;

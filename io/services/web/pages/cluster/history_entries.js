@@ -190,8 +190,7 @@ function show_older() {
 export function timeline_card() {
   const { entries, complete_from } = loaded_entries();
   const is_cut = entries.length > entries_wanted;
-  // A node of an older release has no events, which the card of open events says.
-  const missing = [app.data.events?.problem?.status !== 404 && pending("events"), may("admin") && pending("audit")].find(Boolean);
+  const missing = pending("events") ?? (may("admin") ? pending("audit") : null);
   const end = complete_from > 0 ? `No ${entries.length ? "other " : ""}entries since ${time_of(complete_from)}.` : entries.length ? "No older entries." : "No matching entries.";
   return card(
     "Timeline",

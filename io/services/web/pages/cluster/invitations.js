@@ -3,7 +3,7 @@ import { h } from "./view.js";
 import { app } from "./state.js";
 import { may, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { ask_live, needs_version_3 } from "./forms.js";
+import { ask_live } from "./forms.js";
 import { cluster_now } from "./network.js";
 import { expire } from "./poll.js";
 import { button, card, command, count, duration, quoted, table, time_of, under } from "./ui.js";
@@ -30,9 +30,9 @@ function join_command(kind, token) {
   return `patronusctl setup --yes ${has_balancers ? "--balancer" : "--start"} --join '${token}'`;
 }
 
-/** Nodes of release 0.2.0 take no body, and answer with the token and its expiry only. @param {object} [wanted] */
+/** @param {object} wanted */
 async function create(wanted) {
-  const { token, expires_at, kind = "node", count: machines = 1 } = await write("POST", PATH, wanted, { keyed: false });
+  const { token, expires_at, kind, count: machines } = await write("POST", PATH, wanted, { keyed: false });
   expire("invitations");
   const where = machines === 1 ? "the new machine" : `each of the ${machines} machines`;
   return [
@@ -43,14 +43,6 @@ async function create(wanted) {
 
 /** @param {string} kind */
 export function invite(kind) {
-  if (needs_version_3())
-    return ask({
-      title: "Add a node",
-      text: "This invitation lets one new machine join within an hour. The node becomes a voter once it has replicated the cluster's data.",
-      label: "Create invitation",
-      command: "patronusctl node invite",
-      run: () => create(),
-    });
   ask_live({
     title: "Invite machines",
     text: "A node receives the cluster secret and a copy of the data, then becomes a voter. A load balancer receives neither the secret nor the data.",

@@ -5,7 +5,7 @@ import { request, write } from "./api.js";
 import { balancer_card, balancer_need } from "./balancers.js";
 import { chart, charts, past, range_buttons } from "./past.js";
 import { ask } from "./dialog.js";
-import { ask_live, needs_version_2 } from "./forms.js";
+import { ask_live } from "./forms.js";
 import { installed, log_command, start_command } from "./installation.js";
 import { invitation_card, invitation_needs, invite } from "./invitations.js";
 import { link_card } from "./links.js";
@@ -178,7 +178,7 @@ function node_view(status, node) {
         key: "drain",
         why_not: is_last ? "No other node is available to accept new clients." : "",
       }),
-      node.voter && button("Weight", () => weigh(node), { role: "admin", key: "weight", why_not: needs_version_2() }),
+      node.voter && button("Weight", () => weigh(node), { role: "admin", key: "weight" }),
       !is_replica && node.id !== status.leader && button("Rebuild", () => rebuild(node), { role: "admin", key: "rebuild" }),
       !is_replica &&
         button("Remove", () => remove(node), {

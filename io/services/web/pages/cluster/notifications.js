@@ -95,12 +95,10 @@ export const notifications = {
   title: () => "Notifications",
   needs: () => (may("admin") ? [{ name: "notifications", path: "notifications", every: 2 }] : []),
   view() {
-    /** @type {{value?: Notifications, problem?: {status: number}}} */
-    const { value: all, problem } = app.data.notifications ?? {};
+    /** @type {Notifications | undefined} */
+    const all = app.data.notifications?.value;
     if (!may("admin"))
       return [title("Notifications"), only("Only administrators can view notification targets", "The events that trigger notifications are listed on the History page.", h("a", { href: "#/history" }, "History"))];
-    if (app.data.status?.value?.cluster_version < 3 || (!all && problem?.status === 404))
-      return [title("Notifications"), only("Notifications are not available yet", "Finish upgrading all nodes to enable notifications.")];
     if (!all) return [title("Notifications"), pending("notifications")];
     return [
       title("Notifications", all.targets.length > 0 && !all.paused_until && admin_button("Pause", pause, { key: "pause" }), admin_button("Add target", add_target, { key: "add" })),

@@ -5,7 +5,7 @@ import { drill, last_drill } from "./drill.js";
 import { transfer } from "./transfer.js";
 import { alarm_card, all_alarms, known_alarms } from "./alarms.js";
 import { application_card, list_needs } from "./application_list.js";
-import { all_policies, arrow, is_broken, named } from "./network.js";
+import { arrow, named } from "./network.js";
 import { ask_nodes, read, who_answers } from "./api.js";
 import { chart_of, charts, past, range_buttons } from "./past.js";
 import { latest } from "./live.js";
@@ -24,7 +24,6 @@ export const overview = {
     disks,
     ...list_needs(15),
     { name: "worst", every: 5, load: worst_path },
-    app.data.summary?.value?.policies > 0 && !app.data.summary.value.pairs && { ...all_policies, every: 10 },
     is_rest_shown() && who_answers().length > 0 && past(`requests ${who_answers()}`, requests),
     is_rest_shown() && app.data.history?.value && who_answers().length > 0 && pauses_need(window_of(app.data.history.value.changes)),
     { name: "drill", every: 30, load: last_drill },
@@ -84,16 +83,13 @@ const current_alarms = () =>
     .map(finding => ({ ...finding, severity: finding.alarm, policies: [], policy_count: 0 }));
 const alarms = () => alarm_card(current_alarms(), known_alarms() ? app.data.alarms.value.total : undefined, h("a", { href: "#/map" }, "Map"));
 
-// Of the pairs of sites that policies name. Nodes of older releases don't count them, and have one pair for each policy.
+// Of the pairs of sites that policies name.
 function pair_counts() {
-  const { pairs, policies: number } = app.data.summary?.value ?? {};
-  if (pairs) return { ...pairs, is_per_policy: pairs.total === number };
-  const enabled = app.data.policies?.value?.filter(one => one.enabled) ?? [];
-  return { within: enabled.filter(one => one.selected_path).length, outside: enabled.filter(is_broken).length, is_per_policy: true };
+  const { pairs, policies } = app.data.summary?.value ?? {};
+  return { ...pairs, is_per_policy: pairs?.total === policies };
 }
 
-// What is wrong without an alarm: nodes of an older release raise none, and neither do a degraded path or a site in
-// maintenance.
+// What is wrong without an alarm, such as a degraded path or a site in maintenance.
 function network_trouble() {
   const { sites, paths } = app.data.summary?.value ?? {};
   if (!sites) return [];
@@ -269,7 +265,6 @@ const is_new = () =>
   app.data.backup?.value &&
   places(app.data.backup.value).length === 0;
 
-// Nodes of a version without findings answer 404.
 function to_do() {
   const all = app.data.findings?.value?.findings;
   if (!all) return null;

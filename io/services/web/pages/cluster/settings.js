@@ -3,10 +3,10 @@ import { h } from "./view.js";
 import { app } from "./state.js";
 import { may, read_all, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { ask_live, confirm_losses, needs_version_2 } from "./forms.js";
+import { ask_live, confirm_losses } from "./forms.js";
 import { losses_of, parse_size } from "./namespaces.js";
 import { expire } from "./poll.js";
-import { ago, button, bytes, card, empty, pending, quoted, table, title, under } from "./ui.js";
+import { ago, button, bytes, card, pending, quoted, table, title, under } from "./ui.js";
 
 /**
  * @typedef {string | number | null} Value
@@ -125,7 +125,7 @@ const values_table = config =>
         class: "end tight",
         width: "110px",
         value: () => "",
-        view: ({ id }) => button("Change", () => edit(config, id), /** @type {any} */ ({ kind: "plain", role: "admin", name: `Change ${id}`, why_not: needs_version_2() })),
+        view: ({ id }) => button("Change", () => edit(config, id), /** @type {any} */ ({ kind: "plain", role: "admin", name: `Change ${id}` })),
       },
     ]),
   );
@@ -157,11 +157,9 @@ export const settings = {
     ...(may("admin") ? [{ name: "changes", path: "cluster/config/history", every: 5 }] : []),
   ],
   view() {
-    const data = /** @type {{ config?: { value?: Config, problem?: { status: number } }, changes?: { value?: { changes: Change[] } } }} */ (app.data);
+    const data = /** @type {{ config?: { value?: Config }, changes?: { value?: { changes: Change[] } } }} */ (app.data);
     const config = data.config?.value;
     const changes = data.changes?.value?.changes ?? [];
-    if (!config && data.config?.problem?.status === 404)
-      return [title("Settings"), empty("Cluster settings are not available yet", "Settings will appear here after the nodes are upgraded.")];
     if (!config) return [title("Settings"), pending("config")];
     return [
       title("Settings"),

@@ -1,5 +1,5 @@
 // Finds the keys of a namespace: the contents of a folder, or all keys that match a pattern.
-import { Problem, read } from "./api.js";
+import { read } from "./api.js";
 
 /** @typedef {{ namespace: string, folder: string, filter: string }} Search The filter applies to what follows the folder's name. */
 /** @typedef {{ items: any[], cursor?: string, examined?: number, matches?: number, revision: number }} KeyPage */
@@ -29,9 +29,7 @@ function read_page(namespace, query) {
 export async function* matching_pages(search, query) {
   let { cursor } = query;
   do {
-    const page = await read_page(search.namespace, { ...query, match: pattern_of(search), cursor }).catch(problem => {
-      throw problem.code === "unknown_parameter" ? new Problem(409, { detail: "patterns are available once all nodes are upgraded" }) : problem;
-    });
+    const page = await read_page(search.namespace, { ...query, match: pattern_of(search), cursor });
     yield page;
     ({ cursor } = page);
   } while (cursor);
@@ -46,11 +44,7 @@ export async function find_keys(search, cursor, goes_on) {
   const query = { consistency: "stale", limit: ROWS, cursor };
   const details = { meta: 1, value_bytes: PREVIEW_BYTES };
   if (!is_pattern(filter)) {
-    const plain = { ...query, prefix: folder + filter };
-    // Nodes of earlier releases have only flat lists.
-    const page = await read_page(namespace, { ...plain, ...details, folders: 1 }).catch(problem =>
-      problem.code === "unknown_parameter" ? read_page(namespace, plain) : Promise.reject(problem),
-    );
+    const page = await read_page(namespace, { ...query, ...details, prefix: folder + filter, folders: 1 });
     return { rows: page.items, cursor: page.cursor };
   }
   const rows = [];

@@ -5,7 +5,7 @@ import { session, write } from "./api.js";
 import { ask } from "./dialog.js";
 import { editor, indented, is_json, json_fault } from "./editor.js";
 import { elements_table, line_of, size_of, summary, type_of } from "./elements.js";
-import { ask_live, invalid, needs_version_2 } from "./forms.js";
+import { ask_live, invalid } from "./forms.js";
 import { TTL_FIELD, change_ttl, groups_card, groups_need, ttl_seconds } from "./key_commands.js";
 import { delete_matching } from "./key_deletion.js";
 import { find_keys, is_pattern } from "./key_search.js";
@@ -297,7 +297,7 @@ function key_view(namespace, key) {
     title(
       name_of(item),
       may_edit(item) && button("Edit", () => change({ draft: { item, text: item.value.replaceAll("\r\n", "\n") } })),
-      button("Change TTL", () => change_ttl(namespace, item), { why_not: item.lease ? "This key expires with its lease." : needs_version_2() }),
+      button("Change TTL", () => change_ttl(namespace, item), { why_not: item.lease ? "This key expires with its lease." : "" }),
       button("Delete", () => remove(namespace, item)),
     ),
     item.elements && pager(item.cursor),

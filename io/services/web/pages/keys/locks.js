@@ -17,8 +17,8 @@ const WAIT = "patronusctl state watch demo"; // the image has no sleep
 /** @type {(name: string) => any} */
 const data = name => /** @type {any} */ (app).data[name];
 
-// Only administrators see all namespaces, and only at nodes later than release 20a673b.
-const sees_all = () => may("admin") && data("locks")?.problem?.status !== 404;
+// Only administrators see all namespaces.
+const sees_all = () => may("admin");
 const namespace = () => app.id || "locks";
 
 /** @type {(lease: Row) => string} */
@@ -158,7 +158,7 @@ function some_locks() {
 
 export const locks = {
   title: () => "Locks",
-  needs: () => [...(may("admin") ? [all_of("locks")] : []), ...(sees_all() ? [all_of("leases")] : [some_locks(), all_namespaces])],
+  needs: () => (sees_all() ? [all_of("locks"), all_of("leases")] : [some_locks(), all_namespaces]),
   view: () => [
     title("Locks", sees_all() ? data("locks")?.value?.length > 10 && button("Jump to leases", to_leases, { role: "" }) : chooser()),
     list_card(
@@ -174,6 +174,6 @@ export const locks = {
     ),
     sees_all()
       ? list_card("leases", "Leases", LEASES, lease => lease.lease, empty("No leases", "Keys and locks attached to a lease expire unless the lease is renewed."))
-      : h("p", { class: "soft" }, `Viewing lock holders, leases and all namespaces at once requires ${may("admin") ? "upgraded nodes" : "the admin role"}.`),
+      : h("p", { class: "soft" }, "Viewing lock holders, leases and all namespaces at once requires the admin role."),
   ],
 };

@@ -4,7 +4,7 @@ import { app, update } from "./state.js";
 import { may, read_all, write } from "./api.js";
 import { all_applications, application_link } from "./application_list.js";
 import { ask } from "./dialog.js";
-import { ask_live, confirm_losses, invalid, needs_version_2 } from "./forms.js";
+import { ask_live, confirm_losses, invalid } from "./forms.js";
 import { login_help } from "./installation.js";
 import { expire } from "./poll.js";
 import { button, bytes, card, command, count, empty, facts, pending, quoted, search, state, table, title, under } from "./ui.js";
@@ -18,13 +18,7 @@ const known = name => /** @type {any} */ (app).data[name]?.value;
 
 const evicts = (/** @type {Namespace} */ one) => (one.eviction ?? "none") !== "none";
 
-// Nodes of release 20a673b know only names and numbers of keys.
-const read_namespaces = () =>
-  read_all("namespaces?consistency=stale").catch(async problem => {
-    if (problem.status !== 404) throw problem;
-    return (await read_all("state")).map(one => ({ name: one.namespace, usage: { keys: one.keys } }));
-  });
-export const all_namespaces = { name: "namespaces", every: 3, load: read_namespaces };
+export const all_namespaces = { name: "namespaces", every: 3, load: () => read_all("namespaces?consistency=stale") };
 export const namespace_list_needs = () => [all_namespaces, all_applications(5)];
 
 let shows_settings = false;
@@ -41,7 +35,7 @@ export const namespace_needs = name => [
 
 /** @type {(one: Namespace) => unknown} */
 function size_of({ usage, quota_bytes, eviction }) {
-  if (!quota_bytes) return usage.bytes == null ? "–" : bytes(usage.bytes);
+  if (!quota_bytes) return bytes(usage.bytes);
   const text = `${bytes(usage.bytes)} of ${bytes(quota_bytes)}`;
   const is_tight = eviction === "none" && usage.bytes > 0.9 * quota_bytes;
   return [
@@ -272,7 +266,7 @@ export function namespace_summary() {
     shows_settings = !shows_settings;
     update();
   };
-  const for_admin = { role: "admin", why_not: needs_version_2() };
+  const for_admin = { role: "admin" };
   const names = new Map(accounts());
   return [
     h(
@@ -300,7 +294,7 @@ export function namespace_summary() {
             ]),
           ),
           button("Change", () => edit(one), for_admin),
-          button("Clear", () => remove(one, false), { why_not: for_admin.why_not || (one.usage.keys ? "" : "This namespace has no keys.") }),
+          button("Clear", () => remove(one, false), { why_not: one.usage.keys ? "" : "This namespace has no keys." }),
           one.mod_revision > 0 && button("Delete", () => remove(one, true), for_admin),
         ),
         one.grants &&

@@ -15,11 +15,8 @@ const ALARMS_SHOWN = 5;
 const POLICIES_SHOWN = 4;
 export const all_alarms = { name: "alarms", path: "alarms?limit=1000", every: 3 };
 
-/** Null until they are loaded, and if the node is too old to have alarms. @returns {?Alarm[]} */
-export function known_alarms() {
-  const { value, problem } = app.data.alarms ?? {};
-  return value && problem?.status !== 404 ? value.items : null;
-}
+/** Null until they are loaded. @returns {?Alarm[]} */
+export const known_alarms = () => app.data.alarms?.value?.items ?? null;
 
 /** With the alarm's site, a policy from a tag shows the pair that fails. @type {(alarm: Alarm, policy: Named) => object} */
 const policy_link = ({ site }, policy) => (site ? pair_link(policy, site.id) : link("policies", policy));

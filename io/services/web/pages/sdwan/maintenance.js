@@ -2,7 +2,7 @@
 import { h } from "./view.js";
 import { app, update } from "./state.js";
 import { ask, field } from "./dialog.js";
-import { invalid, needs_version_2, needs_version_3 } from "./forms.js";
+import { invalid } from "./forms.js";
 import { cluster_now, lasts_now, maintenance_of, named } from "./network.js";
 import { local_text, typed_time } from "./range.js";
 import { change_sites, set_command, subject } from "./site_forms.js";
@@ -113,8 +113,6 @@ export function plan_maintenance(sites, is_recurring = false) {
     label: "Repeat",
     value: is_recurring ? String(recurring?.week ?? 0) : "",
     options: [["", "never"], ...WEEKS.map((week, at) => [String(at), week ? `monthly (${week} occurrence)` : "weekly"])],
-    disabled: Boolean(needs_version_3()),
-    hint: needs_version_3(),
     onchange: (/** @type {{target: HTMLSelectElement}} */ { target }) => {
       Object.assign(app.dialog, form_for(target.value), { problem: null });
       update();
@@ -173,7 +171,7 @@ export function maintenance_notes(site) {
           because(single),
           "Alarms are suppressed during this window.",
         ],
-        button(lasts_now(single) ? "End maintenance" : "Cancel maintenance", () => end_one(site, "maintenance"), { why_not: needs_version_2() }),
+        button(lasts_now(single) ? "End maintenance" : "Cancel maintenance", () => end_one(site, "maintenance")),
       ),
     recurring &&
       note(

@@ -10,7 +10,7 @@ import { compare, count } from "./ui.js";
  *   gateway?: string, interface?: string}} Endpoint
  * @typedef {{from: string, until: string, reason: string}} Maintenance
  * @typedef {{days: string[], week: number, start: string, minutes: number, time_zone: string, reason: string}} Recurrence
- * Nodes of release 20a673b send no tags, coordinates or maintenance. The page adds `read_at` to the sites of the list.
+ * The page adds `read_at` to the sites of the list.
  * @typedef {{id: string, name: string, status: string, endpoints: Endpoint[], last_seen: string, created_at: string,
  *   mod_revision: number, tags?: string[], latitude?: ?number, longitude?: ?number, maintenance?: ?Maintenance,
  *   networks?: string[], recurring_maintenance?: Recurrence, next_maintenance?: Maintenance, maintenance_problem?: string,

@@ -2,10 +2,8 @@
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { read } from "./api.js";
-import { needs_version_3 } from "./forms.js";
 import { excerpt_interval, read_excerpt } from "./list_parts.js";
 import { arrow, is_outdated, is_silenced, line_name, link, named, pair_link, rank } from "./network.js";
-import { fault_of } from "./reasons.js";
 import { filter_of, icon, isolated, matches, sentence, state, table, under } from "./ui.js";
 
 /**
@@ -33,30 +31,14 @@ export const end_condition = end => END_STATES[end.state] ?? ["unknown", end.sta
 const key_of = (/** @type {Pair} */ pair) => `${pair.policy} ${pair.source.site}`;
 export const pairs_route = (/** @type {string} */ policy) => `policies/${encodeURIComponent(policy)}/pairs`;
 
-/** A node of an older release knows no pairs, so the page judges the paths. @type {(policy: Policy) => Promise<Pair>} */
-async function older_pair(policy) {
-  const { source_site, destination_site, selected_path, compliance } = policy;
-  const { items } = await read(`paths?${new URLSearchParams({ source_site, destination_site, limit: "100" })}`);
-  const paths = items.map((/** @type {Path} */ path) => {
-    if (path.id === selected_path) return { path, use: "selected", why: "" };
-    if (!policy.enabled || !path.status) return { path, use: policy.enabled ? "unmeasured" : "disabled", why: "" };
-    const why = fault_of(policy, path);
-    return { path, use: why ? "unusable" : "standby", why };
-  });
-  const [source, destination] = [source_site, destination_site].map(site => ({ site, name: "", state: "no_agent", text: "" }));
-  return { policy: policy.id, policy_name: policy.name, source, destination, selected_path, compliance, paths };
-}
-
 /** One pair with its paths. Its data have no `pair` if the site isn't the policy's. @type {(policy: Policy, source: string) => object} */
 export const pair_need = (policy, source) => ({
   name: "pair",
   of: app.id,
-  path: `${source} ${needs_version_3()}`,
+  path: source,
   every: 2,
   load: async () => ({
-    pair: needs_version_3()
-      ? await older_pair(policy)
-      : (await read(`${pairs_route(policy.id)}?site=${encodeURIComponent(source)}&paths=true&consistency=stale`)).items[0],
+    pair: (await read(`${pairs_route(policy.id)}?site=${encodeURIComponent(source)}&paths=true&consistency=stale`)).items[0],
   }),
 });
 
@@ -89,10 +71,10 @@ export function tag_pairs_need(policy) {
 export const routing_need = route => ({
   name: "routing",
   of: app.id,
-  path: `${route} ${needs_version_3()}`,
+  path: route,
   every: 15,
   async load() {
-    for (const wanted of needs_version_3() ? [] : ["applied", "differs", "silent"])
+    for (const wanted of ["applied", "differs", "silent"])
       if ((await read(`${route}?state=${wanted}&limit=1&consistency=stale`)).items.length > 0) return { is_routed: true };
     return { is_routed: false };
   },

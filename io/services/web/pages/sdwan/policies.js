@@ -21,9 +21,9 @@ function choice(policy) {
   return fault ? state(best.status === "down" ? "critical" : "warning", isolated(fault)) : "–";
 }
 
-export const policy_table = (id, rows) =>
+const policy_table = rows =>
   table(
-    id,
+    "policies",
     rows,
     [
       {
@@ -91,7 +91,7 @@ export const policies = {
       ),
       routing_note("these policies"),
       age_note("policies", "paths"),
-      h("section", { class: "card", key: "policies" }, policy_table("policies", all)),
+      h("section", { class: "card", key: "policies" }, policy_table(all)),
     ];
   },
 };

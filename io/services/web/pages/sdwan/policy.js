@@ -147,12 +147,7 @@ const SWITCH_COLUMNS = [
 ];
 
 /** What stands in place of the switches and shares until they are there. */
-const no_switches = () =>
-  h(
-    "div",
-    { class: "body soft" },
-    app.data.switches?.problem?.status === 404 ? "This data will be recorded once all nodes are upgraded." : pending("switches"),
-  );
+const no_switches = () => h("div", { class: "body soft" }, pending("switches"));
 
 function shares() {
   const known = app.data.switches?.value;

@@ -2,7 +2,7 @@
 import { app } from "./state.js";
 import { write } from "./api.js";
 import { ask } from "./dialog.js";
-import { invalid, needs_version_3 } from "./forms.js";
+import { invalid } from "./forms.js";
 import { mark_changed } from "./lists.js";
 import { LIMITS, grouped } from "./network.js";
 import { Picker } from "./picker.js";
@@ -23,7 +23,7 @@ export const preference = ({ prefer }) => PREFERENCES[prefer] ?? prefer;
 function ends(policy) {
   /** @type {Site[]} */
   const sites = app.data.sites.value;
-  const uses = grouped(needs_version_3() ? [] : sites.flatMap(site => site.tags ?? []), tag => tag);
+  const uses = grouped(sites.flatMap(site => site.tags ?? []), tag => tag);
   if (policy?.source_tag && !uses.has(policy.source_tag)) uses.set(policy.source_tag, []);
   const tags = [...uses]
     .map(([name, { length }]) => ({ name, detail: `tag, ${count(length, "site")}`, value: { source_tag: name } }))
@@ -42,10 +42,8 @@ function ends(policy) {
 
 /** They come last, so that a refusal because of an overlap appears right below them. @param {Policy} [policy] */
 function routing_fields(policy) {
-  const too_old = needs_version_3();
-  const disabled = Boolean(too_old);
   return [
-    { name: "networks", label: "Networks", value: policy?.networks?.join(", "), disabled, hint: too_old || "For example, 10.2.0.0/16. Leave empty to include all of the destination's networks." },
+    { name: "networks", label: "Networks", value: policy?.networks?.join(", "), hint: "For example, 10.2.0.0/16. Leave empty to include all of the destination's networks." },
     {
       name: "priority",
       label: "Priority",
@@ -53,7 +51,6 @@ function routing_fields(policy) {
       min: 0,
       max: 1000,
       value: policy?.priority || null,
-      disabled,
       hint: "Policies that route the same networks at a site must have different priorities, from 1 to 1,000. Lower numbers take precedence.",
     },
   ];
@@ -61,7 +58,6 @@ function routing_fields(policy) {
 
 /** Without a policy, it adds one. @param {Policy} [policy] */
 export function edit_policy(policy) {
-  const has_routing = !needs_version_3();
   ask({
     title: policy ? `Edit ${policy.name}` : "Add a policy",
     label: policy ? "Save" : "Add policy",
@@ -84,7 +80,7 @@ export function edit_policy(policy) {
     ],
     run: async (/** @type {Record<string, any>} */ { source, destination, networks, priority, ...rest }) => {
       const routing = { networks: networks.split(/[,;]/).filter((/** @type {string} */ one) => one.trim()), priority: priority ?? 0 };
-      const body = { ...rest, ...source, ...destination, ...(has_routing && routing) };
+      const body = { ...rest, ...source, ...destination, ...routing };
       const written = policy
         ? write("PUT", `policies/${policy.id}`, body, { headers: { "If-Match": `"${policy.mod_revision}"` } })
         : write("POST", "policies", body);

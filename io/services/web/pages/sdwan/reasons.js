@@ -1,4 +1,4 @@
-// Why a path is good or bad. The nodes say it for a pair of sites. These functions serve lists, and nodes of older releases.
+// Why a path is good or bad. The nodes say it for a pair of sites. These functions serve lists.
 import { h } from "./view.js";
 import { LIMITS, figure, line_name, site_of } from "./network.js";
 import { facts } from "./ui.js";

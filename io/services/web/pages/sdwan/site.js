@@ -2,15 +2,13 @@
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { all_alarms, site_alarms } from "./alarms.js";
-import { needs_version_2, needs_version_3, needs_version_4 } from "./forms.js";
 import { card_search, excerpt_interval, read_excerpt } from "./list_parts.js";
 import { memoized } from "./lists.js";
 import { maintenance_notes, plan_maintenance } from "./maintenance.js";
-import { all_paths, all_policies, all_sites, grouped, is_measured, line_name, named, site_condition, tag_badges } from "./network.js";
+import { all_policies, all_sites, grouped, is_measured, line_name, named, site_condition, tag_badges } from "./network.js";
 import { site_pair_table, site_pairs_need } from "./pairs.js";
 import { chart_of, charts, past_of_paths, range_buttons } from "./past.js";
 import { path_table } from "./paths.js";
-import { policy_table } from "./policies.js";
 import { agent_card, agent_need } from "./site_agents.js";
 import { edit_site, remove_site } from "./site_forms.js";
 import { ago, button, bytes, card, empty, facts, pending, state, table, title, under } from "./ui.js";
@@ -55,8 +53,9 @@ export const site_needs = () => [
   all_sites,
   all_policies,
   { name: "own_paths", path: app.id, every: excerpt_interval("own_paths"), of: app.id, load: () => read_own_paths(app.id) },
-  ...(needs_version_3() ? [all_paths] : [agent_need(), site_pairs_need(app.id)]),
-  ...(needs_version_4() ? [] : [{ name: "probe_traffic", path: `sites/${encodeURIComponent(app.id)}/probe-traffic`, every: 10, of: app.id }]),
+  agent_need(),
+  site_pairs_need(app.id),
+  { name: "probe_traffic", path: `sites/${encodeURIComponent(app.id)}/probe-traffic`, every: 10, of: app.id },
   past_of_paths(charted_paths()),
 ];
 
@@ -114,7 +113,7 @@ const state_card = site =>
       facts([
         ["State", state(...site_condition(site))],
         ["Last seen", last_answer(site)],
-        ["Networks", site.networks?.join(", ") || (needs_version_3() ? null : h("span", { class: "soft" }, "none (no traffic is routed to this site)"))],
+        ["Networks", site.networks?.join(", ") || h("span", { class: "soft" }, "none (no traffic is routed to this site)")],
         ["Tags", site.tags?.length ? tag_badges(site) : null],
         ["Coordinates", site.latitude == null ? null : `${site.latitude}, ${site.longitude}`],
         ["ID", h("code", {}, site.id)],
@@ -127,12 +126,11 @@ const excerpt_note = (name, page) =>
   app.data[name]?.value?.is_complete === false &&
   h("span", { class: "soft small" }, "Partial list, with failures first. ", h("a", { href: `#/${page}` }, `All ${page}`));
 
-/** @type {(site: Site, policies: object[]) => any} */
-function traffic(site, policies) {
-  const is_old = needs_version_3();
-  const waiting = pending("sites") ?? pending("own_paths") ?? pending(is_old ? "policies" : "pairs");
+/** @param {Site} site */
+function traffic(site) {
+  const waiting = pending("sites") ?? pending("own_paths") ?? pending("pairs");
   if (waiting) return waiting;
-  const [rows, paths] = [is_old ? policies : app.data.pairs.value.items, own_paths()];
+  const [rows, paths] = [app.data.pairs.value.items, own_paths()];
   if (rows.length === 0)
     return h(
       "p",
@@ -144,7 +142,7 @@ function traffic(site, policies) {
   return [
     card(
       "Policies",
-      is_old ? policy_table("site-policies", rows) : site_pair_table(rows),
+      site_pair_table(rows),
       excerpt_note("pairs", "policies"),
       card_search("site-policies", "policies", rows),
     ),
@@ -167,7 +165,7 @@ export function site_view() {
       h(
         "div",
         { class: "row" },
-        button("Maintenance", () => plan_maintenance([site]), { why_not: needs_version_2() }),
+        button("Maintenance", () => plan_maintenance([site])),
         button("Edit", () => edit_site(site)),
         button("Delete", () => remove_site(site), { why_not: policies.length ? "This site is used by one or more policies. Delete them first." : "" }),
       ),
@@ -176,6 +174,6 @@ export function site_view() {
     site_alarms(site.id, policies),
     card("Uplinks", table("endpoints", site.endpoints, ENDPOINT_COLUMNS, (/** @type {Endpoint} */ one) => one.address)),
     h("div", { class: "columns even", key: "facts" }, state_card(site), agent_card(site)),
-    traffic(site, policies),
+    traffic(site),
   ];
 }

@@ -3,7 +3,6 @@ import { h } from "./view.js";
 import { app } from "./state.js";
 import { may, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { needs_version_3 } from "./forms.js";
 import { memoized, reload, whole_list } from "./lists.js";
 import { named } from "./network.js";
 import { expire } from "./poll.js";
@@ -70,7 +69,6 @@ function agent_facts(agent) {
 export function agent_card(site) {
   /** @type {Agent | undefined} */
   const agent = app.data.agent?.value;
-  const too_old = needs_version_3();
   const advice = h(
     "p",
     { class: "soft" },
@@ -80,11 +78,11 @@ export function agent_card(site) {
   );
   return card(
     "Agent",
-    h("div", { class: "body stack" }, too_old ? h("p", { class: "soft" }, too_old) : agent ? [agent_facts(agent), !has_joined(agent) && advice] : pending("agent")),
+    h("div", { class: "body stack" }, agent ? [agent_facts(agent), !has_joined(agent) && advice] : pending("agent")),
     h(
       "div",
       { class: "row" },
-      button("Invite", () => invite([site], () => has_joined(agent)), { role: "admin", kind: agent && !has_joined(agent) ? "main" : "", why_not: too_old }),
+      button("Invite", () => invite([site], () => has_joined(agent)), { role: "admin", kind: agent && !has_joined(agent) ? "main" : "" }),
       has_joined(agent) && button("Revoke", () => revoke(site)),
       button("Responder", () => show_responder(site), { role: "admin" }),
     ),

@@ -3,7 +3,7 @@ import { h } from "./view.js";
 import { notify, update } from "./state.js";
 import { read, write } from "./api.js";
 import { ask, field } from "./dialog.js";
-import { invalid, needs_version_2, needs_version_3 } from "./forms.js";
+import { invalid } from "./forms.js";
 import { mark_changed, reload } from "./lists.js";
 import { grouped, named } from "./network.js";
 import { expire } from "./poll.js";
@@ -33,10 +33,8 @@ function with_port(text) {
   return /^[^[]*:.*:/.test(host) ? `[${host}]:${USUAL_PORT}` : host;
 }
 
-/** Nodes of older releases take only numbers. */
-const number_type = () => (needs_version_3() ? "number" : "text");
 /** @param {HTMLInputElement} input */
-const number_in = ({ type, value }) => (value.trim() === "" ? null : type === "number" ? Number(value) : value);
+const number_in = ({ value }) => (value.trim() === "" ? null : value);
 
 /** A site is replaced as a whole, unless somebody has changed it meanwhile. @type {(site: Site, changes: object) => Promise<void>} */
 async function change(site, changes) {
@@ -54,7 +52,6 @@ export const set_command = (sites, options) => (sites.length === 1 ? `patronusct
 
 /** Changes tags or maintenance, of all these sites or of none. @type {(sites: Site[], changes: object) => Promise<void>} */
 export async function change_sites(sites, changes) {
-  if (needs_version_3()) return change(sites[0], changes);
   const { changed, unchanged } = await write("POST", "sites/change", { sites: sites.map(site => site.id), ...changes });
   expire("site", "alarms");
   if (sites.length === 1) return mark_changed("sites", sites[0].id);
@@ -86,7 +83,6 @@ export function change_tags(sites) {
 function endpoint_rows(endpoints) {
   let rows = endpoints.map((endpoint, key) => ({ ...endpoint, key }));
   let next_key = rows.length;
-  const has_routes = !needs_version_3();
   const add = () => {
     rows.push({ key: next_key++ });
     update();
@@ -114,9 +110,9 @@ function endpoint_rows(endpoints) {
       { key: row.key },
       input("address", "Address", { required: true, placeholder: "198.51.100.7:7700", mounted }),
       input("interface_type", "Type", { required: true, placeholder: "fiber" }),
-      input("cost_per_gb", "Cost per GB", { type: number_type(), placeholder: "unknown" }),
-      has_routes && input("gateway", "Gateway", { placeholder: "optional" }),
-      has_routes && input("interface", "Interface", { placeholder: "optional" }),
+      input("cost_per_gb", "Cost per GB", { placeholder: "unknown" }),
+      input("gateway", "Gateway", { placeholder: "optional" }),
+      input("interface", "Interface", { placeholder: "optional" }),
       h("button", { type: "button", class: "plain", onclick: remove, "aria-label": `Remove uplink ${at + 1}` }, "Remove"),
     );
   };
@@ -125,9 +121,9 @@ function endpoint_rows(endpoints) {
     view: (/** @type {any} */ problem) =>
       h(
         "fieldset",
-        { class: has_routes ? "endpoints lines" : "endpoints", key: "endpoints" },
+        { class: "endpoints lines", key: "endpoints" },
         h("legend", {}, "Uplinks"),
-        h("p", { class: "hint" }, `Add one uplink per internet connection, with the address and UDP port on which it responds to probes (default port ${USUAL_PORT}).`, has_routes && " For an uplink without a static address, enter auto@eth1. The agent routes traffic through the uplink's gateway or interface."),
+        h("p", { class: "hint" }, `Add one uplink per internet connection, with the address and UDP port on which it responds to probes (default port ${USUAL_PORT}).`, " For an uplink without a static address, enter auto@eth1. The agent routes traffic through the uplink's gateway or interface."),
         rows.map((row, at) => row_view(row, at, problem?.errors ?? [])),
         button("Add uplink", add, { role: "", why_not: rows.length < ENDPOINTS_MAX ? "" : `A site can have at most ${ENDPOINTS_MAX} uplinks.` }),
       ),
@@ -136,20 +132,17 @@ function endpoint_rows(endpoints) {
         address: with_port(form[`address_${key}`].value),
         interface_type: form[`interface_type_${key}`].value.trim(),
         cost_per_gb: number_in(form[`cost_per_gb_${key}`]),
-        gateway: form[`gateway_${key}`]?.value,
-        interface: form[`interface_${key}`]?.value,
+        gateway: form[`gateway_${key}`].value,
+        interface: form[`interface_${key}`].value,
       })),
   };
 }
 
 /** Without a site, it adds one. @param {Site} [site] */
 export function edit_site(site) {
-  const too_old = needs_version_2();
-  const disabled = Boolean(too_old);
   const tags_text = site?.tags?.join(", ") ?? "";
   /** @type {(name: "latitude" | "longitude", label: string) => object} */
-  const degrees = (name, label) => ({ name, label, type: number_type(), value: site?.[name], disabled, class: "half" });
-  const no_networks = needs_version_3();
+  const degrees = (name, label) => ({ name, label, value: site?.[name], class: "half" });
   ask({
     title: site ? `Edit ${site.name}` : "Add a site",
     label: site ? "Save" : "Add site",
@@ -160,17 +153,14 @@ export function edit_site(site) {
         name: "networks",
         label: "Networks",
         value: site?.networks?.join(", "),
-        disabled: Boolean(no_networks),
-        hint: no_networks || "The site's local networks, such as 10.1.0.0/24. Agents at other sites route traffic to them over the selected path.",
+        hint: "The site's local networks, such as 10.1.0.0/24. Agents at other sites route traffic to them over the selected path.",
       },
-      { name: "tags", label: "Tags", value: tags_text, disabled, hint: too_old || "Comma-separated, for example: europe, hub. A policy can apply to all sites with a given tag." },
+      { name: "tags", label: "Tags", value: tags_text, hint: "Comma-separated, for example: europe, hub. A policy can apply to all sites with a given tag." },
       degrees("latitude", "Latitude"),
       degrees("longitude", "Longitude"),
     ],
     run: async (/** @type {Record<string, any>} */ { name, endpoints, networks, tags, latitude, longitude }) => {
-      const details = { tags: tags.split(",").map((/** @type {string} */ tag) => tag.trim()).filter(Boolean), latitude, longitude };
-      // Older nodes refuse fields that they don't know.
-      const body = { name, endpoints, ...(!too_old && details), ...(!no_networks && { networks, tags }) };
+      const body = { name, endpoints, networks, tags, latitude, longitude };
       if (site) return change(site, body);
       const { id } = await write("POST", "sites", body);
       mark_changed("sites", id);

@@ -3,7 +3,6 @@
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { Choice } from "./choice.js";
-import { needs_version_3 } from "./forms.js";
 import { memoized } from "./lists.js";
 import { end_maintenance, plan_maintenance, recurrence_text } from "./maintenance.js";
 import { grouped, is_in_maintenance, is_measured, link, maintenance_of, rank, site_condition, tag_badges } from "./network.js";
@@ -103,7 +102,6 @@ const tag_select = memoized((/** @type {Site[]} */ all, /** @type {?string} */ w
 /** @param {Site[]} chosen */
 function action_bar(chosen) {
   const hidden = chosen.length - choice.shown_count();
-  const why_not = needs_version_3();
   return h(
     "div",
     { class: "card row chosen", key: "chosen", role: "group", "aria-label": "Selected sites" },
@@ -113,10 +111,10 @@ function action_bar(chosen) {
       h("b", {}, `${count(chosen.length, "site")} selected`),
       hidden > 0 && [" ", state("warning", `${hidden.toLocaleString("en")} of them hidden by the filter`)],
     ),
-    button("Tags", () => change_tags(chosen), { why_not }),
-    button("Maintenance", () => plan_maintenance(chosen), { why_not }),
-    button("End maintenance", () => end_maintenance(chosen), { why_not }),
-    button("Invite", () => invite(chosen, site => has_joined(agent_of(site))), { role: "admin", why_not }),
+    button("Tags", () => change_tags(chosen)),
+    button("Maintenance", () => plan_maintenance(chosen)),
+    button("End maintenance", () => end_maintenance(chosen)),
+    button("Invite", () => invite(chosen, site => has_joined(agent_of(site))), { role: "admin" }),
     button("Clear", () => choice.clear(), { role: "", kind: "plain" }),
   );
 }

@@ -1,7 +1,6 @@
 // Sites and their endpoints.
 import { h } from "./view.js";
 import { app } from "./state.js";
-import { needs_version_3 } from "./forms.js";
 import { age_note } from "./list_parts.js";
 import { all_sites } from "./network.js";
 import { site_needs, site_view } from "./site.js";
@@ -14,7 +13,7 @@ import { button, count, empty, pending, title } from "./ui.js";
 
 export const sites = {
   title: () => app.data.site?.value?.name ?? "Sites",
-  needs: () => (app.id ? site_needs() : needs_version_3() ? [all_sites] : [all_sites, all_agents, ...invitation_needs()]),
+  needs: () => (app.id ? site_needs() : [all_sites, all_agents, ...invitation_needs()]),
   view() {
     if (app.id) return site_view();
     const all = app.data.sites?.value;

@@ -3,7 +3,7 @@ import { h } from "./view.js";
 import { update } from "./state.js";
 import { explain, request, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { ask_live, needs_version_2, needs_version_3 } from "./forms.js";
+import { ask_live } from "./forms.js";
 import { file_command } from "./installation.js";
 import { reload } from "./lists.js";
 import { named } from "./network.js";
@@ -97,18 +97,15 @@ const refusal = problem => [
 ];
 
 /** Each is a parameter of the import. @type {(table: Table) => object[]} */
-const import_options = table =>
-  needs_version_3()
-    ? []
-    : [
-        { name: "sheet", label: "Worksheet", placeholder: "first sheet", class: "half" },
-        ...(table === "sites"
-          ? [
-              { name: "default_port", label: "Default port", inputmode: "numeric", class: "half" },
-              { name: "add", label: "Keep existing uplinks and add those in the file", type: "checkbox" },
-            ]
-          : []),
-      ];
+const import_options = table => [
+  { name: "sheet", label: "Worksheet", placeholder: "first sheet", class: "half" },
+  ...(table === "sites"
+    ? [
+        { name: "default_port", label: "Default port", inputmode: "numeric", class: "half" },
+        { name: "add", label: "Keep existing uplinks and add those in the file", type: "checkbox" },
+      ]
+    : []),
+];
 
 /** @param {Table} table */
 function import_file(table) {
@@ -172,13 +169,12 @@ function import_file(table) {
     begin_anew();
     check(target.files?.[0]);
   }
-  const label = needs_version_3() ? "CSV or JSON file" : "Excel workbook (.xlsx), CSV or JSON file";
   ask({
     title: `Import ${table}`,
     label: "Import",
     text: `Rows are matched by name. Other ${table} are not affected. If any row fails, nothing is imported.`,
     fields: [
-      { name: "file", label, type: "file", hint: `Columns: ${COLUMNS[table]}`, onchange, onclick: forget },
+      { name: "file", label: "Excel workbook (.xlsx), CSV or JSON file", type: "file", hint: `Columns: ${COLUMNS[table]}`, onchange, onclick: forget },
       ...import_options(table).map(option => ({ ...option, oninput })),
       { name: "columns", view: () => h("div", { key: "columns" }, column_choices(table, columns, choose)) },
       { name: "preview", view: () => h("div", { class: "stack", key: "preview", role: "status" }, chosen.shown) },
@@ -210,6 +206,6 @@ const export_file = table =>
   });
 
 /** @param {Table} table */
-export const import_button = table => button("Import", () => import_file(table), { why_not: needs_version_2() });
+export const import_button = table => button("Import", () => import_file(table));
 /** @param {Table} table */
-export const export_button = table => button("Export", () => export_file(table), { role: "", why_not: needs_version_2() });
+export const export_button = table => button("Export", () => export_file(table), { role: "" });
