@@ -130,7 +130,7 @@ unit: ## run the unit tests in FOLDER=core/raft; FILTER='Quorum*' selects a subs
 
 E2E_NAME = $(patsubst test_%,%,$(basename $(notdir $(TEST))))
 E2E_FILE = $(wildcard tests/e2e/*/test_$(E2E_NAME).py)
-E2E_ON_MACHINES = $(filter procedures three_machines clouds earlier_manual enrolment reconfigure acme,$(E2E_NAME))
+E2E_ON_MACHINES = $(filter procedures three_machines clouds enrolment reconfigure acme,$(E2E_NAME))
 e2e: $(if $(E2E_ON_MACHINES)$(filter package,$(E2E_NAME)),test-package) ## run one end-to-end test, TEST=failover; FILTER=leader selects cases by substring
 	@[ -n "$(E2E_FILE)" ] || { echo "Specify a test from tests/e2e/*/test_*.py, as in make e2e TEST=failover. For other tests, use make test-full ONLY=NAME." >&2; exit 2; }
 	@deploy/deps.sh build dev unit test

@@ -48,7 +48,7 @@ FEATURES = """local dev failover login_survives state_api batch idempotency watc
     company_login applications pages pages_failures pages_loading live_settings canary replicas sdwan site_agent site_files haproxy
     monitoring service compose redis redis_programs etcd etcdctl archive patronusctl doctor example
     fixtures hostile tls redis_scripts restore snapshot state_transfer postgres""".split()
-ON_MACHINES = ("procedures", "three_machines", "clouds", "earlier_manual", "enrolment", "reconfigure", "acme")
+ON_MACHINES = ("procedures", "three_machines", "clouds", "enrolment", "reconfigure", "acme")
 # Unit tests with real threads, processes, files or clocks. All others run in simulated time.
 IN_REAL_TIME = re.compile(r"io/(base|programs|protocols|storage|node/scripts|services/backups/offsite)/")
 # These gather statistics from hundreds of worlds, which would take an hour with the sanitizers. Only a few worlds run with them.
@@ -245,7 +245,7 @@ def add_conda_tests(conda: Group) -> None:
                  "etcd_traefik", "gitea", "helm", "helm_chart", "minio", "providers", "recovery", "redis_consumers", "redis_move",
                  "redis_programs", "traefik"):
         conda.e2e(f"e2e/full_{name}", f"full_{name}")
-    conda.e2e("e2e/full_kubernetes", "full_kubernetes", make=["build-releases"])
+    conda.e2e("e2e/full_kubernetes", "full_kubernetes")
     conda.e2e("e2e/full_helm_jobs", "full_helm_jobs", make=["build-releases"])
 
 

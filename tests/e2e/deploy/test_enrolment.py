@@ -32,8 +32,8 @@ class Enrolment(Case):
                 shutil.copy(package(), self.machines[name].directory / "root")
                 self.sh(name, f"apt-get install -y ./patronus_*.deb; echo {SHARED} {HOST} >> /etc/hosts")
             try:
-                for step in (self.obstacles_change_nothing, self.beside_a_node, self.separate, self.refused_configuration,
-                             self.shared_certificate, self.holder_without_a_node, self.removal, self.purge):
+                for step in (self.obstacles_change_nothing, self.beside_a_node, self.without_an_agent, self.separate,
+                             self.refused_configuration, self.shared_certificate, self.holder_without_a_node, self.removal, self.purge):
                     step()
                     print(f"  {step.__name__}: done [{self.elapsed():.1f} s]", flush=True)
             except AssertionError:
@@ -81,7 +81,9 @@ class Enrolment(Case):
         self.sh(NODE, "[ ! -e /etc/patronus/patronusd.conf -a ! -e patronus-authority -a ! -e /etc/haproxy/patronus ]")
 
     def beside_a_node(self) -> None:
-        self.sh(NODE, "patronusctl setup --yes --start; patronusctl init-admin --email me@example.org")
+        proxy = self.machines[FRONT].address
+        self.sh(NODE, f"patronusctl setup --yes --start --proxy {proxy}; patronusctl init-admin --email me@example.org")
+        self.sh(NODE, f"grep ^PATRONUS_TRUSTED_PROXIES=.*{proxy} /etc/patronus/patronusd.conf")
         self.refused(NODE, f"patronusctl setup --yes --balancer --host {HOST}", f"run patronusctl balancer setup --host {HOST}")
         self.sh(NODE, f"patronusctl balancer setup --host {HOST} --virtual-address {SHARED}")
         self.sh(NODE, f"curl -sf --cacert {CA} https://{SHARED}/health/ready")
@@ -91,8 +93,22 @@ class Enrolment(Case):
         self.sh(NODE, "systemctl restart patronusd")
         self.manual.wait(NODE, "patronusctl -o json balancer list | grep -E '\"redis_port\": ?6379'")
 
-    def separate(self) -> None:
+    def without_an_agent(self) -> None:
+        """A machine without systemd has no /run/systemd/system."""
         self.sh(FRONT, PROGRAMS)
+        self.manual.type(NODE, "patronusctl node invite --kind balancer")
+        self.manual.type(FRONT, "unshare --mount sh -c 'mount -t tmpfs none /run/systemd && exec \"$@\"' sh "
+                                f"patronusctl balancer setup --host {HOST} --name {FRONT} --join '…'")
+        self.sh(FRONT, "[ ! -e /etc/haproxy/patronus ]; systemctl restart haproxy")
+        self.manual.wait(FRONT, f"curl -sf --cacert {CA} https://{FRONT}/health/ready")
+        self.assertEqual(self.sh(FRONT, "ss -Hltn sport = 80"), "")
+        self.assertNotEqual(self.sh(FRONT, "ss -Hltn sport = 6379"), "")
+        before = self.sh(FRONT, "cat /etc/haproxy/certs/dashboard.pem")
+        for command, is_renewed in (("systemctl start patronus-balancer", False), ("patronusctl balancer renew --now", True)):
+            self.sh(FRONT, command)
+            self.assertEqual(self.sh(FRONT, "cat /etc/haproxy/certs/dashboard.pem") != before, is_renewed)
+
+    def separate(self) -> None:
         self.enrol_front()
         secret = self.sh(NODE, "cat /etc/patronus/tls/cluster-secret").strip()
         self.assertEqual(self.sh(FRONT, f"grep -rlF {secret} /etc/haproxy /etc/patronus || true"), "")

@@ -77,7 +77,6 @@ class PortsForClients(Case):
         with RedisCluster(self.ports).start() as cluster:
             token = cluster.token(["redis"])
             direct = cluster.node_ports[0]
-            wait_for("HAProxy to send addresses", lambda: len(set(address_seen(cluster.redis_port, token))) == 1)
             # HAProxy takes the nodes in turn, and speaks TLS to the last one.
             for _ in range(6):
                 self.assertEqual(*address_seen(cluster.redis_port, token, source=CLIENT))

@@ -56,10 +56,9 @@ Wanted lasting_configuration(Wanted cluster) {
   return cluster;
 }
 
-// A node may miss the reports of some load balancers, so all that judge probes must agree.
+// A node may miss the reports of some load balancers, so all must agree.
 bool must_yield(const std::vector<Wanted>& answers) {
-  return std::ranges::any_of(answers, &Wanted::yields) &&
-         std::ranges::all_of(answers, [](const Wanted& one) { return one.yields || !one.probe_targets; });
+  return !answers.empty() && std::ranges::all_of(answers, &Wanted::yields);
 }
 
 class Agent {

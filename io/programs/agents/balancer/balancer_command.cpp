@@ -68,11 +68,9 @@ int set_up_balancer(const Connection& connection, const BalancerGiven& given) {
   const auto token = or_stop(auth::parse_join_token(given.token), "the value of --join ", kUsage);
   if (!is_there(kHaproxyDirectory))
     throw Stop{kError, "HAProxy is not installed; run apt-get install haproxy"};
-  const std::optional<std::string> obstacle =
-      has_systemd() ? too_old(token, connection.request_timeout()) : "this machine doesn't run systemd";
-  if (obstacle) {
-    if (!front.virtual_address.empty()) throw Stop{kConflict, "can't use a virtual IP address: " + *obstacle};
-    if (front.host.empty()) throw Stop{kUsage, "--host is required because " + *obstacle};
+  if (!has_systemd()) {
+    if (!front.virtual_address.empty()) throw Stop{kConflict, "a virtual IP address requires systemd"};
+    if (front.host.empty()) throw Stop{kUsage, "--host is required on machines without systemd"};
     return set_up_unenrolled(connection, token, front.host, front.names);
   }
   check_programs(!front.virtual_address.empty());

@@ -76,10 +76,7 @@ void Reporters::serve(const std::string& address, Line& line) {
   std::unique_lock lock(mutex_);
   while (!line.has_ended) {
     const auto next = std::chrono::steady_clock::now() + limits::kBalancerReportInterval;
-    contract::BalancerReport report = report_;
-    // A node of release 0.3.0 refuses fields that it doesn't know.
-    if (!line.latest || !(*line.latest)->probe_targets) report.probes.reset();
-    const Question question = signed_by(self_, to(contract::kReportBalancer).with(report));
+    const Question question = signed_by(self_, to(contract::kReportBalancer).with(report_));
     lock.unlock();
     Answer<contract::BalancerConfiguration> answer(line.client.ask("https://" + address, question));
     lock.lock();

@@ -29,7 +29,7 @@ Site site_of(const Enrolment& self) {
   return {.self = self,
           .defaults = text_of(kHaproxyDefaults),
           .present = text_of(kNodesFile),
-          .interfaces = interfaces_here(),
+          .interfaces = self.name.empty() ? std::vector<Interface>() : interfaces_here(),
           .is_free = dev::is_free,
           .packaged_rules = hash64(read_small_file(shared_file(kPackagedConfiguration)).content +
                                    read_small_file(shared_file(kPackagedScript)).content)};
@@ -121,6 +121,13 @@ contract::SharedCertificate fetch_shared_certificate(const Enrolment& self, cons
       nodes, signed_by(self, to(contract::kFetchSharedCertificate)), "the shared certificate");
 }
 
+void require_revocations(const std::string& revocations) {
+  if (!revocations.empty()) return;
+  throw Stop{kError,
+             "HAProxy requires a certificate revocation list, but the nodes have none; create one with "
+             "patronusctl tls crl --dir DIR and set PATRONUS_TLS_CRL to its path"};
+}
+
 void write_haproxy_files(const Enrolment& self, const Wanted& cluster, const Fetched& fetched,
                          Followed& result) {
   or_stop(check_texts(cluster));
@@ -144,8 +151,9 @@ void write_haproxy_files(const Enrolment& self, const Wanted& cluster, const Fet
       shared.empty() ? all.end() : all.begin() + place,
       {{kSharedPem, shared, kPrivate, "shared certificate"},
        {kCertificateList, shared.empty() ? "" : certificate_list(), kPublic, "list of both certificates"}});
-  const Rows written = write_checked(all);
-  remember(cluster);
+  // Without an enrolment this runs in patronus-balancer.service, whose sandbox is not made for HAProxy.
+  const Rows written = self.name.empty() ? write_changed(all) : write_checked(all);
+  if (!self.name.empty()) remember(cluster);
   result.written.insert(result.written.end(), written.begin(), written.end());
   result.problems.insert(result.problems.end(), plan.problems.begin(), plan.problems.end());
   result.redis_port = plan.redis_port;

@@ -1,4 +1,4 @@
-// Makes the files and services of an enrolled load balancer follow the cluster. The functions throw Stop.
+// Makes the files and services of a load balancer follow the cluster. The functions throw Stop.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +33,9 @@ struct Fetched {
 [[nodiscard]] contract::OwnCertificate fetch_own_certificate(const Enrolment& self, const Nodes& nodes);
 [[nodiscard]] contract::SharedCertificate fetch_shared_certificate(const Enrolment& self, const Nodes& nodes);
 
-// Writes HAProxy's files. The caller reloads or restarts it.
+// HAProxy can't start without such a list.
+void require_revocations(const std::string& revocations);
+// Writes HAProxy's files. The caller reloads or restarts it. Without an enrolment, `self` has only the key.
 void write_haproxy_files(const Enrolment& self, const Wanted& cluster, const Fetched& fetched,
                          Followed& result);
 // Writes keepalived's file, and starts, reloads or stops it.

@@ -161,8 +161,9 @@ bool needs_own_certificate(const std::optional<tls::ServedInfo>& own, const std:
 }
 
 HaproxyPlan plan_haproxy(const Wanted& cluster, const Site& site) {
+  const bool is_enrolled = !site.self.name.empty();
   NodeAddresses nodes;
-  PortsAround around{.has_http = true, .needs_http = !cluster.acme_thumbprint.empty()};
+  PortsAround around{.has_http = is_enrolled, .needs_http = !cluster.acme_thumbprint.empty()};
   for (const contract::Machine& node : cluster.nodes) {
     nodes.push_back({node.id, node.address, is_node_id(node.zone) ? node.zone : ""});
     const std::string host = parse_address(node.address).value_or(Address{}).host;
@@ -173,6 +174,7 @@ HaproxyPlan plan_haproxy(const Wanted& cluster, const Site& site) {
       .nodes = cluster.nodes, .redis_port = cluster.redis_port, .etcd_port = cluster.etcd_port};
   BalancerPorts ports = balancer_ports(wanted, site.defaults, site.present, site.is_free, around);
   std::string text = haproxy_nodes(nodes) + ports.text;
+  if (!is_enrolled) return {std::move(text), ports.redis_port, std::move(ports.warnings)};
   text += "    mworker-max-reloads " + std::to_string(kOldWorkersMax) + "\n";
   text += variable_line("ENROLLED_AS", site.self.name);
   text += variable_line("CERTIFICATE_LIST", site.has_shared_certificate ? kCertificateList : "");

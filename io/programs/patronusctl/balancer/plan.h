@@ -33,7 +33,7 @@ Result<> check_texts(const Wanted& cluster);
                                          const std::vector<std::string>& names, int64_t now_s);
 
 struct Site {
-  Enrolment self = {};
+  Enrolment self = {};        // without a name if the load balancer is not enrolled
   std::string defaults = {};  // the content of /etc/default/haproxy
   std::string present = {};   // and of patronus.cfg
   bool has_shared_certificate = false;

@@ -22,7 +22,6 @@
 #include "io/programs/patronusctl/balancer/follow.h"
 #include "io/programs/patronusctl/balancer/haproxy.h"
 #include "io/programs/patronusctl/balancer/places.h"
-#include "io/programs/patronusctl/balancer/unenrolled.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/installed.h"
 #include "io/programs/patronusctl/base/network.h"
@@ -248,15 +247,6 @@ Result<> check_ports() {
     return in_use(stats, ", or set FRONT_STATS in /etc/default/haproxy");
   if (const Address state{"127.0.0.1", kStatePort}; !dev::is_free(state)) return in_use(state, "");
   return {};
-}
-
-// An empty request, which uses up nothing.
-std::optional<std::string> too_old(const auth::JoinToken& token, Duration timeout) {
-  Question question = to(contract::kEnrolBalancer);
-  question.body = "{}";
-  const HttpReply reply = ask_with_token(token, question, timeout);
-  if (reply.status != 404 && problem_of(reply).code != "upgrade_pending") return std::nullopt;
-  return "load balancers cannot be enrolled until all nodes are upgraded (cluster version 3)";
 }
 
 std::string address_for(const Front& front, const std::vector<std::string>& endpoints) {

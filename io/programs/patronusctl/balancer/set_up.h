@@ -1,7 +1,6 @@
 // Enrols this machine as a load balancer, and starts its services. The functions throw Stop.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,8 +36,6 @@ void check_address_is_free(const Front& front, const std::string& root);
 void check_programs(bool with_keepalived);
 // Fails if a port that HAProxy needs is in use.
 Result<> check_ports();
-// Why the cluster takes no enrolment, if it is too old for that.
-[[nodiscard]] std::optional<std::string> too_old(const auth::JoinToken& token, Duration timeout);
 // The address of this machine in the network of the virtual address, or else the one from which it reaches
 // the endpoints; empty if there is none.
 [[nodiscard]] std::string address_for(const Front& front, const std::vector<std::string>& endpoints);

@@ -2,8 +2,6 @@
 
 #include "io/base/time_text.h"
 #include "io/contract/cluster/joins.h"
-#include "io/programs/dev/loopback.h"
-#include "io/programs/patronusctl/balancer/balancer_ports.h"
 #include "io/programs/patronusctl/balancer/enrolment.h"
 #include "io/programs/patronusctl/balancer/follow.h"
 #include "io/programs/patronusctl/balancer/haproxy.h"
@@ -23,31 +21,22 @@
 namespace patronus::ctl::balancer {
 namespace {
 
-BalancerPorts ports_of(const contract::JoinAnswer& answer) {
-  BalancerPorts ports = balancer_ports(answer, text_of(kHaproxyDefaults), text_of(kNodesFile), dev::is_free);
-  for (const std::string& warning : ports.warnings) print_warning(warning);
-  return ports;
-}
-
-// What the cluster sent. The certificate comes last, so that an interrupted renewal is repeated.
-std::vector<Content> contents_of(const contract::JoinAnswer& answer, const BalancerPorts& ports,
-                                 const std::string& key, bool with_certificate) {
-  NodeAddresses nodes;
-  for (const contract::Machine& node : answer.nodes)
-    nodes.push_back({node.id, node.address, is_node_id(node.zone) ? node.zone : ""});
-  const std::string revocations =
-      newest_revocations(read_small_file(kRevocationsFile).content, answer.revocations, answer.authorities);
-  std::vector<Content> all{
-      {kAuthoritiesFile, answer.authorities, kPublic, "CA for node certificates"},
-      {kRevocationsFile, revocations, kPublic, "certificate revocation list"},
-      {kNodesFile, haproxy_nodes(nodes) + ports.text, kPublic,
-       std::to_string(nodes.size()) + " nodes" +
-           (ports.redis_port == 0 ? "" : ", Redis clients on port " + std::to_string(ports.redis_port))}};
-  if (with_certificate) {
-    all.push_back({kOwnPem, answer.certificate + key, kPrivate,
-                   "client-facing certificate, valid until " + shown(answer.not_after)});
-  }
-  return all;
+// `with_certificate`: the new certificate, which is for `key`, replaces the present one.
+Followed follow_response(const contract::JoinAnswer& response, const std::string& key,
+                         bool with_certificate) {
+  const Wanted cluster{.authorities = response.authorities,
+                       .revocations = response.revocations,
+                       .nodes = response.nodes,
+                       .redis_port = response.redis_port,
+                       .etcd_port = response.etcd_port};
+  Fetched fetched;
+  if (with_certificate)
+    fetched.own =
+        contract::OwnCertificate{.certificate = response.certificate, .not_after = response.not_after};
+  Followed result;
+  write_haproxy_files({.key = key}, cluster, fetched, result);
+  for (const std::string& problem : result.problems) print_warning(problem);
+  return result;
 }
 
 // Asks the nodes that HAProxy knows.
@@ -56,8 +45,7 @@ HttpReply ask_known_nodes(const contract::JoinRequest& body, Duration timeout) {
   return nodes.ask(to(contract::kJoinCluster).with(body));
 }
 
-// patronusctl app add gives applications this address. Nodes of release 0.2.0 name no port, so they get no
-// such request.
+// patronusctl app add gives applications this address.
 int report_redis_port(const Connection& connection, const contract::JoinAnswer& answer, uint16_t port,
                       contract::JoinRequest renewal) {
   if (answer.served_redis_port.value_or(0) == port) return kOk;
@@ -67,13 +55,6 @@ int report_redis_port(const Connection& connection, const contract::JoinAnswer& 
 }
 
 }  // namespace
-
-void require_revocations(const std::string& revocations) {
-  if (!revocations.empty()) return;
-  throw Stop{kError,
-             "HAProxy requires a certificate revocation list, but the nodes have none; create one with "
-             "patronusctl tls crl --dir DIR and set PATRONUS_TLS_CRL to its path"};
-}
 
 int set_up_unenrolled(const Connection& connection, const auth::JoinToken& token, const std::string& host,
                       const std::vector<std::string>& names) {
@@ -85,13 +66,12 @@ int set_up_unenrolled(const Connection& connection, const auth::JoinToken& token
     const File lock = lock_files();
     leave_cluster();
   }
-  const BalancerPorts ports = ports_of(answer);
   or_stop(make_directory(kCertificatesDirectory));
-  Rows written = write_changed(contents_of(answer, ports, own.key, true));
-  for (const auto& row : configure_service(false, false)) written.push_back(row);
-  report(written, connection.format);
+  Followed result = follow_response(answer, own.key, true);
+  for (const auto& row : configure_service(false, false)) result.written.push_back(row);
+  report(result.written, connection.format);
   if (connection.format == Format::kTable) print_line("\nNext:\n  systemctl restart haproxy");
-  return report_redis_port(connection, answer, ports.redis_port,
+  return report_redis_port(connection, answer, result.redis_port,
                            {.certificate = answer.certificate, .certificate_request = own.request});
 }
 
@@ -108,16 +88,15 @@ int renew_unenrolled(const Connection& connection, bool always) {
   if (reply.status == 401) throw Stop{kNotAllowed, shown(problem_of(reply).detail)};
   if (reply.status != 200) return explain(reply);
   const bool is_due = always || needs_own_certificate(tls::served_info(pem), {}, ctl::now());
-  const BalancerPorts ports = ports_of(*reply);
-  const Rows written = write_changed(contents_of(*reply, ports, own.key, is_due));
-  if (written.empty() && !is_there(kHaproxyReloadDue)) {
+  const Followed result = follow_response(*reply, own.key, is_due);
+  if (result.written.empty() && !is_there(kHaproxyReloadDue)) {
     report({{kOwnPem, "valid until " + rfc3339_seconds(tls::not_after(present)) + "; no changes"}},
            connection.format);
   } else {
-    report(written, connection.format);
+    report(result.written, connection.format);
     reload_haproxy();
   }
-  return report_redis_port(connection, *reply, ports.redis_port, body);
+  return report_redis_port(connection, *reply, result.redis_port, body);
 }
 
 }  // namespace patronus::ctl::balancer

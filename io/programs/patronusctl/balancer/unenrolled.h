@@ -1,4 +1,4 @@
-// A load balancer without an agent: for a cluster before version 3, and for a machine without systemd. The
+// A load balancer without an agent, for a machine without systemd. Its certificate is its credential. The
 // functions print what they did, and return an exit code or throw Stop.
 #pragma once
 
@@ -14,8 +14,5 @@ namespace patronus::ctl::balancer {
                                     const std::string& host, const std::vector<std::string>& names);
 // `always`: also if the certificate lasts for long.
 [[nodiscard]] int renew_unenrolled(const Connection& connection, bool always);
-
-// HAProxy can't start without such a list.
-void require_revocations(const std::string& revocations);
 
 }  // namespace patronus::ctl::balancer

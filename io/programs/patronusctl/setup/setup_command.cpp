@@ -192,7 +192,7 @@ void check(const SetupGiven& given) {
 }
 
 // Before anything is written, and before the invitation is used.
-void check_services(const SetupGiven& given, Duration timeout) {
+void check_services(const SetupGiven& given) {
   if (given.has_balancer) balancer::check_front(given.front);
   if (given.starts) check_node_can_start(given.place, given.spot);
   if (!given.has_balancer) return;
@@ -203,10 +203,6 @@ void check_services(const SetupGiven& given, Duration timeout) {
   balancer::check_address_is_free(
       given.front, given.token.empty() ? balancer::root_in(below(given.authority, kCertificateFile))
                                        : token_of(given).pin);
-  if (given.token.empty()) return;
-  if (const std::optional<std::string> why = balancer::too_old(token_of(given), timeout))
-    throw Stop{kConflict,
-               *why + "; use --start instead of --balancer, and afterwards run patronusctl balancer setup"};
 }
 
 tls::Request first_request(const SetupGiven& given) {
@@ -346,7 +342,7 @@ int set_up(const Connection& connection, const SetupGiven& typed) {
   ask_for_rest(given, connection.format == Format::kTable && !connection.yes && isatty(STDIN_FILENO) == 1);
   given.front.names = given.names;
   check(given);
-  check_services(given, connection.request_timeout());
+  check_services(given);
   if (!given.restore.from.empty()) {
     set_up_restored(connection, given);
     return given.program.empty() ? kOk : become_node(given);
