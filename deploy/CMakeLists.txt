@@ -21,6 +21,7 @@ install(FILES haproxy/haproxy.cfg haproxy/login.lua haproxy/postgres.cfg DESTINA
 install(PROGRAMS haproxy/check.sh DESTINATION ${SHARED}/haproxy)
 install(FILES prometheus/alerts.yml prometheus/recording.yml DESTINATION ${SHARED}/prometheus)
 install(DIRECTORY grafana DESTINATION ${SHARED})
+install(DIRECTORY helm/patronus DESTINATION ${SHARED}/helm PATTERN README.md EXCLUDE)
 
 # The manual's pages keep their places, since they link to one another. The package and the tarball add the site (site/README.md).
 install(FILES README.md TYPE DOC)

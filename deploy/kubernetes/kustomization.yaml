@@ -7,7 +7,7 @@ namespace: patronus # certificates name it too
 images:
   - name: patronus
     newName: registry.example.org/patronus/dashboard # where you have pushed what `make image` built
-    newTag: 0.4.0
+    newTag: 0.5.0
 
 replicas: # 3 at first, then 5 or 7, on as many machines. Before it goes down, remove the nodes from the cluster: see "Scale" there
   - name: dashboard
@@ -28,7 +28,7 @@ resources:
 
 # From the files that `patronusctl tls provision` makes. The authority's own key is not among them.
 secretGenerator:
-  # Its name has a hash of the content, so after a change update.sh replaces the pods.
+  # Its name has a hash of the content, so a change makes the pods outdated.
   - name: dashboard-keys
     options:
       immutable: true

@@ -11,7 +11,7 @@ spec:
   replicas: 3
   # A pod is ready only in a cluster, and a new cluster needs all its pods: one after the other would wait for ever.
   podManagementPolicy: Parallel
-  # The chart's Job or update.sh replaces the pods. RollingUpdate ignores the disruption budget: during a machine's drain it stops a second pod.
+  # `patronusctl kubernetes update` replaces the pods. RollingUpdate ignores the disruption budget: during a machine's drain it stops a second pod.
   updateStrategy:
     type: OnDelete
   # Load balancers send clients to the new pod before the next one stops.

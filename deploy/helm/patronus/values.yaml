@@ -39,7 +39,7 @@ certificateNames: []
 
 jobs:
   enabled: true
-  replacePods: auto
+  replacePods: always
   timeoutSeconds: 240
   renewalSchedule: "17 3 * * 2"
 

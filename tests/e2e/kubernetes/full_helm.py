@@ -1,4 +1,4 @@
-"""The Helm chart on the real control plane, with the scripts in place of its Jobs (full_helm_jobs.py). For make test-full.
+"""The Helm chart on the real control plane, with an operator's commands in place of its Jobs (full_helm_jobs.py). For make test-full.
 
 The pods are real processes, as in full_kubernetes.py. Not tried: what that file leaves out, and Prometheus' operator."""
 
@@ -6,13 +6,12 @@ from __future__ import annotations
 
 import base64
 import json
-import re
 import shutil
 
 from case import main
 from certificates import run_ctl
 from helm import of_release
-from helm_case import MACHINES, NO_JOBS, PODS, QUICK, HelmCase
+from helm_case import CONFLICT, ERROR, MACHINES, NO_JOBS, PODS, QUICK, UPDATE, USAGE, HelmCase
 from kubelets import NETWORK, OBJECTS
 from manifests import LATER_TAG
 from offsite import S3, installed, node_js
@@ -22,7 +21,7 @@ class Helm4(HelmCase):
     def test_install_upgrade_roll_back_and_install_again(self) -> None:
         self.add_machines(*MACHINES[:3])
         with self.explained():
-            self.assertIn("keys.sh -n patronus dashboard", self.helm.refusal("install", *of_release("dashboard", NO_JOBS)))
+            self.assertIn("kubernetes keys dashboard -n patronus", self.helm.refusal("install", *of_release("dashboard", NO_JOBS)))
             self.make_keys("dashboard", self.keys)
             secrets = self.secrets()
             self.install("dashboard")
@@ -31,7 +30,7 @@ class Helm4(HelmCase):
                 before = self.uids()
                 notes = self.upgrade(f"image.tag={LATER_TAG}", "settings.PATRONUS_LEADER_PRIORITY=1")
                 self.assertEqual(self.uids(), before)
-                self.assertCountEqual(self.follow(notes, "update.sh")[0].replaced(), PODS)
+                self.assertCountEqual(self.follow(notes, UPDATE)[0].replaced(), PODS)
                 self.assertEqual(self.image_tags(), dict.fromkeys(PODS, LATER_TAG))
                 self.assertEqual(self.exec("dashboard-1", "printenv", "PATRONUS_LEADER_PRIORITY"), "1\n")
                 self._break_and_roll_back()
@@ -60,7 +59,7 @@ class Helm4(HelmCase):
         values = (f"image.tag={LATER_TAG}", "settings.PATRONUS_LEADER_PRIORITY=1", "storage.size=20Gi")
         self.assertIn("Keep storage.size=10Gi", self.refused_upgrade(*values))
         self.plane.kubectl("delete", "statefulset", "dashboard", "--cascade=orphan")
-        self.assertEqual(self.follow(self.upgrade(*values), "update.sh")[0].replaced(), [])
+        self.assertEqual(self.follow(self.upgrade(*values), UPDATE)[0].replaced(), [])
 
     def test_it_grows_and_shrinks_only_after_the_nodes_are_removed(self) -> None:
         self.add_machines(*MACHINES)
@@ -78,7 +77,7 @@ class Helm4(HelmCase):
                 self.assertEqual(len(self.follow(refusal, "node remove")), 2)
                 self.plane.kubectl("wait", "--for=jsonpath={.status.readyReplicas}=3", "statefulset/dashboard", "--timeout=2m")
                 notes = self.upgrade()
-                self.follow(notes, "update.sh")
+                self.follow(notes, UPDATE)
                 self.assertCountEqual([node["id"] for node in self.status()["nodes"]], PODS)
                 self.wait_for_tolerance(1)
             self.helm.run("uninstall", "dashboard")
@@ -98,7 +97,7 @@ class Helm4(HelmCase):
                 self.make_keys("dashboard", self.directory)  # It has authority/, as the manifests' folder has.
                 options = ["--take-ownership", *(["--server-side=false"] if self.major > 3 else [])]
                 notes = self.helm.run("install", *of_release("dashboard", QUICK, "likeManifests=true", "redis.enabled=true"), *options)
-                self.assertCountEqual(self.follow(notes, "update.sh")[0].replaced(), PODS)
+                self.assertCountEqual(self.follow(notes, UPDATE)[0].replaced(), PODS)
                 self.assertIn('"secretName": "dashboard-keys"', json.dumps(self.pod("dashboard-0")))
                 self.upgrade("likeManifests=true")
                 self.assertNotIn("REDIS", self.plane.kubectl("get", "statefulset/dashboard", "-o", "jsonpath={.spec}"))
@@ -113,14 +112,16 @@ class Neighbours(HelmCase):
     def test_two_releases_in_one_namespace_and_their_keys(self) -> None:
         self.add_machines(*MACHINES[:4])
         with self.explained():
-            self.assertIn("create the namespace if needed", self.make_keys("dashboard", self.keys, "-n", "missing", exit_code=1))
+            self.assertIn("kubectl create namespace missing", self.make_keys("dashboard", self.keys, "-n", "missing", exit_code=ERROR))
+            self.make_keys("dashboard", self.keys, "--context", "missing", exit_code=ERROR)
+            self.assertFalse(self.keys.exists())
             self.make_keys("dashboard", self.keys)
-            self.assertIn("keys for another release", self.make_keys("other", self.keys, exit_code=1))
+            self.make_keys("other", self.keys, exit_code=CONFLICT)
             self.make_keys("other", self.directory / "other keys")
             self.helm.run("install", *of_release("other", QUICK, "redis.enabled=true", "etcd.enabled=true", "readReplicas.enabled=true",
                                                  "resources.requests.cpu=100m", "backup.targets={file:///data/archive}"))
             self.install("dashboard")
-            self.update("--release", "other")
+            self.finish(self.start_update(release="other"))
             self.create_admin()
             self.wait_for("the other release's service to lead to its replica too", lambda: len(self.kubelets.endpoints("other")) == 4)
             self.assertCountEqual([node["id"] for node in self.status()["nodes"]], PODS)
@@ -140,29 +141,38 @@ class Neighbours(HelmCase):
 
     def _refuse_other_keys(self) -> None:
         secrets = self.secrets()
-        self.assertIn("new keys would lock its nodes out", self.make_keys("dashboard", self.directory / "typo", exit_code=1))
-        self.assertIn("does not match Secret dashboard-keys", self.make_keys("dashboard", self.directory / "other keys", exit_code=1))
+        self.make_keys("dashboard", self.directory / "typo", exit_code=CONFLICT)
+        self.assertIn("Secret dashboard-keys", self.make_keys("dashboard", self.directory / "other keys", exit_code=CONFLICT))
         mixed = shutil.copytree(self.directory / "other keys", self.directory / "mixed")
         shutil.copy(self.keys / "authority/cluster-secret", mixed / "authority")
-        self.assertIn("does not match Secret dashboard-authority", self.make_keys("dashboard", mixed, exit_code=1))
-        self.assertIn("could not create the certificates", self.make_keys("dashboard", self.keys, "--name", "two..dots", exit_code=1))
-        self.assertEqual(self.make_keys("dashboard", self.keys).count("is up to date"), 3)
+        self.assertIn("Secret dashboard-authority", self.make_keys("dashboard", mixed, exit_code=CONFLICT))
+        self.make_keys("dashboard", self.keys, "--name", "two..dots", exit_code=USAGE)
+        self.make_keys("dashboard", self.keys)
         self.assertEqual(self.secrets(), secrets)
 
     def _add_a_name(self) -> None:
         others = {name: uid for name, uid in self.uids().items() if name not in PODS}
         with self.load():
-            self.assertIn("update.sh --release dashboard", self.make_keys("dashboard", self.keys, "--name", "Dashboard.example.org"))
+            self.assertIn("kubernetes update dashboard", self.make_keys("dashboard", self.keys, "--name", "Dashboard.example.org"))
             self.assertCountEqual(self.update().replaced(), PODS)
         self.assertIn("dashboard.example.org", self.exec("dashboard-1", "patronusctl", "tls", "show", "/tls/node.crt"))
         self.assertLessEqual(others.items(), self.uids().items())
-        self.assertEqual(self.make_keys("dashboard", self.keys).count("is up to date"), 3)
+        self.assertEqual(self._changed_secrets(), set())
+
+    def _changed_secrets(self) -> set[str]:
+        before = self.secrets()
+        self.make_keys("dashboard", self.keys)
+        return {name for name, _ in self.secrets().items() - before.items()}
 
     def _revoke_and_add_a_secret(self) -> None:
         """Only what is stored: the kubelets here don't update the Secrets of a running pod."""
         revoked = run_ctl("tls", "revoke", "--dir", str(self.keys / "authority"), str(self.keys / "tls/dashboard-6.crt"))
         self.assertEqual(revoked.returncode, 0, revoked.stderr)
-        self.assertEqual(re.findall(r"Stored Secret (\S+)\.", self.make_keys("dashboard", self.keys)), ["dashboard-authority"])
+        self.assertEqual(self._changed_secrets(), {"dashboard-authority"})
+        leaked = (self.keys / "tls/dashboard-0.crt").rename(self.directory / "leaked.crt")
+        self.assertEqual(self._changed_secrets(), {"dashboard-keys"})
+        self.assertNotEqual((self.keys / "tls/dashboard-0.crt").read_text(), leaked.read_text())
+        self.assertIn("dashboard.example.org", run_ctl("tls", "show", str(self.keys / "tls/dashboard-0.crt")).stdout)
         file, added = self.keys / "authority/cluster-secret", run_ctl("secret", "new").stdout
         for lines in (file.read_text() + added, added):
             file.write_text(lines)

@@ -31,7 +31,7 @@ EVERYTHING = [
     "storage.size=1Ti", "storage.className=fast", "image.pullPolicy=Always", "image.pullSecrets={registry}", "nodeSelector.pool=state",
     "tolerations[0].operator=Exists", "podAnnotations.team=platform", "serviceAccountName=archive", "drainSeconds=30",
     "service.annotations.team=platform", "ingress.annotations.team=platform", "resources.limits.memory=8Gi",
-    "podLabels.team=platform", "priorityClassName=high", "certificateNames={a.example.org}", "jobs.replacePods=always"]
+    "podLabels.team=platform", "priorityClassName=high", "certificateNames={a.example.org}", "jobs.replacePods=auto"]
 CHECK_MONITOR = """
 import('@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1/ServiceMonitor')
   .then(({ServiceMonitor}) => new ServiceMonitor(JSON.parse(require('fs').readFileSync(0))).validate());
@@ -141,9 +141,6 @@ class Chart(Case):
             self.assertEqual({name[:13] for name in names("enabled=true")}, {"shop-patronus"})
             self.assertEqual({name[:5] for name in names("fullnameOverride=state")}, {"state"})
             self.assertEqual(names("enabled=false"), set())
-
-    def test_an_image_without_the_jobs_commands_gets_no_jobs(self) -> None:
-        self.assertEqual({one["kind"] for one in self.helm.template("dashboard", "image.tag=0.3.0")} & {"Job", "CronJob", "Role"}, set())
 
     def test_values_reach_the_pods(self) -> None:
         settings = self.directory / "settings.yaml"

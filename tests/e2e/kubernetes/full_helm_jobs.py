@@ -64,7 +64,7 @@ class Helm4(JobsCase):
             self.assertIn("dashboard.example.org", self.exec("dashboard-1", "patronusctl", "tls", "show", "/tls/node.crt"))
             self.assertNotIn("dashboard-setup", self.plane.kubectl("get", "roles,rolebindings,serviceaccounts"))
             secrets = self.secrets()
-            self.follow(notes.replace("DIRECTORY", str(self.keys)), "keys.sh")
+            self.follow(notes.replace("DIRECTORY", str(self.keys)), "kubernetes keys")
             self.assertEqual(self.secrets(), secrets, "a copy of the keys changes nothing")
             self.create_admin()
             with self.load() as writing:
@@ -128,21 +128,18 @@ class EarlierChart(JobsCase):
         self.earlier = programs_of(LATEST)
         super().setUp()
 
-    def test_a_release_of_the_earlier_chart_opts_in(self) -> None:
+    def test_a_release_of_the_previous_chart_is_upgraded(self) -> None:
         self.add_image(version_of(source_of(LATEST)), self.earlier / "patronusd", self.earlier / "patronusctl")
         self.add_machines(*MACHINES[:3])
         with self.explained():
             self.make_keys("dashboard", self.keys)
             chart = str(source_of(LATEST) / "deploy/helm/patronus")
-            self.follow(self.helm.run("install", "dashboard", chart, *of_release("dashboard", *VALUES)[2:]), "update.sh")
+            self.helm.run("install", "dashboard", chart, *of_release("dashboard", *VALUES)[2:], "--wait")
             self.create_admin()
             secrets = self.secrets()
             with self.load() as writing:
-                before = self.uids()
-                self.assertIn("update.sh", self.helm.run("upgrade", "dashboard", str(CHART), "--reuse-values"))
-                self.assertIn("update.sh", self.release("upgrade"))
-                self.assertLessEqual(before.items(), self.uids().items())
-                self.release("upgrade", "jobs.replacePods=always")
+                self.release("upgrade", f"image.tag={version_of(source_of(LATEST))}")  # The Jobs run the previous patronusctl.
+                self.helm.run("upgrade", "dashboard", str(CHART), "--reuse-values", f"--set=image.tag={TAG}")
                 self.assertEqual(self.image_tags(), dict.fromkeys(PODS, TAG))
                 self.assertIn("created outside the chart", self.renew("without"))
             self.assertEqual(self.secrets(), secrets)

@@ -5,20 +5,16 @@ machines. Not tried: images, limits of memory, storage classes, network policies
 
 from __future__ import annotations
 
-import shutil
 import signal
 import threading
 
 from case import main
-from cluster import ADMIN, PASSWORD
 from kubelets import ZONE_LABEL
 from kubernetes_case import KubernetesCase
-from manifests import LATER_TAG, SOURCE, TAG
-from releases import programs_of, source_of
+from manifests import LATER_TAG, TAG
 
 PODS = ["dashboard-0", "dashboard-1", "dashboard-2"]
 MACHINES = ["machine-1", "machine-2", "machine-3"]
-ROLLING_RELEASE, ROLLING_TAG = "20a673b", "0.1.0"  # Its StatefulSet has RollingUpdate.
 
 
 class Updates(KubernetesCase):
@@ -39,14 +35,14 @@ class Updates(KubernetesCase):
                 interrupted = self.start_update("--canary")
                 self.wait_for_output(interrupted, "dashboard-1 is stopping")
                 interrupted.signal(signal.SIGINT)
-                self.finish(interrupted, 130)
+                self.finish(interrupted, -signal.SIGINT)
                 self.assertIn("Canary: dashboard-1.", self.update("--canary").output())
                 self.assertEqual(self.image_tags(), {"dashboard-0": TAG, "dashboard-1": LATER_TAG, "dashboard-2": TAG})
                 self.assertEqual(self.update().replaced(), ["dashboard-0", "dashboard-2"])
                 self.assertEqual(self.image_tags(), dict.fromkeys(PODS, LATER_TAG))
                 self.assertEqual(self.update().replaced(), [])
             self.plane.kubectl("delete", "poddisruptionbudget", "dashboard")
-            self.assertIn('poddisruptionbudgets.policy "dashboard" not found', self.update(exit_code=1).output())
+            self.assertIn("poddisruptionbudgets/dashboard", self.update(exit_code=1).output())
         self.saw(f"a canary, interrupted and continued, then two more pods: {len(writing.written)} writes, all at the first attempt")
 
     def _look_inside(self) -> None:
@@ -85,7 +81,7 @@ class Updates(KubernetesCase):
                 draining = self.start("kubectl", *drain)
                 self.wait_for("the drained pod to stop", lambda: "dashboard-0" not in self.image_tags())
                 may_act.set()
-                self.wait_for_output(update, "the disruption budget blocks eviction")
+                self.wait_for_output(update, "the disruption budget blocks the eviction")
                 self.finish(draining)
                 self.assertEqual(self.image_tags(), {"dashboard-1": TAG, "dashboard-2": TAG})
                 self.plane.kubectl("uncordon", machine)
@@ -105,7 +101,7 @@ class Updates(KubernetesCase):
                 update.kill()
                 broken = update.replaced()
                 self.assertEqual(len(broken), 1)
-                self.assertEqual(self.update("--timeout", "3", exit_code=3).replaced(), [])
+                self.assertEqual(self.update("--give-up-after", "3", exit_code=3).replaced(), [])
 
                 # The next attempt fails in another way: no machine has so many processors.
                 self.kustomization.edit("cpu: 500m", "cpu: 500", "statefulset.yaml")
@@ -118,32 +114,6 @@ class Updates(KubernetesCase):
                 self.plane.kubectl("rollout", "undo", "statefulset/dashboard", "--to-revision=1")
                 self.assertEqual(self.update().replaced(), broken)
         self.saw(f"a pod that crashed, then found no machine, then ran again: {len(writing.written)} writes, all at the first attempt")
-
-
-class Move(KubernetesCase):
-    def setUp(self) -> None:
-        earlier = programs_of(ROLLING_RELEASE)  # It may need the network.
-        super().setUp()
-        self.add_image(ROLLING_TAG, earlier / "patronusd", earlier / "patronusctl")
-
-    def test_an_installation_moves_from_rolling_update(self) -> None:
-        self.add_machines(*MACHINES)
-        with self.installation(source_of(ROLLING_RELEASE) / "deploy" / "kubernetes"):
-            self.apply()
-            self.plane.kubectl("rollout", "status", "statefulset/dashboard")
-            self.create_admin()
-            self.exec("dashboard-0", "patronusctl", "logout")
-            self.assertIn("Move from RollingUpdate", self.update(exit_code=1).output())
-            with self.load() as writing:
-                shutil.copytree(SOURCE, self.kustomization.directory, dirs_exist_ok=True, ignore=shutil.ignore_patterns("tls"))
-                self.apply()
-                update = self.start_update()
-                self.wait_for_output(update, "requires a login")
-                self.assertEqual(self.image_tags(), dict.fromkeys(PODS, ROLLING_TAG))
-                self.exec("dashboard-0", "env", f"PATRONUS_PASSWORD={PASSWORD}", "patronusctl", "login", "--email", ADMIN)
-                self.assertCountEqual(self.finish(update).replaced(), PODS)
-            self.assertEqual(self.image_tags(), dict.fromkeys(PODS, TAG))
-        self.saw(f"from release {ROLLING_RELEASE} and its manifests: {len(writing.written)} writes, all at the first attempt")
 
 
 class Placement(KubernetesCase):
@@ -192,7 +162,7 @@ class Placement(KubernetesCase):
         self.plane.kubectl("wait", "--for=jsonpath={.status.disruptionsAllowed}=1", "poddisruptionbudget/dashboard", "--timeout=2m")
         self.plane.kubectl("rollout", "restart", "statefulset/dashboard")
         update = self.start_update()
-        self.wait_for("the update to decide", lambda: update.replaced() or "would block writes" in update.output())
+        self.wait_for("the update to decide", lambda: update.replaced() or "writes would stop" in update.output())
         update.kill()
         self.assertEqual(update.replaced(), [])
 

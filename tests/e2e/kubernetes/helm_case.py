@@ -8,17 +8,17 @@ import tempfile
 from pathlib import Path
 
 from certificates import patronusctl
-from cluster import ROOT
 from helm import Helm, of_release
 from kubelets import OBJECTS
 from kubernetes_case import SERVICE, Command, KubernetesCase
-from manifests import SOURCE
 
 PODS = ["dashboard-0", "dashboard-1", "dashboard-2"]
 MACHINES = [f"machine-{number}" for number in range(1, 6)]
 DRAIN = "drainSeconds=12"  # The probe notices a removed node within 4 s, and kube-proxy takes 5 s more.
 NO_JOBS = "jobs.enabled=false"
 QUICK = f"{DRAIN},{NO_JOBS}"
+UPDATE = "kubernetes update"
+ERROR, USAGE, CONFLICT = 1, 2, 6
 
 
 class HelmCase(KubernetesCase):
@@ -33,16 +33,17 @@ class HelmCase(KubernetesCase):
         self.authority = self.keys / "tls" / "ca.crt"
 
     def make_keys(self, release: str, directory: Path, *options: str, exit_code: int = 0) -> str:
-        return self.finish(self.start(str(SOURCE / "keys.sh"), release, str(directory), *options), exit_code).output()
+        command = self.start("patronusctl", "kubernetes", "keys", release, "--dir", str(directory), *options)
+        return self.finish(command, exit_code).output()
 
     def follow(self, text: str, program: str) -> list[Command]:
         """Runs the commands of a note or a refusal that have this word."""
         lines = [shlex.split(line) for line in re.findall(r"^  (\S.*)$", text, re.MULTILINE) if program in line]
         self.assertTrue(lines, text)
-        return [self.finish(self.start(str(ROOT / first) if "/" in first else first, *others)) for first, *others in lines]
+        return [self.finish(self.start(*line)) for line in lines]
 
     def install(self, release: str, *values: str) -> None:
-        self.follow(self.helm.run("install", *of_release(release, QUICK, *values)), "update.sh")
+        self.follow(self.helm.run("install", *of_release(release, QUICK, *values)), UPDATE)
 
     def upgrade(self, *values: str) -> str:
         return self.helm.run("upgrade", *of_release("dashboard", QUICK, *values))

@@ -28,11 +28,10 @@ from client import Client, Unreachable
 from cluster import ADMIN, PASSWORD, binary
 from control_plane import ControlPlane, kubernetes_programs
 from kubelets import OBJECTS, Kubelets
-from manifests import SOURCE, Kustomization
+from manifests import Kustomization
 from offsite import litestream
 from pods import CLONE_NEWNET, run
 from processes import end_with_parent
-from programs import require_program
 from waiting import wait_for
 
 WRITERS = 3
@@ -107,13 +106,13 @@ class Command:
     @staticmethod
     def _prepare() -> None:
         end_with_parent()
-        signal.signal(signal.SIGINT, signal.SIG_DFL)  # A test that runs in the background ignores it, and bash would inherit that.
+        signal.signal(signal.SIGINT, signal.SIG_DFL)  # A test that runs in the background ignores it, and the command would inherit that.
 
     def output(self) -> str:
         return self._log.read_text()
 
     def replaced(self) -> list[str]:
-        """The pods that update.sh has evicted, in order."""
+        """The pods that an update has evicted, in order."""
         return re.findall(r"^Replacing (\S+)", self.output(), re.MULTILINE)
 
     def has_ended(self) -> bool:
@@ -132,7 +131,6 @@ class KubernetesCase(Case):
     """Needs root. Each test has a control plane of its own."""
 
     def setUp(self) -> None:
-        require_program("jq")
         self.directory = Path(tempfile.mkdtemp(prefix="patronus-kubernetes-"))
         self.addCleanup(shutil.rmtree, self.directory, ignore_errors=True)
         self.directory.chmod(0o755)
@@ -163,9 +161,9 @@ class KubernetesCase(Case):
             shutil.copy(program, self._images[tag])
 
     @contextlib.contextmanager
-    def installation(self, source: Path = SOURCE) -> Iterator[None]:
-        """Gives the operator a copy of these manifests."""
-        self.kustomization = Kustomization(self.directory, source)
+    def installation(self) -> Iterator[None]:
+        """Gives the operator a copy of the manifests."""
+        self.kustomization = Kustomization(self.directory)
         self.authority = self.kustomization.tls / "ca.crt"
         with self.explained():
             yield
@@ -203,8 +201,8 @@ class KubernetesCase(Case):
         self.addCleanup(self.commands[-1].kill)
         return self.commands[-1]
 
-    def start_update(self, *options: str) -> Command:
-        return self.start(str(SOURCE / "update.sh"), *options)
+    def start_update(self, *options: str, release: str = "dashboard") -> Command:
+        return self.start(str(patronusctl()), "kubernetes", "update", release, *options)
 
     def wait_for_output(self, command: Command, text: str) -> None:
         self.wait_for(f"the output {text!r}", lambda: text in command.output() or command.has_ended())

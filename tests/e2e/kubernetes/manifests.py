@@ -45,9 +45,9 @@ def provide_kubectl() -> None:
 class Kustomization:
     """A copy of deploy/kubernetes with certificates, as an operator has it."""
 
-    def __init__(self, directory: Path, source: Path = SOURCE) -> None:
+    def __init__(self, directory: Path) -> None:
         self.directory = directory / "kubernetes"
-        shutil.copytree(source, self.directory, ignore=shutil.ignore_patterns("tls"))
+        shutil.copytree(SOURCE, self.directory, ignore=shutil.ignore_patterns("tls"))
         self.tls = self.directory / "tls"
         done = run_ctl("tls", "provision", "--dir", str(directory / "authority"), "--out", str(self.tls), "--node", ",".join(NODES),
                        "--name", NAMES)

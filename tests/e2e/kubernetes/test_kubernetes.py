@@ -10,8 +10,8 @@ import tempfile
 from pathlib import Path
 
 from case import Case, main
-from manifests import MANUAL, SOURCE, Kustomization, check, find, provide_kubectl, secrets
-from programs import require_program
+from certificates import run_ctl
+from manifests import MANUAL, Kustomization, check, find, provide_kubectl, secrets
 
 
 def setUpModule() -> None:
@@ -77,31 +77,19 @@ class Manifests(Case):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.saw("promtool finds no fault")
 
-    def test_the_update_script_explains_its_usage(self) -> None:
-        self._assert_usage("update.sh", [
-            (["--help"], 0, "Exit codes:"), (["--all"], 2, "unknown argument '--all'"), (["--timeout"], 2, "number of seconds"),
-            (["--timeout=5m"], 2, "number of seconds"), (["--namespace", "--canary"], 2, "--namespace requires a name"),
-            (["--release"], 2, "--release requires a name"),
-            (["--canary", "--timeout=5", "-n", "patronus", "--release=other"], 1, "kubectl is required but not installed")])
-
-    def test_the_script_for_keys_explains_its_usage(self) -> None:
-        self._assert_usage("keys.sh", [
-            (["--help"], 0, "Exit codes:"), (["--all"], 2, "unknown argument '--all'"), (["dashboard"], 2, "a release and a directory"),
-            (["dashboard", ""], 2, "a release and a directory"), (["./keys", "dashboard"], 2, "invalid release name"),
-            (["dashboard", "keys", "--name", "https://example.org"], 2, "--name requires a host name"),
-            (["dashboard", "keys", "--name=example.org", "-n", "patronus"], 1, "kubectl is required but not installed")])
-
-    def _assert_usage(self, script: str, cases: list[tuple[list[str], int, str]]) -> None:
-        """Its PATH has no kubectl, so it reaches no cluster."""
-        programs = self.directory / "programs"
-        programs.mkdir()
-        for name in ("bash", "cat"):
-            (programs / name).symlink_to(require_program(name))
-        for arguments, code, message in cases:
-            done = subprocess.run([str(SOURCE / script), *arguments], env={"PATH": str(programs)}, capture_output=True, text=True,
-                                  timeout=60)
+    def test_the_commands_check_their_arguments_before_they_run_kubectl(self) -> None:
+        """The PATH has no kubectl, so they reach no cluster."""
+        keys = self.directory / "keys"
+        cases = [(["update", "dashboard", "--give-up-after=5m"], 2, "--give-up-after"), (["update", "dashboard", "-n", "a/b"], 2, "a/b"),
+                 (["keys", "./keys"], 2, "./keys"), (["keys", "dashboard", "--store-ca"], 2, "--dir"),
+                 (["keys", "dashboard", "--name", "https://example.org"], 2, "--name"),
+                 (["update", "other", "--canary", "-n", "patronus"], 1, "kubectl"),
+                 (["keys", "dashboard", "--dir", str(keys), "--name=example.org", "--context=test"], 1, "kubectl")]
+        for arguments, code, cause in cases:
+            done = run_ctl("kubernetes", *arguments, environment={"PATH": str(self.directory)})
             self.assertEqual(done.returncode, code, f"{arguments}: {done.stderr}")
-            self.assertIn(message, done.stderr if code else done.stdout)
+            self.assertIn(cause, done.stderr)
+        self.assertFalse(keys.exists())
         self.saw(f"{len(cases)} calls")
 
 

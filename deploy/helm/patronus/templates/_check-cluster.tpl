@@ -27,7 +27,7 @@ only ever refuses: no manifest depends on it.
 {{- end }}
 {{- /* The Job makes them from the CA, which it creates for a new cluster. */}}
 {{- $isNew := not (or (lookup "v1" "Secret" .Release.Namespace (print $name "-keys")) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name))) }}
-{{- if and (include "patronus.hasJobs" .) (or $isNew (lookup "v1" "Secret" .Release.Namespace (print $name "-ca"))) }}
+{{- if and (.Values.jobs).enabled (or $isNew (lookup "v1" "Secret" .Release.Namespace (print $name "-ca"))) }}
   {{- $needed = dict }}
 {{- end }}
 {{- range $secret, $files := $needed }}

@@ -137,8 +137,4 @@ subjects:
   resources: [persistentvolumeclaims]
   resourceNames: {{ include "patronus.numbered" (print "data-" $name) }}
   verbs: [get]
-- apiGroups: [""]
-  resources: [configmaps]
-  resourceNames: [{{ $name }}-jobs]
-  verbs: [get]
 {{- end }}

@@ -3,11 +3,6 @@
 {{ .Values.fullnameOverride | default (ternary (print .Release.Name "-" .Chart.Name) .Release.Name (contains "/charts/" .Template.BasePath)) }}
 {{- end }}
 
-{{/* Not empty if the release has Jobs. Values that are reused from release 0.3.0 have no `jobs`, and its image can't run them. */}}
-{{- define "patronus.hasJobs" -}}
-{{ if and (.Values.jobs).enabled (not (regexMatch "^v?0\\.[0-3]\\." .Values.image.tag)) }}yes{{ end }}
-{{- end }}
-
 {{/* No Service or budget selects these pods. */}}
 {{- define "patronus.jobLabels" -}}
 app.kubernetes.io/name: patronus-jobs
@@ -60,5 +55,5 @@ kubectl -n {{ .Release.Namespace }}
 {{- end }}
 
 {{- define "patronus.keysCommand" -}}
-deploy/kubernetes/keys.sh -n {{ .Release.Namespace }} {{ include "patronus.name" . }} DIRECTORY
+patronusctl kubernetes keys {{ include "patronus.name" . }} -n {{ .Release.Namespace }} --dir DIRECTORY
 {{- end }}

@@ -1,22 +1,20 @@
 {{- define "patronus.setupRules" -}}
 {{ include "patronus.keyRules" . }}
+# An image of release 0.4.0 reads it.
 - apiGroups: [apps]
   resources: [statefulsets]
-  resourceNames: {{ list (include "patronus.name" .) .Release.Name | uniq | toJson }}
+  resourceNames: [{{ include "patronus.name" . }}]
   verbs: [get]
 # Kubernetes can't limit a creation to names, so this role exists only while the Job runs.
 - apiGroups: [""]
-  resources: [secrets, configmaps]
+  resources: [secrets]
   verbs: [create]
 {{- end }}
 
-{{- if include "patronus.hasJobs" . }}
+{{- if (.Values.jobs).enabled }}
 {{- $name := include "patronus.name" . }}
 {{- $account := print $name "-setup" }}
 {{- $command := concat (list "kubernetes" "keys" $name) (include "patronus.nameOptions" . | fromYamlArray) }}
-{{- if ne $name .Release.Name }}
-{{- $command = append $command (print "--former-name=" .Release.Name) }}
-{{- end }}
 {{- include "patronus.account" (dict "top" . "name" $account "annotations" (include "patronus.hook" (list "pre-install,pre-upgrade" -2)) "rules" (include "patronus.setupRules" .)) }}
 ---
 # The Secrets that it creates are no part of the release, so no upgrade, rollback or uninstallation can replace or delete them.

@@ -43,7 +43,7 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "patronus.voterLabels" . | nindent 14 }}
-        {{- if include "patronus.hasJobs" . }}
+        {{- if (.Values.jobs).enabled }}
         - podSelector:
             matchLabels:
               {{- include "patronus.jobLabels" . | nindent 14 }}

@@ -24,7 +24,7 @@
   verbs: [create]
 {{- end }}
 
-{{- if include "patronus.hasJobs" . }}
+{{- if (.Values.jobs).enabled }}
 {{- $name := include "patronus.name" . }}
 {{- $jobs := .Values.jobs }}
 {{- $account := print $name "-jobs" }}
@@ -56,7 +56,8 @@ metadata:
     {{- include "patronus.hook" (list (print (ternary "" "post-install," .Values.backup.restore.enabled) "post-upgrade,post-rollback") 0) | nindent 4 }}
     helm.sh/hook-output-log-policy: hook-failed
 spec:
-  {{- $command := concat (list "kubernetes" "update" $name $timeout) (ternary (list "--always") list (eq $jobs.replacePods "always")) }}
+  {{- /* Only an image of release 0.4.0 needs --always. */}}
+  {{- $command := list "kubernetes" "update" $name $timeout "--always" }}
   {{- include "patronus.jobSpec" (dict "top" . "account" $account "asksNodes" true "command" $command) | nindent 2 }}
 {{- end }}
 ---

@@ -2,7 +2,7 @@
 # see "Without Helm" in deploy/docs/reference/kubernetes.md
 #
 # Their label app.kubernetes.io/component is `replica`. So all that selects `dashboard` leaves them out: the service dashboard-nodes, the
-# disruption budget, the voters' anti-affinity and update.sh.
+# disruption budget, the voters' anti-affinity and `patronusctl kubernetes update`.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
@@ -10,7 +10,7 @@ resources:
   - autoscaler.yaml
   - service.yaml
   - policies.yaml
-# These two select voters and replicas alike. A new label for both would leave the service without pods until update.sh had run.
+# These two select voters and replicas alike. A new label for both would leave the service without pods until they were replaced.
 patches:
   - target: {kind: Service, name: dashboard}
     patch: |

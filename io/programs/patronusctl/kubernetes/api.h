@@ -1,10 +1,12 @@
-// The API of Kubernetes, as a pod reaches it with its service account. The functions throw Stop.
+// The API of Kubernetes. A Job reaches it with its service account, and an operator through kubectl, which
+// supports every way to log in. The functions throw Stop.
 #pragma once
 
 #include <initializer_list>
 #include <optional>
 #include <string>
 
+#include "io/base/child.h"
 #include "io/base/json/value.h"
 #include "io/programs/patronusctl/client/http_client.h"
 
@@ -16,7 +18,7 @@ using Path = std::initializer_list<const char*>;
 // A string, number or boolean there as text; empty if it is missing.
 [[nodiscard]] std::string text_at(const picojson::value& object, Path path);
 
-// A kind of object, in the pod's namespace.
+// A kind of object, in the release's namespace.
 struct Kind {
   const char* group;
   const char* plural;
@@ -29,25 +31,40 @@ inline constexpr Kind kStatefulSets{"/apis/apps/v1", "statefulsets"};
 inline constexpr Kind kDeployments{"/apis/apps/v1", "deployments"};
 inline constexpr Kind kBudgets{"/apis/policy/v1", "poddisruptionbudgets"};
 
+// The options of kubectl with these names. Empty: as the kubeconfig says.
+struct Target {
+  std::string context;
+  std::string in_namespace;
+};
+
 class Api {
  public:
-  Api();
+  explicit Api(const Target& target);
 
+  bool uses_kubectl() const { return !kubectl_.empty(); }
   const std::string& own_namespace() const { return namespace_; }
   // nullopt if there is no such object.
   [[nodiscard]] std::optional<picojson::value> find(Kind kind, const std::string& name);
-  // PATCH is a merge patch. `name` may be empty, or lead on to a subresource.
+  // PATCH is a merge patch. `name` may be empty, lead on to a subresource, or be a query.
   void change(const char* method, Kind kind, const std::string& name, const std::string& body);
   // The same, but it returns a refusal, unless the service account lacks the right.
   [[nodiscard]] HttpReply attempt(const char* method, Kind kind, const std::string& name,
                                   const std::string& body);
+  // Runs patronusctl in a node's container. The body is the JSON that it has printed. Needs kubectl.
+  [[nodiscard]] HttpReply run_patronusctl(const std::string& pod, const std::string& command) const;
 
  private:
-  std::string endpoint_;
+  HttpReply send(const std::string& method, Kind kind, const std::string& name, const std::string& body);
+  HttpReply run_kubectl(const ChildCommand& arguments, const std::string& input = "") const;
+
+  ChildCommand kubectl_;  // with the target's options; empty in a Job
   std::string namespace_;
-  HttpClient client_;
+  std::optional<HttpClient> client_;  // only in a Job
 };
 
+// The response that kubectl has printed, among its warnings. An error gets the API server's HTTP status, or
+// 0.
+[[nodiscard]] HttpReply reply_from_kubectl(const Ended& kubectl);
 // Why the API server has refused a request, or hasn't responded.
 [[nodiscard]] std::string refusal_in(const HttpReply& reply);
 

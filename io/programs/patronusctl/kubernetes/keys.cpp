@@ -1,10 +1,13 @@
-// The Secrets of a release. NAME-ca is the CA's directory, which no pod mounts, and the others are made from
-// it.
+// The Secrets of a release. The CA is in the operator's directory, in the Secret NAME-ca, which no pod
+// mounts, or in both. The other Secrets are made from it.
 #include <algorithm>
+#include <filesystem>
 #include <limits>
 #include <map>
 #include <optional>
+#include <sstream>
 #include <string>
+#include <system_error>
 #include <vector>
 
 #include "core/base/limits.h"
@@ -18,6 +21,7 @@
 #include "io/programs/patronusctl/certificates/authority.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/validity.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/kubernetes/release.h"
 #include "io/protocols/tls/certificate.h"
 
@@ -35,8 +39,21 @@ SecretFiles files_in(const std::optional<picojson::value>& secret) {
 }
 
 void unpack_files(const SecretFiles& files, const std::string& directory) {
-  for (const auto& [name, content] : files)
-    or_stop(write_file(below(directory, name), content, kPrivate, IfThere::kReplace));
+  or_stop(make_directory(directory));
+  for (const auto& [name, content] : files) {
+    const bool is_public = name.ends_with(".crt") || name.ends_with(".crl");
+    or_stop(write_file(below(directory, name), content, is_public ? kPublic : kPrivate, IfThere::kReplace));
+  }
+}
+
+// Empty if the directory doesn't exist.
+SecretFiles files_at(const std::string& directory) {
+  SecretFiles files;
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(directory, error)) {
+    if (entry.is_regular_file()) files[entry.path().filename()] = content_of(read_small_file(entry.path()));
+  }
+  return files;
 }
 
 SecretFiles packed_files(const std::string& directory, const std::vector<std::string>& names) {
@@ -45,7 +62,7 @@ SecretFiles packed_files(const std::string& directory, const std::vector<std::st
   return files;
 }
 
-// The version that was read protects against another Job, or keys.sh, that writes at the same time.
+// The version that was read protects against another Job, or an operator, that writes at the same time.
 void store_secret(Api& api, const Connection& connection, const std::string& name,
                   const std::optional<picojson::value>& before, const SecretFiles& files) {
   const SecretFiles present = files_in(before);
@@ -87,9 +104,13 @@ ProvisionOptions wanted_certificates(const Api& api, const Release& release, con
   ProvisionOptions options;
   for (size_t number = 0; number < limits::kMembersMax; ++number)
     options.nodes.push_back(release.name + "-" + std::to_string(number));
-  if (const auto first = keys.find(options.nodes.front() + ".crt"); first != keys.end())
-    options.names = tls::describe(certificate_in(first->second, first->first).get()).names;
-  std::erase(options.names, options.nodes.front());
+  for (const std::string& node : options.nodes) {
+    const auto file = keys.find(node + ".crt");
+    if (file == keys.end()) continue;
+    options.names = tls::describe(certificate_in(file->second, file->first).get()).names;
+    std::erase(options.names, node);
+    break;
+  }
   std::vector<std::string> wanted{release.name, release.name + domain,
                                   "*." + release.name + "-nodes" + domain, "localhost", "127.0.0.1"};
   for (const std::string& name : release.names) wanted.push_back(ascii_lower(name));
@@ -102,66 +123,170 @@ ProvisionOptions wanted_certificates(const Api& api, const Release& release, con
   return options;
 }
 
+struct StoredSecrets {
+  std::optional<picojson::value> ca;
+  std::optional<picojson::value> keys;
+  std::optional<picojson::value> replica_keys;
+  std::optional<picojson::value> trusted;
+};
+
+StoredSecrets read_secrets(Api& api, const Release& release) {
+  const auto secret = [&](const char* suffix) { return api.find(kSecrets, release.name + suffix); };
+  return {secret("-ca"), secret("-keys"), secret("-replica-keys"), secret("-authority")};
+}
+
+SecretFiles certificates_in(const StoredSecrets& stored) {
+  SecretFiles files = files_in(stored.keys);
+  files.merge(files_in(stored.replica_keys));
+  return files;
+}
+
+SecretFiles authority_at(const std::string& directory) {
+  return packed_files(directory, {kKeyFile, kCertificateFile, kListFile, kNodeAuthorityFile, kSecretFile});
+}
+
+// Returns all files for the pods: those of `present` that last, and new ones from the CA in `authority`.
+SecretFiles issue_keys(const Api& api, const Release& release, const std::string& authority,
+                       const SecretFiles& present) {
+  const Scratch out;
+  bool has_new_name = false;
+  ProvisionOptions options = wanted_certificates(api, release, present, has_new_name);
+  options.directory = authority;
+  options.out = out.path();
+  if (!has_new_name) unpack_files(present, out.path());
+  provision_files(options);
+  std::vector<std::string> names{kCertificateFile, kListFile, kSecretFile, "replicas.crt", "replicas.key"};
+  for (const std::string& node : options.nodes) names.insert(names.end(), {node + ".crt", node + ".key"});
+  return packed_files(out.path(), names);
+}
+
+// Returns the days until the first of the voters' certificates expires.
+int64_t store_keys(Api& api, const Connection& connection, const Release& release,
+                   const StoredSecrets& stored, SecretFiles files) {
+  const auto take = [&](const char* name) { return files.extract(name).mapped(); };
+  SecretFiles published{{kCertificateFile, take(kCertificateFile)}, {kListFile, take(kListFile)}};
+  published["tls.crt"] = published[kCertificateFile];  // the name that Ingress controllers look for
+  store_secret(api, connection, release.name + "-authority", stored.trusted, published);
+  // A Secret of their own, so that the machines of read replicas get no voter's key.
+  store_secret(api, connection, release.name + "-replica-keys", stored.replica_keys,
+               {{kSecretFile, files[kSecretFile]},
+                {"replicas.crt", take("replicas.crt")},
+                {"replicas.key", take("replicas.key")}});
+  store_secret(api, connection, release.name + "-keys", stored.keys, files);
+  return days_left_in(files);
+}
+
 void create_authority(Api& api, const Connection& connection, const Release& release) {
   if (has_volumes(api, release)) {
     throw Stop{kConflict, "volumes for " + release.name +
                               " exist, but its Secrets are missing, and new keys would lock the nodes out of "
-                              "their data. Restore the Secrets from your key directory with keys.sh, or "
-                              "delete the PersistentVolumeClaims data-" +
+                              "their data. Restore the Secrets with patronusctl kubernetes keys " +
+                              release.name + " --dir DIRECTORY, or delete the PersistentVolumeClaims data-" +
                               release.name + "-* to start a new cluster"};
   }
   const Scratch scratch;
   provide_authority(scratch.path(), "");
-  store_secret(
-      api, connection, release.name + "-ca", std::nullopt,
-      packed_files(scratch.path(), {kKeyFile, kCertificateFile, kListFile, kNodeAuthorityFile, kSecretFile}));
+  store_secret(api, connection, release.name + "-ca", std::nullopt, authority_at(scratch.path()));
+}
+
+int64_t provide_from_secret(Api& api, const Connection& connection, const Release& release) {
+  StoredSecrets stored = read_secrets(api, release);
+  if (!stored.keys && !stored.trusted && !stored.ca) {
+    create_authority(api, connection, release);
+    stored.ca = api.find(kSecrets, release.name + "-ca");
+  }
+  SecretFiles authority = files_in(stored.ca);
+  if (authority.empty()) {
+    if (!stored.keys || !stored.trusted)
+      throw Stop{kConflict, "only one of the Secrets " + release.name + "-keys and " + release.name +
+                                "-authority exists; run patronusctl kubernetes keys " + release.name +
+                                " --dir DIRECTORY with your key directory"};
+    tell_progress(connection, "The Secrets were created outside the chart and were left unchanged");
+    return days_left_in(files_in(stored.keys));
+  }
+  if (stored.trusted && files_in(stored.trusted)[kCertificateFile] != authority[kCertificateFile])
+    throw Stop{kConflict, "the CA in Secret " + release.name + "-ca differs from the one in " + release.name +
+                              "-authority, so nothing was changed; delete the incorrect Secret"};
+  // Each run would make certificates that are due again, and replace all pods.
+  if (const int64_t days = days_left_in({{kCertificateFile, authority[kCertificateFile]}});
+      days <= kRenewDays && stored.keys)
+    return std::min(days, days_left_in(files_in(stored.keys)));
+  const Scratch directory;
+  unpack_files(authority, directory.path());
+  return store_keys(api, connection, release, stored,
+                    issue_keys(api, release, directory.path(), certificates_in(stored)));
+}
+
+// While the cluster secret is being replaced, its file has two lines.
+bool share_a_line(const std::string& first, const std::string& second) {
+  std::istringstream lines(first);
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.empty() && ("\n" + second + "\n").find("\n" + line + "\n") != std::string::npos) return true;
+  }
+  return false;
+}
+
+// With other keys, a node could neither reach the others nor read its data and backups.
+void refuse_other_keys(const Release& release, const StoredSecrets& stored, SecretFiles authority,
+                       const SecretFiles& certificates) {
+  const auto refuse = [&](const std::string& file, const char* suffix) {
+    throw Stop{kConflict, file + " in '" + release.directory + "' does not match Secret " + release.name +
+                              suffix + "; specify the directory that contains the cluster's original keys"};
+  };
+  if (stored.keys && !share_a_line(files_in(stored.keys)[kSecretFile], authority[kSecretFile]))
+    refuse("the cluster secret", "-keys");
+  if (stored.trusted && files_in(stored.trusted)[kCertificateFile] != authority[kCertificateFile])
+    refuse("the CA", "-authority");
+  if (stored.ca && files_in(stored.ca)[kCertificateFile] != authority[kCertificateFile])
+    refuse("the CA", "-ca");
+  const auto is_foreign = [&](const auto& file) {
+    return file.first.ends_with("-0.crt") && file.first != release.name + "-0.crt";
+  };
+  if (std::ranges::any_of(certificates, is_foreign))
+    throw Stop{kConflict,
+               "'" + release.directory +
+                   "' contains keys for another release; use a separate directory for each release"};
+}
+
+int64_t provide_from_directory(Api& api, const Connection& connection, const Release& release) {
+  // Before any key is made, this shows whether the namespace exists.
+  const HttpReply trial =
+      api.attempt("POST", kSecrets, "?dryRun=All", R"({"metadata":{"generateName":"trial-"}})");
+  if (!is_success(trial))
+    throw Stop{kError,
+               "cannot create Secrets: " + refusal_in(trial) +
+                   "\nCheck the context, and create the namespace if needed: kubectl create namespace " +
+                   api.own_namespace()};
+  const StoredSecrets stored = read_secrets(api, release);
+  const std::string authority = below(release.directory, "authority");
+  const std::string certificates = below(release.directory, "tls");
+  const bool is_new = !is_there(below(authority, kSecretFile));
+  if (is_new && !stored.ca && (stored.keys || stored.trusted || has_volumes(api, release)))
+    throw Stop{kConflict, release.name + " already has keys or data in namespace " + api.own_namespace() +
+                              ", and new keys would lock its nodes out; specify the directory that contains "
+                              "its original keys"};
+  SecretFiles present = files_at(certificates);
+  refuse_other_keys(release, stored, is_new ? files_in(stored.ca) : files_at(authority), present);
+  // The chart renews the certificates, so those in the Secrets are the newest. A certificate that the
+  // operator has taken out of the directory is made again.
+  for (const auto& [name, content] : stored.ca ? certificates_in(stored) : SecretFiles{}) {
+    if (is_new || present.contains(name)) present[name] = content;
+  }
+  or_stop(make_directory(release.directory));
+  if (is_new) unpack_files(files_in(stored.ca), authority);
+  const SecretFiles files = issue_keys(api, release, authority, present);
+  unpack_files(files, certificates);
+  // First, since the chart's Jobs make the other Secrets from it.
+  if (stored.ca || release.stores_ca)
+    store_secret(api, connection, release.name + "-ca", stored.ca, authority_at(authority));
+  return store_keys(api, connection, release, stored, files);
 }
 
 }  // namespace
 
 int64_t provide_keys(Api& api, const Connection& connection, const Release& release) {
-  const auto secret = [&](const char* suffix) { return api.find(kSecrets, release.name + suffix); };
-  const std::optional<picojson::value> keys = secret("-keys");
-  const std::optional<picojson::value> replica_keys = secret("-replica-keys");
-  const std::optional<picojson::value> trusted = secret("-authority");
-  if (!keys && !trusted && !secret("-ca")) create_authority(api, connection, release);
-  SecretFiles authority = files_in(secret("-ca"));
-  if (authority.empty()) {
-    if (!keys || !trusted)
-      throw Stop{kConflict, "only one of the Secrets " + release.name + "-keys and " + release.name +
-                                "-authority exists; run keys.sh with your key directory"};
-    tell_progress(connection, "The Secrets were created outside the chart and were left unchanged");
-    return days_left_in(files_in(keys));
-  }
-  if (trusted && files_in(trusted)[kCertificateFile] != authority[kCertificateFile])
-    throw Stop{kConflict, "the CA in Secret " + release.name + "-ca differs from the one in " + release.name +
-                              "-authority, so nothing was changed; delete the incorrect Secret"};
-  // Each run would make certificates that are due again, and replace all pods.
-  if (const int64_t days = days_left_in({{kCertificateFile, authority[kCertificateFile]}});
-      days <= kRenewDays && keys)
-    return std::min(days, days_left_in(files_in(keys)));
-
-  const Scratch directory;
-  const Scratch out;
-  unpack_files(authority, directory.path());
-  bool has_new_name = false;
-  ProvisionOptions options = wanted_certificates(api, release, files_in(keys), has_new_name);
-  options.directory = directory.path();
-  options.out = out.path();
-  for (const auto& present : {keys, replica_keys})
-    unpack_files(has_new_name ? SecretFiles{} : files_in(present), out.path());
-  provision_files(options);
-
-  SecretFiles published = packed_files(out.path(), {kCertificateFile, kListFile});
-  published["tls.crt"] = published[kCertificateFile];  // the name that Ingress controllers look for
-  std::vector<std::string> names{kSecretFile};
-  for (const std::string& node : options.nodes) names.insert(names.end(), {node + ".crt", node + ".key"});
-  const SecretFiles of_voters = packed_files(out.path(), names);
-  store_secret(api, connection, release.name + "-authority", trusted, published);
-  store_secret(api, connection, release.name + "-replica-keys", replica_keys,
-               packed_files(out.path(), {kSecretFile, "replicas.crt", "replicas.key"}));
-  store_secret(api, connection, release.name + "-keys", keys, of_voters);
-  return days_left_in(of_voters);
+  return release.directory.empty() ? provide_from_secret(api, connection, release)
+                                   : provide_from_directory(api, connection, release);
 }
 
 }  // namespace patronus::ctl::kubernetes

@@ -38,11 +38,14 @@ std::string unready_pods(const std::vector<Pod>& pods) {
 
 }  // namespace
 
-NextStep next_step(const std::vector<Pod>& pods, bool are_available,
+NextStep next_step(const std::vector<Pod>& pods, bool are_available, bool stops_at_canary,
                    const std::function<std::optional<contract::ClusterStatus>()>& status) {
+  const bool has_canary = stops_at_canary && std::ranges::any_of(pods, [](const Pod& pod) {
+                            return !pod.is_outdated && pod.state != PodState::kMissing;
+                          });
   const auto outdated = [&](PodState state) {
     std::vector<Pod> some = pods;
-    std::erase_if(some, [&](const Pod& pod) { return !pod.is_outdated || pod.state != state; });
+    std::erase_if(some, [&](const Pod& pod) { return has_canary || !pod.is_outdated || pod.state != state; });
     return some;
   };
   // Outdated pods that don't work go first, or a failed update could never be undone. A pending pod runs no

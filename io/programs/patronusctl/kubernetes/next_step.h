@@ -26,9 +26,10 @@ struct NextStep {
   std::string text = {};  // why that is safe, or what the update waits for; empty once it is complete
 };
 
+// With `stops_at_canary`, one pod that is up to date is enough.
 // `are_available`: each pod has been ready for minReadySeconds. `status` gives the cluster's status, from a
 // ready pod.
-[[nodiscard]] NextStep next_step(const std::vector<Pod>& pods, bool are_available,
+[[nodiscard]] NextStep next_step(const std::vector<Pod>& pods, bool are_available, bool stops_at_canary,
                                  const std::function<std::optional<contract::ClusterStatus>()>& status);
 
 }  // namespace patronus::ctl::kubernetes

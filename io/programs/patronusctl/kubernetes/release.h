@@ -1,4 +1,4 @@
-// A release of the Helm chart, as its Jobs see it. The functions throw Stop.
+// A cluster on Kubernetes: a release of the Helm chart, or the plain manifests. The functions throw Stop.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +13,10 @@ namespace patronus::ctl::kubernetes {
 struct Release {
   std::string name;                // of the StatefulSet; the other objects' names begin with it
   std::vector<std::string> names;  // further names in the certificates
-  std::string former_name;         // that the chart of release 0.3.0 gave the StatefulSet, if it differs
-  bool is_opted_in = false;        // the pods are replaced even if an earlier chart has created the cluster
+  Target target;
+  std::string directory;           // of the operator's keys, with authority/ and tls/; may be empty
+  bool stores_ca = false;          // the directory's CA goes into a Secret
+  bool stops_at_canary = false;    // an update ends once one pod is up to date
   uint64_t timeout_seconds = 600;  // without progress
 };
 
@@ -25,12 +27,12 @@ inline constexpr const char* kKeysChanged = "patronus/keys-changed-at";
 // A line for people, which the log of the Job shows at once.
 void tell_progress(const Connection& connection, const std::string& line);
 
-// Creates the Secrets of a new cluster. If the release has its CA, it renews certificates and adds names.
-// Secrets that were made in another way are only checked. Returns the days until the first certificate
+// Creates the Secrets of a new cluster. If the release or the directory has the CA, it renews certificates
+// and adds names. Otherwise the Secrets are only checked. Returns the days until the first certificate
 // expires.
 int64_t provide_keys(Api& api, const Connection& connection, const Release& release);
 
-// Replaces the outdated pods one at a time, with the checks of deploy/kubernetes/update.sh, and waits until
+// Replaces the outdated pods one at a time, and waits until
 // all are ready. With `only_for_keys`, it does so only if pods have older keys than the Secret.
 void update_pods(Api& api, const Connection& connection, const Release& release, bool only_for_keys);
 

@@ -40,8 +40,11 @@ Pod pod_from(const std::string& name, const picojson::value& object, const std::
           text_at(object, {"metadata", "uid"})};
   const picojson::value& status = member_at(object, {"status"});
   if (text_at(status, {"phase"}) == "Pending") pod.state = PodState::kPending;
-  for (const picojson::value& container : array_of(status, "containerStatuses"))
-    pod.detail = text_at(container, {"state", "waiting", "reason"});
+  for (const char* containers : {"initContainerStatuses", "containerStatuses"}) {
+    for (const picojson::value& container : array_of(status, containers)) {
+      if (pod.detail.empty()) pod.detail = text_at(container, {"state", "waiting", "reason"});
+    }
+  }
   for (const picojson::value& condition : array_of(status, "conditions")) {
     const std::string type = text_at(condition, {"type"});
     const std::string message = text_at(condition, {"message"});
@@ -58,6 +61,21 @@ std::vector<std::string> pod_names(const picojson::value& set) {
   while (std::cmp_less(names.size(), replicas))
     names.push_back(text_at(set, {"metadata", "name"}) + "-" + std::to_string(names.size()));
   return names;
+}
+
+// An operator's machine may reach no pod, and has no cluster secret. `failure` gets the reason of a nullopt.
+std::optional<contract::ClusterStatus> status_by_kubectl(const Api& api, const std::vector<Pod>& pods,
+                                                         std::string& failure) {
+  for (const Pod& pod : pods) {
+    if (pod.state != PodState::kReady) continue;
+    const Answer<contract::ClusterStatus> status(api.run_patronusctl(pod.name, "status"));
+    if (status->is_complete()) {
+      failure.clear();
+      return *status;
+    }
+    failure = status.error;
+  }
+  return std::nullopt;
 }
 
 std::optional<contract::ClusterStatus> status_from(const Api& api, Connection connection,
@@ -135,24 +153,60 @@ bool needs_new_keys(Api& api, const Release& release, const std::string& changed
   if (has_old_keys && has_other_image)
     throw Stop{kDegraded,
                "the pods need their renewed certificates, but an upgrade is still in progress; finish it "
-               "with update.sh or roll it back"};
+               "with patronusctl kubernetes update " +
+                   release.name + ", or roll it back"};
   return has_old_keys;
 }
 
-NextStep look_at_pods(Api& api, const Connection& connection, const Release& release) {
+struct Rollout {
+  std::string image;
+  std::vector<Pod> pods;  // empty until the StatefulSet's controller has seen the latest change
+  bool are_available = false;
+};
+
+Rollout read_rollout(Api& api, const Release& release) {
   const picojson::value set = required_object(api, kStatefulSets, release.name);
   // Without a budget, evictions would check nothing.
   required_object(api, kBudgets, release.name);
+  Rollout rollout{image_of(member_at(set, {"spec", "template", "spec"})),
+                  {},
+                  text_at(set, {"status", "availableReplicas"}) == text_at(set, {"spec", "replicas"})};
   if (text_at(set, {"status", "observedGeneration"}) != text_at(set, {"metadata", "generation"}))
-    return {.text = "Kubernetes has not yet processed the latest change to the StatefulSet"};
-  std::vector<Pod> pods;
+    return rollout;
   for (const std::string& name : pod_names(set)) {
     const std::optional<picojson::value> pod = api.find(kPods, name);
-    pods.push_back(pod ? pod_from(name, *pod, text_at(set, {"status", "updateRevision"})) : Pod{name});
+    rollout.pods.push_back(pod ? pod_from(name, *pod, text_at(set, {"status", "updateRevision"}))
+                               : Pod{name});
   }
-  const bool are_available =
-      text_at(set, {"status", "availableReplicas"}) == text_at(set, {"spec", "replicas"});
-  return next_step(pods, are_available, [&] { return status_from(api, connection, release, pods); });
+  return rollout;
+}
+
+NextStep step_for(const Api& api, const Connection& connection, const Release& release,
+                  const Rollout& rollout) {
+  if (rollout.pods.empty())
+    return {.text = "Kubernetes has not yet processed the latest change to the StatefulSet"};
+  std::string failure;
+  NextStep step = next_step(rollout.pods, rollout.are_available, release.stops_at_canary, [&] {
+    return api.uses_kubectl() ? status_by_kubectl(api, rollout.pods, failure)
+                              : status_from(api, connection, release, rollout.pods);
+  });
+  if (!failure.empty()) step.text += " (" + failure + ")";
+  return step;
+}
+
+std::string announcement_of(const Api& api, const Rollout& rollout) {
+  return "Namespace " + api.own_namespace() + ", image " + rollout.image + ": " +
+         std::to_string(std::ranges::count_if(rollout.pods, &Pod::is_outdated)) + " of " +
+         std::to_string(rollout.pods.size()) + " pods are outdated";
+}
+
+std::string result_of_update(const std::vector<Pod>& pods) {
+  if (std::ranges::none_of(pods, &Pod::is_outdated)) return "All pods are up to date and ready";
+  std::string updated;
+  for (const Pod& pod : pods) {
+    if (!pod.is_outdated) updated += (updated.empty() ? "" : ", ") + pod.name;
+  }
+  return "Canary: " + updated + ". To update the other pods, run this command without --canary";
 }
 
 }  // namespace
@@ -164,9 +218,13 @@ void update_pods(Api& api, const Connection& connection, const Release& release,
   if (only_for_keys && !needs_new_keys(api, release, changed)) return;
   const std::chrono::seconds timeout(release.timeout_seconds);
   auto deadline = std::chrono::steady_clock::now() + timeout;
+  bool is_announced = false;
   for (std::string told;; std::this_thread::sleep_for(kUpdatePoll)) {
-    const NextStep step = look_at_pods(api, connection, release);
-    if (step.text.empty()) return tell_progress(connection, "All pods are up to date and ready");
+    const Rollout rollout = read_rollout(api, release);
+    if (!rollout.pods.empty() && !std::exchange(is_announced, true))
+      tell_progress(connection, announcement_of(api, rollout));
+    const NextStep step = step_for(api, connection, release, rollout);
+    if (step.text.empty()) return tell_progress(connection, result_of_update(rollout.pods));
     const std::string reason = step.evicted ? evict(api, *step.evicted) : step.text;
     if (step.evicted && reason.empty()) {
       tell_progress(connection, "Replacing " + step.evicted->name + " (" + step.text + ")");
@@ -177,7 +235,8 @@ void update_pods(Api& api, const Connection& connection, const Release& release,
     if (std::chrono::steady_clock::now() >= deadline) {
       throw Stop{kDegraded, "gave up after " + std::to_string(release.timeout_seconds) +
                                 " s without progress: " + reason +
-                                "\nFix the problem and retry the upgrade, or undo it with helm rollback"};
+                                "\nFix the problem and try again, or undo the change with helm rollback or "
+                                "kubectl rollout undo"};
     }
   }
 }

@@ -1,10 +1,11 @@
-// Which pod the Job of the Helm chart replaces next. full_helm.py runs it against Kubernetes.
+// Which pod an update replaces next. full_helm.py runs it against Kubernetes.
 #include <gtest/gtest.h>
 
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "io/programs/patronusctl/kubernetes/api.h"
 #include "io/programs/patronusctl/kubernetes/next_step.h"
 
 namespace patronus::ctl::kubernetes::update_test {
@@ -23,14 +24,15 @@ class KubernetesUpdate : public ::testing::Test {
 
   // The evicted pod, "waits" or "done".
   std::string next() const {
-    const NextStep step =
-        next_step(pods_, are_available_, [&] { return has_status_ ? std::optional(status_) : std::nullopt; });
+    const NextStep step = next_step(pods_, are_available_, stops_at_canary_,
+                                    [&] { return has_status_ ? std::optional(status_) : std::nullopt; });
     return step.evicted ? step.evicted->name : step.text.empty() ? "done" : "waits";
   }
 
   std::vector<Pod> pods_;
   contract::ClusterStatus status_;
   bool are_available_ = true;
+  bool stops_at_canary_ = false;
   bool has_status_ = true;
 };
 
@@ -40,6 +42,34 @@ TEST_F(KubernetesUpdate, ReplacesTheLeaderLast) {
     pods_.at(number).is_outdated = false;
   }
   EXPECT_EQ(next(), "done");
+}
+
+TEST_F(KubernetesUpdate, StopsOnceTheCanaryIsReady) {
+  stops_at_canary_ = true;
+  EXPECT_EQ(next(), "d-1");
+  for (const PodState state : {PodState::kMissing, PodState::kNotReady}) {
+    pods_.at(1) = {"d-1", state, false};
+    EXPECT_EQ(next(), "waits");
+  }
+  pods_.at(1).state = PodState::kReady;
+  EXPECT_EQ(next(), "done");
+}
+
+TEST(KubectlOutput, GivesTheResponseAmongWarnings) {
+  EXPECT_EQ(reply_from_kubectl({.output = "Warning: {old}\n{\"a\":{}}"}).body, R"({"a":{}})");
+  const HttpReply degraded =
+      reply_from_kubectl({.code = 3, .output = "{\n}\ncommand terminated with exit code 3\n"});
+  EXPECT_EQ(degraded.status, 200);
+  EXPECT_EQ(degraded.body, "{\n}");
+}
+
+TEST(KubectlOutput, TellsAMissingObjectFromAnUnreachableServer) {
+  EXPECT_EQ(
+      reply_from_kubectl({.code = 1, .output = "Error from server (NotFound): secrets \"a\" not found\n"})
+          .status,
+      404);
+  EXPECT_EQ(reply_from_kubectl({.code = 1, .output = "error: executable login-plugin not found\n"}).status,
+            0);
 }
 
 TEST_F(KubernetesUpdate, WaitsForANewPod) {

@@ -100,8 +100,8 @@ function add_button(status) {
     usual: [],
     compose: ["To add a fourth node, run this command in deploy/compose. See fourth-node.yml for how to add more.", "docker compose -f compose.yml -f fourth-node.yml up -d"],
     kubernetes: [
-      "Increase replicas in the chart values, upgrade the release and run update.sh. If you use the plain manifests, increase count in kustomization.yaml. Each node requires its own machine.",
-      "helm upgrade RELEASE deploy/helm/patronus --reuse-values --set replicas=5",
+      "Increase replicas in the chart values, and upgrade the release. If you use the plain manifests, increase count in kustomization.yaml. Each node requires its own machine.",
+      "helm upgrade RELEASE /usr/share/patronus/helm/patronus --reuse-values --set replicas=5",
     ],
   });
   if (text) return button("Add node", () => ask({ title: "Add a node", text, command: line }), { role: "" });
