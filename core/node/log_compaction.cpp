@@ -37,7 +37,8 @@ Acknowledged acknowledged_in(const Raft& raft, Now now) {
                         : raft.is_leader()  ? view->match
                                             : std::min(view->match, raft.leader_report_commit());
     least.by_all = std::min(least.by_all, match);
-    if (match && match >= raft.log().stored_base() && view->healthy && view->room > LogSpace::kNone)
+    if (match && match >= raft.log().stored_base() && (view->healthy || MUTANT(kKeepLogForAbsent)) &&
+        view->room > LogSpace::kNone)
       least.by_present = std::min(least.by_present, match);
   }
   return least;

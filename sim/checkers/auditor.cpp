@@ -6,7 +6,6 @@
 #include "core/state/applications/application_ops.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/kv/limits.h"
-#include "core/state/restore/staged_rows.h"
 #include "io/protocols/auth/tokens/invitation.h"
 #include "sim/checkers/finished.h"
 #include "sim/workload/generator.h"
@@ -19,19 +18,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-bool has_staged(const Staging& staging, const auto& is_wanted) {
-  for (const auto& [number, piece] : staging.pieces()) {
-    StagedReader in(piece.view());
-    while (const std::optional<StagedRow> row = in.next()) {
-      if (is_wanted(*row)) return true;
-    }
-  }
-  return false;
-}
-
 std::string write_label(const ClientWrite& write) {
-  if (const auto* edit = std::get_if<EditOp>(&write.op))
-    return redis_label(write.authority->user, edit->ns, {"", edit->edits.at(0).key});
   const auto* op = std::get_if<RedisOp>(&write.op);
   if (op == nullptr) return write.x_request_id;
   redis::Unpacker commands(op->units.at(0).commands.view());
@@ -80,18 +67,6 @@ void describe_application_op(const ApplicationOp& op, model::LogEntry& to) {
   }
 }
 
-void describe_streams(const Store& state, const Store& stepwise, model::LogEntry& to) {
-  for (const char* space : model::kSpaces) {
-    const auto hold = stepwise.kv().holds().find(space);
-    if (hold == stepwise.kv().holds().end() || hold->second.revision != stepwise.applied()) continue;
-    state.kv().for_each(space, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
-      if (one.type == ValueType::kStream)
-        to.stream_versions[{space, std::string(one.key)}] = static_cast<int64_t>(one.version);
-      return true;
-    });
-  }
-}
-
 model::Rules rules_of(const Profile& profile) {
   const auto limit = [&](Ceiling which, size_t usual) {
     return profile.has_low(which) ? profile.ceilings[static_cast<size_t>(which)] : usual;
@@ -104,7 +79,8 @@ model::Rules rules_of(const Profile& profile) {
           .plain_bitmap_bytes = limit(Ceiling::kLongStringBytes, 4'096),
           .deleted_at_once = static_cast<int64_t>(
               std::min(limit(Ceiling::kDeletedAtOnce, 256),
-                       limit(Ceiling::kLongStepWork, limits::kLongStepWork) / limits::kDeletedKeyWork + 1))};
+                       limit(Ceiling::kLongStepWork, limits::kLongStepWork) / limits::kDeletedKeyWork + 1)),
+          .step_work = static_cast<int64_t>(limit(Ceiling::kLongStepWork, limits::kLongStepWork))};
 }
 
 }  // namespace
@@ -134,10 +110,7 @@ void Auditor::describe_command(const Command& command, const WriteResult& result
       std::to_string(command.origin.incarnation.value) + " " + std::to_string(command.origin.sequence);
   to.chosen_number = static_cast<int64_t>(result.number);
   to.lacked_quota = result.outcome == patronus::Outcome::kQuotaExceeded ||
-                    (!result.units.empty() && result.units[0].reply.starts_with("-OOM")) ||
-                    std::any_of(result.edits.begin(), result.edits.end(), [](const EditResult& edit) {
-                      return edit.outcome == EditOutcome::kQuotaFull;
-                    });
+                    (!result.units.empty() && result.units[0].reply.starts_with("-OOM"));
   if (!to.lacked_quota) to.chosen_id = result.id;
   const auto* batch = std::get_if<BatchOp>(&command.op);
   if (batch != nullptr && batch->ns == kApiTokenNamespace) to.chosen_id = batch->then.at(0).key;
@@ -147,7 +120,6 @@ void Auditor::describe_command(const Command& command, const WriteResult& result
     to.planned = planned_settings(deserialized<NamespaceSettings>(batch->then.at(0).value.view()).value());
   if (const auto* application = std::get_if<ApplicationOp>(&command.op))
     describe_application_op(*application, to);
-  if (std::holds_alternative<EditOp>(command.op)) to.planned = model::Json(model::kLoggedAsEdits);
   if (std::holds_alternative<CompactOp>(command.op))
     to.chosen_number = result.outcome == patronus::Outcome::kNotFound ? 1 : 0;
   const auto* account = std::get_if<AccountOp>(&command.op);
@@ -162,9 +134,6 @@ void Auditor::describe_command(const Command& command, const WriteResult& result
 }
 
 void Auditor::describe_namespaces(const Store& state, model::LogEntry& to) {
-  to.is_third = state.version() > protocol::kNamespaces;
-  to.is_fourth = state.version() >= protocol::kPrevious;
-  to.is_upgraded = state.version() >= protocol::kNamespaces;
   for (const char* space : model::kSpaces) {
     const auto bytes = static_cast<int64_t>(state.kv().space(space).used_bytes());
     model::Usage& usage =
@@ -231,9 +200,7 @@ void Auditor::after_commit(const Entry& entry, const Applied& applied, const Sto
   model::LogEntry result{.lease_ms = entry.stamp.lease_ms,
                          .wall_ms = entry.stamp.wall_ms,
                          .used_bytes = static_cast<int64_t>(std::max(state.bytes(), stepwise.bytes()))};
-  const auto audit_bytes = static_cast<int64_t>(
-      state.version() < protocol::kReservedQuota ? state.tables().audit_log().bytes() : 0);
-  result.audit_growth = audit_bytes == 0 ? 0 : audit_bytes - std::exchange(audit_bytes_, audit_bytes);
+  result.has_usernames = state.version() >= protocol::kUsernames;
   // A write that its node has given up is void if it arrives after later ones of that node. If another write
   // were, its response would fit no revision.
   if (applied.origin && applied.result.outcome != patronus::Outcome::kRefused) {
@@ -252,10 +219,6 @@ void Auditor::after_commit(const Entry& entry, const Applied& applied, const Sto
     if (!restored->begun.selection.empty()) result.restored_spaces.emplace();
     for (const RestoredNamespace& one : restored->begun.selection) result.restored_spaces->insert(one.to);
     result.restore_began_ms = restored->began_lease_ms;
-    result.restores_lifetimes =
-        has_staged(state.staging(), [](const StagedRow& row) { return row.ttl_ms != 0 || row.lease; });
-    result.restores_settings =
-        has_staged(state.staging(), [](const StagedRow& row) { return row.ns == kSettingsNamespace; });
   }
   describe_namespaces(state, result);
   describe_leases(entry, applied, state, result);
@@ -263,7 +226,6 @@ void Auditor::after_commit(const Entry& entry, const Applied& applied, const Sto
       std::exchange(has_long_write_, !stepwise.kv().holds().empty() || stepwise.kv().attachments().size() !=
                                                                            state.kv().attachments().size());
   describe_long_writes(stepwise, result);
-  describe_streams(state, stepwise, result);
   model_.commit(result, (now - Instant{}) / 1ms);
 }
 

@@ -44,7 +44,6 @@ class Auditor {
   std::map<std::string, int64_t> held_key_bytes_;  // as long writes will leave them
   std::map<std::pair<Incarnation, uint64_t>, Numbered> numbered_;
   bool has_long_write_ = false;   // after the last entry
-  int64_t audit_bytes_ = 0;       // after the last entry
   uint64_t dropped_history_ = 0;  // up to the last entry
   bool is_on_;
 };

@@ -47,15 +47,6 @@ void compare_restored(const RestoredRows& found, const RestoredRows& wanted, con
   }
 }
 
-bool has_staged_lifetimes(const Staging& staging) {
-  bool has = false;
-  for (const auto& [number, piece] : staging.pieces()) {
-    StagedReader in(piece.view());
-    while (const std::optional<StagedRow> row = in.next()) has |= row->ttl_ms != 0 || row->lease;
-  }
-  return has;
-}
-
 }  // namespace
 
 void RestoreChecker::check(const Store& state, Instant now) {
@@ -64,8 +55,6 @@ void RestoreChecker::check(const Store& state, Instant now) {
   Rows found;
   const Restoration& restoration = *state.staging().last();
   const RestoreSelection& selection = restoration.begun.selection;
-  // The node that was asked decides by the version that it knew then, which is at least the snapshot's.
-  bool keeps_lifetimes = has_staged_lifetimes(state.staging());
   // The restored part of a row, without the revisions that it gets here. `lease_ms`: the time of its state.
   KeyReader wanted_keys;
   KeyReader found_keys;
@@ -81,7 +70,7 @@ void RestoreChecker::check(const Store& state, Instant now) {
       const int64_t left_ms = row.expires_lease_ms == 0 ? 0 : row.expires_lease_ms - lease_ms;
       const bool has_ended =
           (row.expires_lease_ms != 0 && left_ms <= 0) || (row.lease && !state.leases().lease(row.lease));
-      if (&rows == &wanted && (has_ended || (row.is_temporary() && !keeps_lifetimes))) return;
+      if (&rows == &wanted && has_ended) return;
       rows[name] = {
           std::string(row.content_type) + " " + std::to_string(left_ms) + " " + to_hex(row.lease.value),
           std::string(row.value)};
@@ -106,7 +95,6 @@ void RestoreChecker::check(const Store& state, Instant now) {
   if (bytes == nullptr) throw Violation("restore", "nobody has the snapshot " + id + " that was restored");
   const snapshot::Decoder* decoding = nullptr;
   snapshot::Decoder decoder([&](std::string_view key, std::string_view value) -> Result<> {
-    keeps_lifetimes |= decoding->end()->version >= protocol::kRestoredLifetimes;
     note(wanted, key, value, decoding->end()->base.stamp.lease_ms);
     return {};
   });

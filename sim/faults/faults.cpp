@@ -66,7 +66,8 @@ void World::reset_stream() {
 // Without a hold, the version rises as soon as all members happen to run the new one.
 void World::hold_or_finish_upgrade() {
   Host& host = *hosts_[troubles_.choose(static_cast<uint32_t>(hosts_.size()))];
-  if (!host.is_up()) return;
+  // Until a new cluster has raised its version, its API refuses a hold.
+  if (!host.is_up() || host.node().store().version() < protocol::kPrevious) return;
   const bool holds = troubles_.chance(400);
   count(holds ? "hold of an upgrade" : "end of a hold");
   host.submit(hold_version(holds));

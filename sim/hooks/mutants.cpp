@@ -226,6 +226,9 @@ constexpr auto kMutants = std::to_array<const char*>({
     "kReplayWholeSegments",    // a replay to a time applies the rest of the segment too
     "kReuseUsernames",         // a new user gets the username of another one
     "kKeepPersonalTokens",     // they outlast the reset of their user's password
+    "kTrimInOneStep",          // one step of a long write removes all elements of a range
+    "kKeepLogForAbsent",       // an absent member holds back as much log as one that is catching up
+    "kHideArchiveGap",         // a base doesn't tell that it follows a gap
 });
 
 std::string option_name_of(std::string_view mutant) {

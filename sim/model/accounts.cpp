@@ -82,7 +82,7 @@ Response change_user(Execution& run) {
   }
   put_user(run, run.arg("id"), fields);
   if (flag_of(fields, "disabled") || has(changes, "password")) end_logins(run, run.arg("id"));
-  run.audit("user.update", run.arg("id"), detail_beginning(run, detail));
+  run.audit("user.update", run.arg("id"), beginning_with(detail));
   return user_response(200, run.arg("id"));
 }
 
@@ -91,7 +91,7 @@ Response invite(Execution& run, const std::string& id) {
   // A token passes the responsibility on to its creator, if its node finds one.
   const std::string inviter = text_of(run.planned, "inviter");
   if (run.is_entry && run.credential.kind == Credential::Kind::kSession &&
-      inviter != run.credential.principal && run.state_at(run.credential.since).is_fourth)
+      inviter != run.credential.principal)
     refuse(500, "the invitation doesn't name its inviter");
   put_user(run, id,
            with(run.state.users.at(id).fields,
@@ -116,7 +116,7 @@ Response invite_again(Execution& run) {
   // A user who is disabled while the request is under way gets the link.
   if (is_disabled && !run.is_entry) refuse(409, "user_disabled");
   end_logins(run, run.arg("id"));
-  run.audit("user.update", run.arg("id"), detail_beginning(run, "password"));
+  run.audit("user.update", run.arg("id"), beginning_with("password"));
   return invite(run, run.arg("id"));
 }
 
@@ -159,7 +159,7 @@ Response delete_user(Execution& run) {
   if (run.has_arg("revoke_tokens")) revoke_tokens_of(run.state, run.arg("id"));
   const std::string who =
       text_of(user, "email") + ", " + text_of(user, "role") + ", username " + text_of(user, "username");
-  run.audit("user.delete", run.arg("id"), detail_beginning(run, run.state.is_fourth ? who : ""));
+  run.audit("user.delete", run.arg("id"), beginning_with(who));
   return {204};
 }
 
@@ -233,7 +233,7 @@ Response list_user_sessions(Execution& run) {
 
 Response end_all_but_own(Execution& run, const std::string& user) {
   const size_t ended = end_sessions(run, user, run.credential.id);
-  const bool is_named = run.state.is_upgraded && user != run.credential.principal;
+  const bool is_named = user != run.credential.principal;
   if (ended > 0) run.audit("session.end", is_named ? user : "", Json(std::to_string(ended) + " ended"));
   return {200, object({{"sessions_ended", ended}})};
 }
@@ -276,15 +276,14 @@ Response create_token(Execution& run) {
               with(wanted, {{"created_by", run.credential.principal},
                             {"created_ms", run.chosen_number},
                             {"expires_ms", run.number_arg("_expires_ms")}}));
-  run.audit("token.create", run.chosen_id, detail_beginning(run, token_words(wanted)));
+  run.audit("token.create", run.chosen_id, beginning_with(token_words(wanted)));
   return {201, with(token_item(run.chosen_id, run.state.tokens.at(run.chosen_id)), {{"token", anything()}})};
 }
 
 Response revoke_token(Execution& run) {
   const auto token = run.state.tokens.extract(run.arg("id"));
   if (token.empty()) refuse(404, "not_found");
-  run.audit("token.revoke", run.arg("id"),
-            detail_beginning(run, run.state.is_fourth ? token_words(token.mapped().fields) : ""));
+  run.audit("token.revoke", run.arg("id"), beginning_with(token_words(token.mapped().fields)));
   return {204};
 }
 
@@ -359,10 +358,6 @@ Json token_item(const std::string& id, const Row& token) {
                  {"created_at", anything()},
                  {"created_by", fields.get("created_by")},
                  {"expires_at", fields.get("expires_at")}});
-}
-
-Json detail_beginning(const Execution& run, const std::string& text) {
-  return run.state.is_fourth ? beginning_with(text) : Json(text);
 }
 
 Response user_response(int status, const std::string& id) {

@@ -10,8 +10,6 @@ namespace patronus::sim::model {
 
 // accounts.cpp
 Json token_item(const std::string& id, const Row& token);
-// Of an audit record. From protocol version 4 on, it also tells what the write has replaced or ended.
-Json detail_beginning(const Execution& run, const std::string& text);
 Response user_response(int status, const std::string& id);
 size_t end_sessions(Execution& run, const std::string& user, const std::string& except = {});
 Response open_session(Execution& run, const std::string& user);

@@ -366,8 +366,7 @@ Response remove_application(Execution& run) {
   for (const std::string& space : owned_spaces(name, row.fields)) {
     deleted += std::exchange(run.state.spaces.at(space), {}).size();
     run.state.settings.erase(space);
-    std::erase_if(run.state.locks,
-                  [&](const auto& one) { return run.state.is_fourth && one.first.starts_with(space + "/"); });
+    std::erase_if(run.state.locks, [&](const auto& one) { return one.first.starts_with(space + "/"); });
     run.done.clearings.emplace(space, run.revision);
   }
   run.state.applications.erase(name);

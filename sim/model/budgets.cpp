@@ -125,24 +125,7 @@ bool Model::make_room(const LogEntry& entry, Execution& run, const State& before
   return true;
 }
 
-// A long write changes a stream once for each step of a trim, and each step removes an entry or more.
-void Model::repeat_trims(const LogEntry& entry, Execution& run) {
-  auto& changes = run.done.changes;
-  for (const auto& [place, version] : entry.stream_versions) {
-    const std::string& space = place.first;
-    const std::string& name = place.second;
-    const auto is_own = [&](const Change& one) { return one.space == space && one.key == name; };
-    for (const Key* key = run.find(space, name);
-         key != nullptr && key->version < version && --run.trimmed_entries > 0;) {
-      key = &run.put(space, name, *key);
-      const auto earlier = std::find_if(changes.rbegin() + 1, changes.rend(), is_own);
-      std::rotate(changes.rbegin(), changes.rbegin() + 1, earlier);
-    }
-  }
-}
-
-// Protocol version 1 keeps no replaced values. Nor does a deletion in an entry that has filled half the
-// budget.
+// A deletion in an entry that has filled half the budget doesn't keep the replaced value.
 void Model::mark_losses(Execution& run) const {
   std::map<std::string, int64_t> bytes;
   for (const Change& change : run.done.changes) bytes[change.space] += change_bytes(change);
@@ -151,8 +134,7 @@ void Model::mark_losses(Execution& run) const {
     const int64_t budget =
         !own.is<picojson::null>() ? whole_number(own.to_str()).value() : rules_.history_bytes;
     change.may_lack_before =
-        change.before && (!run.state.is_upgraded ||
-                          (!change.after && bytes[change.space] - change_bytes(change) > budget / 2));
+        change.before && !change.after && bytes[change.space] - change_bytes(change) > budget / 2;
   }
 }
 
@@ -170,12 +152,12 @@ void Model::take_usage(const LogEntry& entry, State& next) const {
         throw Violation("model", "at revision " + std::to_string(now) + ", the namespace " + name + " has " +
                                      what + std::to_string(number));
     };
-    const int64_t held = next.is_upgraded ? count_held(next, space) : 0;
+    const int64_t held = count_held(next, space);
     demand(usage.bytes - usage.held_bytes == key_bytes(next, space),
            "other keys than the model's, whose bytes are ", key_bytes(next, space));
     // The locks of a lease that ends in a long write count until a step has removed them.
     const bool is_small_enough = usage.held_bytes <= held * kHeldBytesMax || entry.held.contains(space);
-    demand(!next.is_upgraded || (usage.held_bytes >= held * kItemBytes && is_small_enough),
+    demand(usage.held_bytes >= held * kItemBytes && is_small_enough,
            "a wrong size of its locks and leases: ", usage.held_bytes);
     const Usage& was = state().usage.at(space);
     const auto lacks_budget = [&, &name = space](const State& one) {
@@ -196,7 +178,7 @@ void Model::take_usage(const LogEntry& entry, State& next) const {
     // The size of a history is checked once it has all changes of a long write.
     if (entry.halfway.contains(space)) {
       usage.history_bytes = was.history_bytes;
-    } else if (next.is_upgraded && usage != was) {
+    } else if (usage != was) {
       const int64_t least = history_bytes(history_, space, usage.oldest).first;
       const int64_t most = history_bytes(history_, space, usage.stored).second;
       demand(usage.history_bytes >= least && usage.history_bytes <= most,

@@ -216,7 +216,6 @@ Response etcd_time_to_live(Execution& run) {
           message({{"ID", shown_id}, {"TTL", left}, {"grantedTTL", lease.ttl_ms / 1000}, {"keys", keys}}))};
 }
 
-// In protocol version 1 it has no entry, and no effect.
 Json etcd_compact(Execution& run, const Json& request) {
   const int64_t wanted = numbering_of(run).index_of(number_of(request, "revision"));
   const int64_t oldest = run.state.usage.at(etcd_space(run)).oldest;
@@ -224,7 +223,8 @@ Json etcd_compact(Execution& run, const Json& request) {
     refuse_like_etcd(400, 11, "mvcc: required revision is a future revision");
   if (wanted < oldest || (wanted == oldest && run.chosen_number == 1))
     refuse_like_etcd(400, 11, "mvcc: required revision has been compacted");
-  if (run.is_entry) run.done.compactions[{etcd_space(run), run.revision}] = wanted;
+  if (!run.is_entry) refuse(500, "a compaction needs an entry");
+  run.done.compactions[{etcd_space(run), run.revision}] = wanted;
   return object();
 }
 

@@ -111,7 +111,7 @@ Response remove_all_factors(Execution& run) {
   run.put_row(run.state.users, id,
               with(run.state.users.at(id).fields, {{"totp", ""}, {"passkeys", List()}, {"codes", 0}}));
   end_logins(run, id);
-  run.audit("user.update", id, detail_beginning(run, "factors removed"));
+  run.audit("user.update", id, beginning_with("factors removed"));
   return user_response(200, id);
 }
 

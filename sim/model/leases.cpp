@@ -87,7 +87,6 @@ constexpr Operation kLeaseOperations[] = {
 
 void Execution::start_lease(int64_t id, int64_t ttl_ms) {
   Lease& lease = state.leases[id] = {ttl_ms, lease_ms + ttl_ms};
-  if (!state.is_upgraded) return;
   lease.creator = credential.principal;
   const Rights rights = rights_of(state, credential);
   lease.scope.rank = rights.rank;
@@ -105,12 +104,11 @@ void Execution::start_lease(int64_t id, int64_t ttl_ms) {
 
 void Execution::check_scope(int64_t id, bool ends) const {
   const Lease& lease = state.leases.at(id);
-  if (!state.is_upgraded || lease.creator == credential.principal) return;
+  if (lease.creator == credential.principal) return;
   const Rights rights = rights_of(state, credential);
   const Rank everywhere = rights.namespaces.empty() ? rights.rank : Rank::kNobody;
   const bool is_by_grants = lease.scope.rank < Rank::kOperator;
-  if (!lease.creator.empty() && lease.scope.namespaces.empty() &&
-      everywhere < (is_by_grants ? Rank::kAdmin : Rank::kOperator))
+  if (lease.scope.namespaces.empty() && everywhere < (is_by_grants ? Rank::kAdmin : Rank::kOperator))
     refuse(403, "forbidden");
   std::set<std::string> needed = lease.scope.namespaces;
   for (const auto& [space, keys] : state.spaces) {
@@ -122,7 +120,6 @@ void Execution::check_scope(int64_t id, bool ends) const {
     if (ends && lock.lease == id) needed.insert(name.substr(0, name.find('/')));
   }
   for (const std::string& space : needed) {
-    if (lease.creator.empty() && state.is_third && state.setting(space, "private") != Json(true)) continue;
     if (rank_in(rights, space) < Rank::kOperator) refuse(403, "forbidden");
   }
 }

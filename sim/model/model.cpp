@@ -6,7 +6,6 @@
 
 #include "sim/model/accounts.h"
 #include "sim/model/redis.h"
-#include "sim/model/versions.h"
 #include "sim/world/violation.h"
 
 namespace patronus::sim::model {
@@ -60,8 +59,8 @@ int refusal_in_log(const Rights& rights, const Request& request) {
 
 // `first` is the first change of the request itself.
 void audit_keys(Execution& run, size_t first) {
-  if (!run.state.is_upgraded || run.credential.kind != Credential::Kind::kSession ||
-      run.done.changes.size() == first || run.request.action.find("/lease") != std::string::npos)
+  if (run.credential.kind != Credential::Kind::kSession || run.done.changes.size() == first ||
+      run.request.action.find("/lease") != std::string::npos)
     return;
   const std::string& space = run.done.changes[first].space;
   const auto latest =
@@ -77,7 +76,6 @@ Response run_request(Execution& run) {
   const State before = run.state;
   const History done = run.done;
   try {
-    if (run.is_entry && !run.state.is_upgraded && needs_upgrade(run.request)) refuse(409, "upgrade_pending");
     return operation_of(run.request).run(run);
   } catch (const Refusal& refusal) {
     run.state = before;
@@ -123,7 +121,7 @@ void check_overdue_leases(const LogEntry& entry, const Execution& run) {
     for (const auto& [space, keys] : run.state.spaces)
       count += std::ranges::count(keys, id, [](const auto& one) { return one.second.lease; });
     if (entry.cleared_lease_keys.contains(id)) count += entry.cleared_lease_keys.at(id);
-    if (!run.state.is_third || (!entry.follows_long_write && count <= run.rules.deleted_at_once))
+    if (!entry.follows_long_write && count <= run.rules.deleted_at_once)
       throw Violation("model", "the lease " + lease_text(id) + " lives beyond its time at revision " +
                                    std::to_string(run.revision));
   }
@@ -203,16 +201,12 @@ void Model::commit(const LogEntry& entry, int64_t now_ms) {
     restore(entry, run);
     if (!entry.restored_spaces) restores_.insert(run.revision);
   }
-  repeat_trims(entry, run);
   mark_losses(run);
   history_.changes.insert(history_.changes.end(), run.done.changes.begin(), run.done.changes.end());
   history_.audit.insert(history_.audit.end(), run.done.audit.begin(), run.done.audit.end());
   history_.clearings.merge(run.done.clearings);
   history_.compactions.merge(run.done.compactions);
-  next.is_third = entry.is_third;
-  next.is_fourth = entry.is_fourth;
-  next.is_upgraded = entry.is_upgraded;
-  if (next.is_fourth) name_users(next);
+  if (entry.has_usernames) name_users(next);
   take_usage(entry, next);
   halfway_ = entry.halfway;
   wall_offset_ms_ = std::max(wall_offset_ms_, entry.wall_ms - now_ms);
@@ -248,6 +242,8 @@ void Model::execute(Call& call, const LogEntry& entry, Execution& run, int64_t n
     run.chosen_number = entry.chosen_number;
     run.script_ms = entry.script_ms;
     run.planned = entry.planned;
+    const std::string space = run.arg("_namespace");
+    run.is_long_write = entry.halfway.contains(space) && !entry.held.contains(space);
     run.state_at = [this](int64_t earlier) -> const State& { return *at(earlier).state; };
     call.expected = run_request(run);
     const bool has_room = make_room(entry, run, before, may_lack_quota(call, revision()));
@@ -288,13 +284,13 @@ bool Model::may_lack_quota(const Call& call, int64_t first) const {
 }
 
 // There is a reserve of a sixty-fourth beyond the quota. Keys with a lease may use half of it, and what is
-// held for waiting Redis clients needs more. A write's audit record is added afterwards, whatever the quota.
+// held for waiting Redis clients needs more.
 void Model::check_quota(const Call& call, const LogEntry& entry, const State& before,
                         const State& after) const {
   if (entry.lacked_quota && !may_lack_quota(call, revision()))
     mismatch(call, "is refused for lack of quota at " + std::to_string(entry.used_bytes) + " bytes");
   const int64_t reserve = rules_.quota_bytes / (call.request.is_redis() ? 64 : 128);
-  const int64_t used = entry.used_bytes - entry.audit_growth;
+  const int64_t used = entry.used_bytes;
   if (bytes_of(after) > bytes_of(before) &&
       used > std::max(rules_.quota_bytes + reserve, moments_.back().used_bytes))
     mismatch(call, "lets the state grow to " + std::to_string(used) + " bytes, which is beyond the quota");
@@ -403,17 +399,7 @@ void Model::check(Call& call, const Response& response, int64_t now_ms) const {
   // Without an entry, the call is refused, repeats a stored response, or reads one of the states that it may
   // see.
   if (admissions(call, now_ms).contains(response.status)) return;
-  // A node refuses a later Redis command without asking the leader, so its time may be that of an old entry.
-  if (call.request.is_redis() && response.status == 409) {
-    for (int64_t seen = oldest_known(call); seen <= revision(); ++seen) {
-      const State& state = *at(seen).state;
-      if (lacks_version_before_rights(state, valid_rights(state, call, 0), call.request)) return;
-    }
-  }
   check_admission(call, 0, now_ms);
-  if (text_of(response.body, "code") == "upgrade_pending" &&
-      is_too_new(*at(oldest_known(call)).state, call.request))
-    return;
   int64_t past = past_revision_of(call.request);
   if (call.request.is_etcd()) past = state().numbering(*spaces_of(call.request).begin()).index_of(past);
   const bool is_compacted =

@@ -9,7 +9,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "sim/model/request.h"
@@ -28,20 +27,15 @@ struct LogEntry {
   int64_t chosen_number = 0;
   // How the bytes of the state are counted isn't promised, so the model only checks that these are plausible.
   bool lacked_quota = false;
-  int64_t used_bytes = 0;    // afterwards
-  int64_t audit_growth = 0;  // by how many of these bytes the entry has made the audit log grow
+  int64_t used_bytes = 0;  // afterwards
   // The entry creates the first administrator, with these fields and `chosen_id`.
   std::optional<Json> founder = {};
-  // The entry restores the snapshot of this revision. Protocol version 1 leaves out the keys that expire.
+  // The entry restores the snapshot of this revision.
   int64_t restored = 0;
   std::optional<std::set<std::string>> restored_spaces = {};  // if it replaces only these
-  bool restores_lifetimes = false;
-  int64_t restore_began_ms = 0;  // in lease time
-  bool restores_settings = false;
-  bool is_third = false;
-  bool is_fourth = false;
-  bool is_upgraded = false;  // afterwards, the cluster is beyond protocol version 1
-  Usages usage = {};         // afterwards; if it is empty, nothing of it is checked
+  int64_t restore_began_ms = 0;                               // in lease time
+  bool has_usernames = true;  // afterwards; the founder gets one only when the cluster raises its version
+  Usages usage = {};          // afterwards; if it is empty, nothing of it is checked
   // What the shared histories would take if the entry had dropped nothing, also those that the model doesn't
   // know.
   int64_t wanted_history_bytes = 0;
@@ -55,8 +49,6 @@ struct LogEntry {
   // By lease: keys of cleared namespaces, which nobody sees but which its end must still remove.
   std::map<int64_t, int64_t> cleared_lease_keys = {};
   bool follows_long_write = false;  // one was under way before it
-  // If it begins a long write: the versions of the streams afterwards, by namespace and key.
-  std::map<std::pair<std::string, std::string>, int64_t> stream_versions = {};
 };
 
 // One attempt of a request.
@@ -154,7 +146,6 @@ class Model {
   static void evict_excess(const LogEntry& entry, Execution& run);
   // Evicts for the write that has led from `before` to the present state. False if it doesn't fit.
   static bool make_room(const LogEntry& entry, Execution& run, const State& before, bool is_cluster_full);
-  static void repeat_trims(const LogEntry& entry, Execution& run);
   void mark_losses(Execution& run) const;
   // True if the request's namespace may lack a value that was replaced after this revision.
   bool may_lack_values(const Request& request, int64_t after) const;

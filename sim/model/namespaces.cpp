@@ -185,7 +185,7 @@ Response get_group(Execution& run) {
 
 Response delete_group(Execution& run) {
   if (run.state.groups.erase(run.arg("name")) == 0) refuse(404, "not_found");
-  run.audit("group.delete", run.arg("name"), run.state.is_fourth ? anything() : Json(""));
+  run.audit("group.delete", run.arg("name"), anything());
   return {204};
 }
 

@@ -20,7 +20,7 @@ Key with_bytes(Key key, const std::string& bytes, size_t plain_max) {
 Json redis_set(const Redis& r) {
   const Json old = r.has("GET") ? r.reply() : Json();
   const bool is_unmet = r.has(r.key() == nullptr ? "XX" : "NX");
-  Key key = with_bytes({.expires_ms = r.wanted_end_ms()}, r.words[2], r.plain_max());
+  Key key = with_bytes({.expires_ms = r.wanted_end_ms()}, r.words[2], r.run.rules.plain_string_bytes);
   if (r.has("KEEPTTL") && r.key() != nullptr)
     std::tie(key.expires_ms, key.lease) = std::tie(r.key()->expires_ms, r.key()->lease);
   if (!is_unmet) r.run.put(r.space, r.words[1], key);
@@ -29,12 +29,12 @@ Json redis_set(const Redis& r) {
 
 Json redis_mset(const Redis& r) {
   for (size_t i = 1; i < r.words.size(); i += 2)
-    r.run.put(r.space, r.words[i], with_bytes({}, r.words[i + 1], r.plain_max()));
+    r.run.put(r.space, r.words[i], with_bytes({}, r.words[i + 1], r.run.rules.plain_string_bytes));
   return Json("+OK");
 }
 
 Json redis_append(const Redis& r) {
-  r.edit(r.value() + r.words[2], r.plain_max());
+  r.edit(r.value() + r.words[2], r.run.rules.plain_string_bytes);
   return to_json(r.value().size());
 }
 
@@ -45,7 +45,7 @@ Json redis_incrby(const Redis& r) {
   using Limits = std::numeric_limits<int64_t>;
   if (step > 0 ? *old > Limits::max() - step : *old < Limits::min() - step)
     return beginning_with("-ERR increment or decrement would overflow");
-  r.change(std::to_string(*old + step), r.plain_max());
+  r.change(std::to_string(*old + step), r.run.rules.plain_string_bytes);
   return to_json(*old + step);
 }
 
@@ -155,23 +155,6 @@ const RedisCommands kRedisCommands = {
     {"SCAN", [](const Redis& r) { return to_json(List{Json("$0"), r.as({"KEYS", r.words[3]})}); }},
 };
 
-// In protocol version 1, a transaction that writes can read only some things, and return one value.
-bool is_possible_transaction(const std::vector<Words>& commands) {
-  bool writes = false;
-  bool reads_more = false;
-  int values = 0;
-  for (const Words& words : commands) {
-    const std::string& name = words[0];
-    const bool is_write = !permits({Rank::kViewer, true}, "redis " + name, "redis");
-    writes = writes || is_write;
-    const bool is_simple_read =
-        name == "GET" || name.ends_with("TTL") || (name == "EXISTS" && words.size() == 2);
-    reads_more = reads_more || (!is_write && !is_simple_read);
-    values += name.starts_with("GET") || std::count(words.begin(), words.end(), "GET") > 0 ? 1 : 0;
-  }
-  return !writes || (!reads_more && values <= 1);
-}
-
 }  // namespace
 
 std::string Redis::value() const {
@@ -207,14 +190,8 @@ void Redis::end_at(int64_t end_ms) const {
 }
 
 Json Redis::as(const Words& other) const {
-  return (kRedisCommands.contains(other[0]) ? kRedisCommands : later_redis_commands())
+  return (kRedisCommands.contains(other[0]) ? kRedisCommands : redis_collection_commands())
       .at(other[0])({run, other});
-}
-
-bool is_redis_of_version_one(const Request& request) {
-  const auto is_later = [](const Words& words) { return later_redis_commands().contains(words[0]); };
-  return std::ranges::none_of(request.commands, is_later) &&
-         (request.action != "redis EXEC" || is_possible_transaction(request.commands));
 }
 
 Response run_redis(Execution& run) {

@@ -40,11 +40,6 @@ struct Redis {
   bool permits_end(int64_t old_ms, int64_t wanted_ms) const;
   // A change of the value keeps its type and its end.
   void change(const std::string& value, size_t plain_max) const;
-  // The most bytes of a plain value that a command sets.
-  size_t plain_max() const {
-    return run.state.is_third && run.planned != Json(kLoggedAsEdits) ? run.rules.plain_string_bytes
-                                                                     : SIZE_MAX;
-  }
   // For a command that writes only some bytes or bits: a long string stays one.
   void edit(const std::string& value, size_t plain_max) const {
     change(value, key() != nullptr && key()->is_long() ? 0 : plain_max);
@@ -55,28 +50,23 @@ struct Redis {
 };
 
 using RedisCommands = std::map<std::string, Json (*)(const Redis&)>;
-// redis_collections.cpp: the commands that protocol version 1 lacks.
-const RedisCommands& later_redis_commands();
+// redis_collections.cpp: the commands that redis.cpp lacks.
+const RedisCommands& redis_collection_commands();
 // redis_bitmaps.cpp: some of them, and what the parts of a long string count in a quota.
 Json redis_setbit(const Redis& r);
 Json redis_bitcount(const Redis& r);
 Json redis_setrange(const Redis& r);
 int64_t long_string_bytes(const std::string& bytes);
-// redis_groups.cpp: those among them that need protocol version 3.
+// redis_groups.cpp: those of consumer groups.
 Json redis_xgroup(const Redis& r);
 Json redis_xreadgroup(const Redis& r);
 Json redis_xack(const Redis& r);
 Json redis_xautoclaim(const Redis& r);
 Json redis_xpending(const Redis& r);
-inline bool is_group_command(const Words& words) {
-  return words[0].starts_with('X') && words[0] != "XADD" && words[0] != "XRANGE";
-}
 // As the table of permissions names it.
 inline std::string redis_action(const Words& words) {
   return "redis " + words[0] + (words[0] == "XGROUP" ? "|" + words[1] : "");
 }
-// False if the request needs a later protocol version.
-bool is_redis_of_version_one(const Request& request);
 
 // The scripts that the model knows. Each has one key.
 inline constexpr const char* kCountScript =

@@ -2,13 +2,18 @@
 // faults; a comparison with Redis checks the meaning of all commands.
 #include <algorithm>
 #include <bit>
+#include <numeric>
+#include <span>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "sim/model/redis.h"
 
 namespace patronus::sim::model {
 namespace {
+
+constexpr int64_t kElementOverheadBytes = 32;  // in a quota
 
 Key collection_of(const Redis& r, const std::string& kind) {
   Key key = r.key() == nullptr ? Key{.type = kCollectionType + kind} : *r.key();
@@ -120,6 +125,34 @@ Json redis_zadd(const Redis& r) {
   return to_json(is_new ? 1 : 0);
 }
 
+// How many of the first `count` entries of a stream each step removes. Each step is a change of its key
+// (core/state/long_writes/README.md). A command has half of a step's work.
+std::vector<int64_t> steps_of_trim(const Execution& run, const Key& stream, int64_t count) {
+  if (!run.is_long_write) return {count};
+  const int64_t enough = run.rules.step_work / 2 + 1;
+  const auto work_of = [](int64_t entries, int64_t bytes_of_each) {
+    return entries * 40 + entries * bytes_of_each / 16;
+  };
+  std::vector<int64_t> bytes;
+  for (const Element& one : stream.elements)
+    bytes.push_back(element_bytes({.type = stream.type, .elements = {one}}) - kElementOverheadBytes);
+  const int64_t size = std::ssize(bytes);
+  // It is as good to copy the entries that stay.
+  if (work_of(std::min(count, size - count), std::reduce(bytes.begin(), bytes.end()) / size) <= enough)
+    return {count};
+  std::vector<int64_t> steps;
+  int64_t left = 0;
+  for (const int64_t one : std::span(bytes).first(static_cast<size_t>(count))) {
+    if (left <= 0) {
+      steps.push_back(0);
+      left = enough;
+    }
+    ++steps.back();
+    left -= work_of(1, one);
+  }
+  return steps;
+}
+
 // XADD key MAXLEN count number-1 field value
 Json redis_xadd(const Redis& r) {
   Key key = collection_of(r, "stream");
@@ -128,9 +161,11 @@ Json redis_xadd(const Redis& r) {
   key.last_id = id;
   ++key.added;
   key.elements.push_back({id, r.words[5], r.words[6]});
-  for (; std::ssize(key.elements) > r.number(3); ++r.run.trimmed_entries)
-    key.elements.erase(key.elements.begin());
-  store_collection(r, key);
+  const int64_t excess = std::max<int64_t>(std::ssize(key.elements) - r.number(3), 0);
+  for (const int64_t removed : steps_of_trim(r.run, key, excess)) {
+    key.elements.erase(key.elements.begin(), key.elements.begin() + removed);
+    store_collection(r, key);
+  }
   return bulk(r.words[4]);
 }
 
@@ -193,7 +228,7 @@ int64_t element_bytes(const Key& key) {
     const int64_t name = std::ssize(one.name);
     const int64_t value = std::ssize(one.value);
     const std::string kind = key.kind();
-    bytes += 32 + name + value +
+    bytes += kElementOverheadBytes + name + value +
              (kind == "hash"   ? 4 + counted(one.number)
               : kind == "set"  ? 4
               : kind == "zset" ? 20 + name
@@ -203,15 +238,14 @@ int64_t element_bytes(const Key& key) {
   }
   for (const auto& [name, group] : key.groups) {
     bytes += 106 + std::ssize(name);
-    for (const auto& [consumer, times] : group.consumers)
-      bytes += (times.active_ms ? 58 : 50) + std::ssize(consumer);
+    for (const auto& [consumer, times] : group.consumers) bytes += 58 + std::ssize(consumer);
     for (const auto& [id, pending] : group.pending)
       bytes += 107 + 2 * (bytes_for(id, 8) + std::ssize(pending.consumer));
   }
   return bytes;
 }
 
-const RedisCommands& later_redis_commands() {
+const RedisCommands& redis_collection_commands() {
   static const RedisCommands kCommands = {
       {"SETBIT", redis_setbit},
       {"BITCOUNT", redis_bitcount},

@@ -26,12 +26,8 @@ struct InGroup {
   ConsumerGroup& group() { return key.groups.at(group_name); }
   void store() const { r.run.put(r.space, name, key); }
   void touch(const std::string& name_of_consumer, bool is_served) {
-    const auto [at, is_new] = group().consumers.try_emplace(name_of_consumer);
-    Consumer& consumer = at->second;
-    if (r.run.state.is_fourth)
-      consumer.active_ms = is_served ? r.run.wall_ms
-                           : is_new  ? -1
-                                     : consumer.active_ms.value_or(consumer.seen_ms);
+    Consumer& consumer = group().consumers[name_of_consumer];
+    if (is_served) consumer.active_ms = r.run.wall_ms;
     consumer.seen_ms = r.run.wall_ms;
   }
   // The consumer has asked in vain. True if that is recorded. The clock of its node decides whether a known
@@ -40,7 +36,7 @@ struct InGroup {
     const auto known = group().consumers.find(consumer);
     const bool is_due = known == group().consumers.end() ||
                         (r.run.is_entry && r.run.wall_ms - known->second.seen_ms >= 5'000);
-    if (!r.run.state.is_fourth || !is_due) return false;
+    if (!is_due) return false;
     touch(consumer, false);
     return true;
   }

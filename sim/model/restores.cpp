@@ -19,10 +19,7 @@ void Model::restore(const LogEntry& entry, Execution& run) const {
     if (entry.restored_spaces) run.done.clearings.emplace(space, run.revision);
     Keys restored;
     for (auto [name, key] : saved) {
-      const bool is_temporary = key.expires_ms != 0 || key.lease != 0;
-      if ((is_temporary && !entry.restores_lifetimes) ||
-          (key.lease != 0 && !run.state.leases.contains(key.lease)))
-        continue;
+      if (key.lease != 0 && !run.state.leases.contains(key.lease)) continue;
       if (key.expires_ms != 0) key.expires_ms += run.lease_ms - snapshot.lease_ms;
       bool has_expiry = key.expires_ms != 0;
       for (Element& field : key.elements) {
@@ -34,8 +31,7 @@ void Model::restore(const LogEntry& entry, Execution& run) const {
         return std::tie(one.value, one.type, one.expires_ms, one.lease, one.elements, one.added, one.last_id,
                         one.groups);
       };
-      const bool is_equal =
-          now != nullptr && content(*now) == content(key) && (!run.state.is_third || !has_expiry);
+      const bool is_equal = now != nullptr && content(*now) == content(key) && !has_expiry;
       restored[name] = is_equal ? *now : run.put(space, name, key);
     }
     run.state.spaces.at(space) = restored;
@@ -45,7 +41,7 @@ void Model::restore(const LogEntry& entry, Execution& run) const {
   for (const auto& [space, keys] : run.state.spaces) {
     if (!is_restored(space) || run.state.settings.contains(space) || !owner_of(run.state, space).empty())
       continue;
-    if (snapshot.state->settings.contains(space) && entry.restores_settings) {
+    if (snapshot.state->settings.contains(space)) {
       run.put_row(run.state.settings, space, snapshot.state->settings.at(space).fields);
     } else if (!keys.empty() && !owner_of(*snapshot.state, space).empty()) {
       run.put_row(run.state.settings, space, object({{"private", true}}));

@@ -148,12 +148,6 @@ Json Execution::page(const std::vector<std::pair<std::string, Json>>& items, siz
   return object({{"items", listed}, {"cursor", Json()}});
 }
 
-const std::array<std::string, 3>& wide_keys() {
-  static const std::array<std::string, 3> kKeys{"b\x01", std::string("b\xff\0", 3),
-                                                "a" + std::string(500, 'L')};
-  return kKeys;
-}
-
 std::string lease_text(int64_t id) {
   std::ostringstream out;
   out << std::hex << std::setw(16) << std::setfill('0') << static_cast<uint64_t>(id);

@@ -30,8 +30,6 @@ inline constexpr const char* kCollectionType = "application/x-redis-";
 // A long string has its bytes in its only element, so that what lacks the elements of collections lacks them
 // too.
 inline constexpr const char* kLongStringType = "application/x-redis-string";
-// Execution::planned of Redis commands whose node knew only protocol version 1. They make no long strings.
-inline constexpr const char* kLoggedAsEdits = "edits";
 
 struct Element {
   int64_t number = 0;  // the arrival of a field, the position in a list, a score, or the id in a stream
@@ -48,7 +46,7 @@ struct PendingEntry {
 };
 struct Consumer {
   int64_t seen_ms = 0;
-  std::optional<int64_t> active_ms = {};  // from protocol version 4 on; -1: never
+  int64_t active_ms = -1;  // -1: never
   friend bool operator==(const Consumer&, const Consumer&) = default;
 };
 // Its number, count and times only decide whether a restore finds the stream unchanged.
@@ -86,9 +84,9 @@ int64_t element_bytes(const Key& key);
 struct Lease {
   int64_t ttl_ms = 0;
   int64_t expires_ms = 0;
-  std::string creator = {};  // empty: it is of protocol version 1, and has no scope
-  Rights scope = {};         // the creator's role and namespaces
-  std::string home = {};     // the namespace in whose quota it counts
+  std::string creator = {};
+  Rights scope = {};      // the creator's role and namespaces
+  std::string home = {};  // the namespace in whose quota it counts
   friend bool operator==(const Lease&, const Lease&) = default;
 };
 struct Lock {
@@ -145,9 +143,6 @@ struct State {
     return numberings.contains(space) ? numberings.at(space) : Numbering();
   }
 
-  bool is_third = false;  // protocol version 3 or later
-  bool is_fourth = false;
-  bool is_upgraded = false;  // beyond protocol version 1
   std::map<std::string, Keys> spaces;
   Usages usage;
   Rows settings;      // the namespaces' own
@@ -204,6 +199,7 @@ struct Rules {
   size_t plain_string_bytes = SIZE_MAX;
   size_t plain_bitmap_bytes = SIZE_MAX;
   int64_t deleted_at_once = 256;  // a lease with more keys and locks may end late
+  int64_t step_work = 200'000;    // of one step of a long write
 };
 
 // Thrown by an operation. Nothing that it has done takes effect.
@@ -238,7 +234,7 @@ struct Execution {
   int64_t latest = 0;               // of a read: the revision when its response arrived
   Json planned = {};                // the fields of plan() that the entry tells
   std::set<std::string> held = {};  // namespaces in which nothing ends, since a large request is under way
-  int64_t trimmed_entries = 0;      // that the request has removed from streams
+  bool is_long_write = false;       // the Redis request is large, and runs in steps
 
   bool has_arg(const std::string& name) const { return request.args.contains(name); }
   // Empty or 0 if it is missing. Quotes around a number don't count.
@@ -301,8 +297,6 @@ Rights rights_of(const State& state, const Credential& credential);
 int refusal_of(const Rights& rights, const Request& request);
 // The namespaces that a request names, except those of locks that it depends on.
 std::set<std::string> spaces_of(const Request& request);
-// The generator's keys that protocol version 1 can't store.
-const std::array<std::string, 3>& wide_keys();
 
 // A key as the HTTP API lists it, and as etcd's API does.
 Json http_item(const std::string& name, const Key& key, bool with_value = true);

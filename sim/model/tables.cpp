@@ -182,7 +182,6 @@ Response import_rows(Execution& run) {
   const bool is_dry_run = run.has_arg("dry_run");
   List items = list_of(run.request.body, table);
   for (Json& item : items) item = table == "sites" ? item : with_site_ids(run, item);
-  if (!run.state.is_upgraded) refuse(409, "upgrade_pending");
   int64_t created = 0;
   int64_t changed = 0;
   List notes;
@@ -210,7 +209,6 @@ Response import_rows(Execution& run) {
 }
 
 Response change_sites(Execution& run) {
-  if (!run.state.is_third) refuse(409, "upgrade_pending");
   std::set<std::string> ids;
   for (const Json& id : list_of(run.request.body, "sites")) ids.insert(id.to_str());
   int64_t changed = 0;

@@ -2,6 +2,7 @@
 // what it must do is in the model alone.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <initializer_list>
 #include <iterator>
@@ -48,7 +49,9 @@ struct Draw {
 
   std::string space() const;
   std::string key() const {
-    return chance(80) ? pick_of(model::wide_keys()) : pick({"a", "ab", "b", "b/c", "\xc3\xa9"});
+    static const std::array<std::string, 3> kOddKeys{"b\x01", std::string("b\xff\0", 3),
+                                                     "a" + std::string(500, 'L')};
+    return chance(80) ? pick_of(kOddKeys) : pick({"a", "ab", "b", "b/c", "\xc3\xa9"});
   }
   std::string prefix() const { return pick({"", "a", "b/", "x"}); }
   std::string value(bool may_be_binary = true) const;

@@ -28,7 +28,7 @@ Request draw_new_user(Draw& d) {
 
 // Links don't expire in the model, so they are left out if clocks may be far off.
 Request draw_invitation(Draw& d) {
-  if (d.profile.time_may_be_corrected() || (!d.state().is_upgraded && d.chance(900))) return draw_login(d);
+  if (d.profile.time_may_be_corrected()) return draw_login(d);
   const std::string email = d.chance(200) ? draw_email(d) : d.pick({"eve", "flo", "gus"}) + "@sim.example";
   const std::string id = draw_user_id(d);
   if (d.chance(id == "none" ? 50 : 800)) return {"POST /api/v1/users/{id}/invitation", {{"id", id}}};
@@ -54,8 +54,7 @@ Request draw_user_change(Draw& d) {
   Json changes = object();
   if (d.chance(200)) changes = with(changes, {{"email", draw_email(d)}});
   if (d.chance(200)) changes = with(changes, {{"name", d.pick({"Somebody", "Nobody"})}});
-  if (d.state().is_fourth && d.chance(150))
-    changes = with(changes, {{"username", d.pick({"ann", "Bo", "cy-sim", "zed", "ZED"})}});
+  if (d.chance(150)) changes = with(changes, {{"username", d.pick({"ann", "Bo", "cy-sim", "zed", "ZED"})}});
   if (!d.has_fixed_role(id) && d.chance(700)) changes = with(changes, {{"role", draw_role(d)}});
   if (d.chance(300)) changes = with(changes, {{"disabled", d.chance(400)}});
   if (d.chance(150)) changes = with(changes, {{"password", new_password(d)}});
@@ -64,7 +63,7 @@ Request draw_user_change(Draw& d) {
 
 Request draw_user_removal(Draw& d) {
   Request request{"DELETE /api/v1/users/{id}", {{"id", draw_user_id(d)}}};
-  if (d.state().is_fourth && d.chance(500)) request.args["revoke_tokens"] = "1";
+  if (d.chance(500)) request.args["revoke_tokens"] = "1";
   return d.idempotent(d.with_condition(request, d.state().users));
 }
 
@@ -129,9 +128,9 @@ Json draw_site(const Draw& d) {
     endpoints.push_back(object({{"address", "192.0.2.1:" + std::to_string(port)},
                                 {"interface_type", d.pick({"lte", "fiber"})},
                                 {"cost_per_gb", static_cast<double>(d.number(3)) / 4}}));
-    if (d.state().is_third && d.chance(150))
+    if (d.chance(150))
       endpoints.back() = with(endpoints.back(), {{"cost_per_gb", 0}, {"cost_unknown", true}});
-    if (d.state().is_fourth && d.chance(150))
+    if (d.chance(150))
       endpoints.back() = with(endpoints.back(), {{"address", "auto@eth" + std::to_string(port)}});
   }
   Json site = object({{"name", "site " + std::to_string(d.number(4))}, {"endpoints", endpoints}});
@@ -148,12 +147,12 @@ Json draw_policy(const Draw& d) {
   if (d.chance(400)) policy = with(policy, {{"prefer", d.pick({"score", "latency", "loss", "cost"})}});
   if (d.chance(500))
     policy = with(policy, {{d.pick({"max_latency_ms", "max_jitter_ms", "max_packet_loss_pct"}), 12.5}});
-  if (d.state().is_third && d.chance(300)) policy = with(policy, {{"priority", d.number(3)}});
+  if (d.chance(300)) policy = with(policy, {{"priority", d.number(3)}});
   return policy;
 }
 
 Json sometimes_from_tag(const Draw& d, Json policy) {
-  if (!d.state().is_third || !d.chance(400)) return policy;
+  if (!d.chance(400)) return policy;
   policy.get<picojson::object>().erase("source_site");
   return with(policy, {{"source_tag", d.pick({"hub", "shop"})}});
 }
@@ -191,7 +190,6 @@ Request draw_import(Draw& d) {
 }
 
 Request draw_sites_change(Draw& d) {
-  if (!d.state().is_third) return draw_table_request(d);
   const model::List sites{Json(d.id_in(d.state().sites)), Json(d.id_in(d.state().sites))};
   return {"POST /api/v1/sites/change",
           {},

@@ -150,7 +150,6 @@ constexpr Choice kKindsOfApplicationRequests[] = {
 };
 
 Request draw_application_request(Draw& d) {
-  if (!d.state().is_third && d.chance(900)) return draw_from(d, key_choices());
   if (d.state().applications.empty() && d.chance(700)) return draw_addition(d);
   return draw_from(d, kKindsOfApplicationRequests);
 }

@@ -25,7 +25,7 @@ model::Request draw_cluster_settings(Draw& d) {
   sometimes("leader_zone", d.pick({"z1", "z2", "z3"}));
   sometimes("log_level", d.pick({"debug", "info", "warn", "error", "loud"}));
   sometimes("probe_interval", d.pick({"1s", "2s"}));
-  if (d.state().is_fourth) sometimes("failover", d.pick({"fast", "standard"}));
+  sometimes("failover", d.pick({"fast", "standard"}));
   return if_settings_unchanged(d, {"PATCH /api/v1/cluster/config", {}, body});
 }
 

@@ -20,7 +20,7 @@ bool may_draw_factors(const Draw& d) {
   const auto has_used_many = [](const auto& user) {
     return model::list_of(user.second.fields, "used").size() > 50;
   };
-  return d.state().is_upgraded && d.now_ms < 240'000 && std::ranges::none_of(d.state().users, has_used_many);
+  return d.now_ms < 240'000 && std::ranges::none_of(d.state().users, has_used_many);
 }
 
 // The present step, or the one beside it if a node's clock is sure to take that too.

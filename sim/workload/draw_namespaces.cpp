@@ -50,8 +50,7 @@ Request draw_settings(Draw& d) {
     request.body =
         with(request.body, {{"quota_bytes", 200 + d.number(d.profile.fills_quota ? 20'000 : 900)}});
   if (d.profile.small_quotas && d.chance(700))
-    request.body =
-        with(request.body, {{"eviction", d.state().is_third && d.chance(400) ? "oldest" : "expiring"}});
+    request.body = with(request.body, {{"eviction", d.chance(400) ? "oldest" : "expiring"}});
   return d.if_unchanged(request, d.state().settings);
 }
 

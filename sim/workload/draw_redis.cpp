@@ -36,7 +36,7 @@ constexpr const char* kRedisShapes[] = {
 };
 
 // A word with ':' is mostly the key that follows, so that a collection has time to grow.
-constexpr const char* kLaterRedisShapes[] = {
+constexpr const char* kCollectionShapes[] = {
     "HSET :h name value",
     "HSET :h name value",
     "HDEL :h name",
@@ -77,7 +77,6 @@ constexpr const char* kGroupShapes[] = {
     "XGROUP DELCONSUMER :t g c|d",
 };
 
-// From protocol version 4 on.
 constexpr const char* kFieldExpiryShapes[] = {
     "HSET :h name value",
     "HSET :h name value",
@@ -99,8 +98,8 @@ std::string draw_pending_id(const Draw& d) {
   return d.pick_of(ids);
 }
 
-// Only for protocol version 3. The offsets are in three parts of a long string. None is the highest bit of a
-// byte, and none clears a bit of 0xff, so the model knows which values are UTF-8.
+// The offsets are in three parts of a long string. None is the highest bit of a byte, and none clears a bit
+// of 0xff, so the model knows which values are UTF-8.
 constexpr const char* kBitmapShapes[] = {
     "SETBIT :m|key 3|15999|16001|40007 1",
     "SETBIT :m 15999|40007 0",
@@ -124,15 +123,21 @@ std::string draw_redis_word(const Draw& d, const std::string& word) {
   return word == "rotate" ? model::kRotateScript : word;
 }
 
-model::Words draw_redis_command(const Draw& d) {
+const char* draw_shape(const Draw& d, const std::string& space) {
+  // Only a trim that removes several entries and keeps several takes more than one step.
+  if (d.profile.has_low(Ceiling::kLongStepWork) && d.chance(200))
+    return d.key_in(space, "trimmed").elements.size() < 4 ? "XADD trimmed MAXLEN 9 id name value"
+                                                          : "XADD trimmed MAXLEN 2|3|9 id name value";
+  return d.chance(120)   ? d.pick_of(kBitmapShapes)
+         : d.chance(250) ? d.pick_of(kFieldExpiryShapes)
+         : d.chance(250) ? d.pick_of(kGroupShapes)
+         : d.chance(550) ? d.pick_of(kCollectionShapes)
+                         : d.pick_of(kRedisShapes);
+}
+
+model::Words draw_redis_command(const Draw& d, const std::string& space) {
   model::Words command;
-  const bool is_later = d.chance(d.state().is_upgraded ? 550 : 100);
-  const bool is_bitmap = d.state().is_third && d.chance(120);
-  std::istringstream shape(is_bitmap                                  ? d.pick_of(kBitmapShapes)
-                           : d.chance(d.state().is_fourth ? 250 : 10) ? d.pick_of(kFieldExpiryShapes)
-                           : d.chance(d.state().is_third ? 250 : 10)  ? d.pick_of(kGroupShapes)
-                           : is_later                                 ? d.pick_of(kLaterRedisShapes)
-                                                                      : d.pick_of(kRedisShapes));
+  std::istringstream shape(draw_shape(d, space));
   for (std::string part; shape >> part;) {
     model::Words choices{""};
     for (const char c : part) c == '|' ? void(choices.emplace_back()) : choices.back().push_back(c);
@@ -146,16 +151,14 @@ model::Words draw_redis_command(const Draw& d) {
 bool may_be_queued(const model::Words& command) { return command[0] != "SCAN" && command[0] != "EVAL"; }
 
 model::Request draw_redis_request(Draw& d) {
-  model::Request request{"", {{"_namespace", d.pick({"redis", "redis-1"})}}, {}, {draw_redis_command(d)}};
+  const std::string space = d.pick({"redis", "redis-1"});
+  model::Request request{"", {{"_namespace", space}}, {}, {draw_redis_command(d, space)}};
   if (d.chance(10)) return {"redis FLUSHDB", request.args, {}, {{"FLUSHDB"}}};
   request.action = model::redis_action(request.commands[0]);
-  // In protocol version 1, a full quota lets a transaction be done in part, by a rule that the model lacks.
-  const bool may_be_partial =
-      (d.profile.fills_quota || d.profile.small_quotas) && (d.profile.versions || !d.state().is_upgraded);
-  if (may_be_partial || !may_be_queued(request.commands[0]) || !d.chance(200)) return request;
+  if (!may_be_queued(request.commands[0]) || !d.chance(200)) return request;
   request.action = "redis EXEC";
   for (int64_t left = d.number(3); left > 0; --left) {
-    const model::Words command = draw_redis_command(d);
+    const model::Words command = draw_redis_command(d, space);
     if (may_be_queued(command)) request.commands.push_back(command);
   }
   return request;

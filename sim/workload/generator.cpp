@@ -46,7 +46,6 @@ model::Request draw_read_of_all(const Draw& draw, const std::string& space) {
 }  // namespace
 
 std::string redis_label(const std::string& token, const std::string& space, const model::Words& first) {
-  // In protocol version 1, an entry doesn't have the command's name.
   const size_t key_at = first.size() > 3 && first[0] == "EVAL" ? 3 : 1;
   return token + " " + space + " " + (first.size() > key_at ? first[key_at] : "");
 }

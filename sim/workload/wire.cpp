@@ -99,15 +99,10 @@ bool names_keys_of(const Json& body, const std::string& space) {
   });
 }
 
-WireResult upgrade_pending() {
-  return {WireResult::Kind::kResponse, {409, model::object({{"code", "upgrade_pending"}})}};
-}
-
 WireResult decode_etcd_error(int status, const Json& body) {
   const std::string message = model::text_of(body, "message");
   if (model::number_of(body, "code") == 14)
     return {message == "etcdserver: no leader" ? WireResult::Kind::kNotDone : WireResult::Kind::kUnknown};
-  if (message == "etcdserver: upgrade_pending") return upgrade_pending();
   if (message == "etcdserver: mvcc: database space exceeded") return {WireResult::Kind::kResponse, {507}};
   return {WireResult::Kind::kResponse,
           {status, model::object({{"code", body.get("code")}, {"message", message}})}};
@@ -225,8 +220,6 @@ std::optional<WireResult> decode_redis(const model::Request& request, const mode
     const std::string text = reply.to_str();
     if (text.starts_with("-NOAUTH") || text.starts_with("-WRONGPASS")) return WireResult{kResponse, {401}};
     if (text.starts_with("-NOPERM")) return WireResult{kResponse, {403}};
-    if (text.starts_with("-ERR not every node") || text.starts_with("-ERR a transaction that writes"))
-      return upgrade_pending();
     if (text.starts_with("-OOM command")) return WireResult{kResponse, {507}};
     if (text.starts_with("-CLUSTERDOWN") || text.starts_with("-LOADING") || text.starts_with("-TRYAGAIN") ||
         text.starts_with("-OOM the log"))

@@ -59,10 +59,11 @@ DriverOptions Host::options_of(const wal::Recovered& recovered, Store&& state) {
   if (recovered.hard.cluster_id && forces_new_cluster_ == recovered.hard.cluster_id)
     forces_new_cluster_.reset();
   options.boot.forces_new_cluster = forces_new_cluster_;
-  // An old version can't join a cluster whose log it can't decode, so nobody installs it on an empty disk.
+  // The previous release can't join a cluster whose log it can't decode, so nobody installs it on an empty
+  // disk.
   const bool joins = founded_() && !recovered.hard.cluster_id;
   if (profile_.versions && !is_upgraded_ && !joins && !tape_.chance(500))
-    options.boot.protocol = tape_.chance(300) ? protocol::kCollections : protocol::kOldest;
+    options.boot.protocol = protocol::kPrevious;
   options.boot.comparison_interval = profile_.comparison_interval;
   newest_version_ = std::max(newest_version_, options.boot.protocol);
   options.boot.has_database = profile_.databases;

@@ -137,8 +137,7 @@ void draw_features(Track& tape, Profile& p) {
     p.value_bytes = std::min<size_t>(p.value_bytes, 500);
     p.examined = false;
   }
-  // A cluster of the earlier version can't restore an element that has several rows.
-  if (p.has_low(Ceiling::kStateBytes) && !p.versions)
+  if (p.has_low(Ceiling::kStateBytes))
     p.ceilings[static_cast<size_t>(Ceiling::kElementRowBytes)] = (p.fills_quota ? 1'500 : 2) + tape.choose(8);
   if (tape.chance(700)) p.comparison_interval = tape.between(200ms, 2s);
   // Nodes write their measurements. A trial demands that nothing is written in a cluster without a courier.
@@ -246,11 +245,9 @@ void draw_distance(Track& tape, Profile& p) {
 // A clone must not take part while the usual checkers run, so all nodes must know each other's addresses.
 bool allows_clones(const Profile& p) { return !p.churn && !p.by_name && !p.uncapped && wanted_trial.empty(); }
 
-// Nodes of the earlier version compare no logs, and a low limit lets the others compare only the latest
-// terms.
+// A low limit would let the nodes compare only the latest terms of their logs.
 void let_lose(Profile& p) {
   p.loses = true;
-  p.versions = false;
   p.uncapped = false;
   p.files = false;
   p.restores = false;

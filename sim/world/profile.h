@@ -93,7 +93,7 @@ struct Profile {
   bool rot = false;  // bits of checkpoint stores flip while nodes run
   // More disks are lost than the voters can survive. Only safety is checked.
   bool uncapped = false;
-  bool versions = false;   // each node gets one of two versions when it starts; upgrades are held
+  bool versions = false;   // each node starts as this release or the previous one; upgrades are held
   bool operators = false;  // leadership is transferred; nodes are drained and undrained
   bool churn = false;      // an operator adds and removes nodes
   std::array<uint8_t, limits::kMembersMax> leader_priorities{};  // of each node; all 0: no priorities

@@ -94,16 +94,15 @@ TEST_F(ModelTest, AWriteIsInTheLogExactlyIfItsClientIsToldSo) {
   EXPECT_THROW(commit(), Violation) << "an entry after the refusal";
 }
 
-TEST_F(ModelTest, OnlyTheAuditRecordOfAKeyMayExceedHalfOfTheReserve) {
+TEST_F(ModelTest, AKeyTakesAtMostHalfOfTheReserve) {
   constexpr int64_t kLimit = 1'000'000 + 1'000'000 / 128;
-  const auto grow = [&](const std::string& value, int64_t used_bytes, int64_t audit_growth) {
+  const auto grow = [&](const std::string& value, int64_t used_bytes) {
     send(put_of(value), root_);
-    model_.commit({.label = label_, .origin = label_, .used_bytes = used_bytes, .audit_growth = audit_growth},
-                  now_ms_);
+    model_.commit({.label = label_, .origin = label_, .used_bytes = used_bytes}, now_ms_);
   };
-  EXPECT_NO_THROW(grow("x", kLimit + 10'000, 10'000));
-  grow("", 1'000, 0);
-  EXPECT_THROW(grow("x", kLimit + 251, 250), Violation);
+  EXPECT_NO_THROW(grow("x", kLimit));
+  grow("", 1'000);
+  EXPECT_THROW(grow("x", kLimit + 1), Violation);
 }
 
 TEST_F(ModelTest, ARevokedTokenMayReadForAMomentAndNeverWrites) {
@@ -124,19 +123,6 @@ TEST_F(ModelTest, RedisRefusesARevokedTokenAsUnknown) {
   check(send({"redis DEL", {{"_namespace", "redis"}}, {}, {{"DEL", "a"}}}, token), {401});
   EXPECT_THROW(check(send({"redis DEL", {{"_namespace", "redis"}}, {}, {{"DEL", "a"}}}, token), {403}),
                Violation);
-}
-
-TEST_F(ModelTest, ATransactionGetsTheErrorOfItsFirstRefusedCommand) {
-  const Credential token = make_token(object({{"role", "viewer"}}));
-  const auto transaction = [&](const std::vector<model::Words>& commands) {
-    return send({"redis EXEC", {{"_namespace", "redis"}}, {}, commands}, token);
-  };
-  const model::Words too_new{"BITCOUNT", "a"};
-  const model::Words forbidden{"SET", "a", "1"};
-  const Response upgrade_pending{409, object({{"code", "upgrade_pending"}})};
-  check(transaction({too_new, forbidden}), upgrade_pending);
-  check(transaction({forbidden, too_new}), {403});
-  EXPECT_THROW(check(transaction({forbidden, too_new}), upgrade_pending), Violation);
 }
 
 TEST_F(ModelTest, ADamagedTokenAndOneForAnotherNamespaceReadNothing) {

@@ -176,12 +176,19 @@ CAUGHT = [
     ("prune-young-bases", "the archive doesn't reach as far back as its retention"),
     ("prune-log-after-base", "the oldest base of the archive has no log"),
     ("replay-whole-segments", "a restore to a time has later changes"),
+    ("trim-in-one-step", "everybody waits while a large stream is trimmed"),
+    ("keep-log-for-absent", "the log for a dead node fills the disks of the others"),
+    ("hide-archive-gap", "nobody learns that a part of the past can't be restored"),
 ]
+
+# Mutants that show the power of one procedure, which must catch them itself.
+TRIALS = {"keep-log-for-absent": "old entries make room", "hide-archive-gap": "a gap in the archive is notified"}
 
 
 def first_seed(sim: str, mutant: str) -> tuple[int, str] | None:
+    trial = ["--trial", TRIALS[mutant]] if mutant in TRIALS else []
     run = subprocess.run([sim, "--mutant", mutant, "--seeds", f"1..{SEEDS}", "--jobs", "2", "--stop-at-first",
-                          "--check-every", "0"], capture_output=True, text=True, check=False)
+                          "--check-every", "0", *trial], capture_output=True, text=True, check=False)
     found = [line for line in run.stderr.splitlines() if line.startswith("seed ")]
     if not found:
         return None

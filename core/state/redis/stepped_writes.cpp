@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/mutant.h"
 #include "core/state/redis/collections.h"
 
 namespace patronus::redis {
@@ -34,7 +35,7 @@ Ranks ranks_of_step(const Call& c, const Tree& tree, Ranks ranks) {
   tree.for_each(ranks.first, ranks.end, false, [&](const Tree::Entry& element) {
     ++part.end;
     work += work_to_change(1, element.key.size() + element.value.size());
-    return work < c.context.step_work;
+    return work < c.context.step_work || MUTANT(kTrimInOneStep);
   });
   return part;
 }

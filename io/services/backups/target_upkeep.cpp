@@ -52,7 +52,7 @@ std::optional<archive::Task> TargetArchiver::next_base(const ArchivedNode& node)
   }
   if (node.checkpoint < *base_from_) return std::nullopt;
   bulk_ = Bulk::kBase;
-  return archive::StoreBase{has_gap() && !bases_.empty(), pace_.part_bytes};
+  return archive::StoreBase{has_gap() && !bases_.empty() && !MUTANT(kHideArchiveGap), pace_.part_bytes};
 }
 
 // A node that is not fresh may not know the latest retention.

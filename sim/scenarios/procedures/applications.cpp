@@ -45,7 +45,7 @@ std::string ApplicationTrials::exchange_everywhere(const std::string& path, cons
   const std::vector<HttpAnswer> answers = request_everywhere({0, "GET", path, "", "", from_browser(attempt)});
   std::string cookie;
   for (const HttpAnswer& answer : answers) {
-    // The cluster may be in the middle of an upgrade, or a node busy.
+    // A node may be busy.
     if (answer.status != 302 && answer.status != 403) throw GiveUp{};
     if (answer.status == 403) continue;
     if (!cookie.empty()) fail("two nodes accept the same login code");

@@ -20,7 +20,14 @@ using namespace std::chrono_literals;
 
 namespace {
 
-enum class NotifiedProblem : uint8_t { kDeadNode, kLostMajority, kCutOffNode, kFlappingSite, kFailingBackup };
+enum class NotifiedProblem : uint8_t {
+  kDeadNode,
+  kLostMajority,
+  kCutOffNode,
+  kFlappingSite,
+  kFailingBackup,
+  kArchiveGap
+};
 
 // Works in a small world of five nodes, so that the leader can die while another node is down.
 class NotifiedCluster final : public Trials {
@@ -35,10 +42,12 @@ class NotifiedCluster final : public Trials {
   void cut_off_a_node();
   void let_a_site_flap(Lines& lines);
   void mend_the_backup(ArchiveProfile& faults);
+  void outrun_the_archive(ArchiveProfile& faults);
   void check_all_notifications();
 
  private:
   static constexpr Duration kPatience = 8min;  // the history waits longer for the end of what has flapped
+  static constexpr Duration kGapShown = 1h;
 
   bool has_attempt(const std::string& code, const std::string& state, bool must_be_taken) const;
   // Often the leader dies as soon as the first request is under way.
@@ -62,7 +71,11 @@ class NotificationTrials final : public Trials {
             {"a flapping site is notified", profile_.probes,
              [this] { notify_of(NotifiedProblem::kFlappingSite); }},
             {"a failing backup is notified", profile_.archive.is_on,
-             [this] { notify_of(NotifiedProblem::kFailingBackup); }}};
+             [this] { notify_of(NotifiedProblem::kFailingBackup); }},
+            // Its hour takes seconds, so only worlds with a short log have it.
+            {"a gap in the archive is notified",
+             profile_.archive.is_on && profile_.log_retention.bytes_max < 64 * limits::kKiB,
+             [this] { notify_of(NotifiedProblem::kArchiveGap); }}};
   }
 
  private:
@@ -87,10 +100,13 @@ void NotificationTrials::notify_of(NotifiedProblem problem) {
   profile.segment_bytes = std::max<size_t>(profile.segment_bytes, 64 * limits::kKiB);
   // The small world's own archive stays off, since its checker knows no target that fails for long.
   profile.archive = {.pace = {}, .sync_interval = 1s};
-  // A node whose log is cut short reports a gap in the archive, and that event lasts an hour.
-  if (problem == NotifiedProblem::kFailingBackup) profile.log_retention.bytes_max = limits::kLogBytesMax;
+  if (problem == NotifiedProblem::kArchiveGap) {
+    profile.checkpoint_pace = {.bytes = 2 * limits::kKiB, .interval = 1s};
+    profile.log_retention = {
+        .tail_bytes = 4 * limits::kKiB, .tail_entries = 20, .bytes_max = 8 * limits::kKiB};
+  }
   ArchiveProfile faults;
-  faults.failure_permille = 1'000;
+  if (problem == NotifiedProblem::kFailingBackup) faults.failure_permille = 1'000;
   Tape tape = Tape::from_seed(tape_.word());
   std::optional<Lines> lines;  // outlives the machines
   SmallWorld world(outside_, profile, Special{});
@@ -101,7 +117,8 @@ void NotificationTrials::notify_of(NotifiedProblem problem) {
   for (Host* one : world.examination().nodes) {
     one->use_receiver(receiver);
     if (profile.probes) one->use_lines(*lines);
-    if (problem == NotifiedProblem::kFailingBackup) one->use_archive(archive);
+    if (problem == NotifiedProblem::kFailingBackup || problem == NotifiedProblem::kArchiveGap)
+      one->use_archive(archive);
   }
   world.found();
   NotifiedCluster cluster(world, receiver);
@@ -121,6 +138,9 @@ void NotificationTrials::notify_of(NotifiedProblem problem) {
       break;
     case NotifiedProblem::kFailingBackup:
       cluster.mend_the_backup(faults);
+      break;
+    case NotifiedProblem::kArchiveGap:
+      cluster.outrun_the_archive(faults);
       break;
   }
   cluster.check_all_notifications();
@@ -235,6 +255,23 @@ void NotifiedCluster::mend_the_backup(ArchiveProfile& faults) {
   await("backup", "resolved");
 }
 
+// While the target is away, all nodes remove entries that it lacks.
+void NotifiedCluster::outrun_the_archive(ArchiveProfile& faults) {
+  pass(10s);  // for the first base
+  faults.outage_permille = 1'000;
+  pass(1s);
+  const Index unarchived = leader()->node().raft().log().last_index().next();
+  const auto has_it = [&](const Host* one) { return one->node().raft().log().stored_base() <= unarchived; };
+  for (int writes = 0; std::ranges::any_of(nodes_, has_it); ++writes) {
+    expect_that(writes < 200, "a node keeps more log for the archive than it may");
+    expect_written(ask(put(any(), "filler", std::string(600, 'f'))), "a write while the target is away");
+    pass(200ms);
+  }
+  if (tape_.chance(500)) await("backup", "firing");
+  faults.outage_permille = 0;
+  await("archive_gap", "firing");
+}
+
 // True if no event is open, and the last that the receiver has of each problem is its all-clear.
 bool NotifiedCluster::is_everything_resolved() const {
   const Host* first = find_leader();
@@ -253,8 +290,11 @@ bool NotifiedCluster::is_everything_resolved() const {
 
 void NotifiedCluster::check_all_notifications() {
   pass(20s);  // a leader that was killed last may still become an event
-  for (const Instant limit = events_.now() + kPatience; !is_everything_resolved(); pass(1s))
-    expect_that(events_.now() < limit, "a notification has no all-clear");
+  for (const Instant limit = events_.now() + kPatience; !is_everything_resolved(); pass(1s)) {
+    // With a short log, any failing target can leave a gap.
+    const Duration shown = has_attempt("archive_gap", "firing", false) ? kGapShown : Duration{};
+    expect_that(events_.now() < limit + shown, "a notification has no all-clear");
+  }
   std::map<std::pair<std::string, std::string>, std::string> ids;  // by event and state
   for (const Receiver::Attempt& one : receiver_.attempts()) {
     if (one.id.ends_with("-raised")) continue;
