@@ -105,7 +105,7 @@ void take_value(const picojson::value& value, const Schema& schema, const Bindin
   } else if (binding.set != nullptr && schema.type == Type::kInteger && value.is<int64_t>()) {
     binding.set(member, value.get<int64_t>());
   } else if (binding.set != nullptr && schema.type == Type::kInteger && value.is<double>()) {
-    // The reports of earlier releases have whole numbers such as 5.0.
+    // In JSON, 5.0 is the same number as 5.
     if (std::abs(value.get<double>()) < 0x1p63)
       binding.set(member, static_cast<int64_t>(value.get<double>()));
   } else if (value.is<std::string>()) {

@@ -47,7 +47,7 @@ void Dispatcher::relay(Waiting&& waiting, api::Call&& call, const NodeId& node, 
     (void)relays_.end(call.id.value, node);
     return answer(waiting,
                   unreachable("node " + node_.self + " cannot forward the request to node " + node +
-                              ", which may be down, unreachable, or running an older version"),
+                              ", which may be down or unreachable"),
                   now);
   }
   waiting_.emplace(call.id.value, std::move(waiting));

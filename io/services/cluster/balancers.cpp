@@ -125,7 +125,7 @@ bool follow_balancers(ClusterService& node, SettingsInUse& settings, Now now) {
 void note_health_check(ClusterService& node, const Call& call, Now now) {
   const std::string* name = call.request.header("x-patronus-balancer");
   const std::string* host = call.request.header("host");
-  // The configuration of release 0.2.0 sends only that host. A client's request has X-Forwarded-For.
+  // The checks of some backends send only that host. A client's request has X-Forwarded-For.
   const bool is_check = (name != nullptr || (host != nullptr && *host == "patronus")) &&
                         call.request.header("x-forwarded-for") == nullptr;
   if (is_check && !call.remote.ip.empty())

@@ -50,9 +50,7 @@ ReportsById NodeReports::valid(Instant now) const {
 std::string NodeReports::as_sent(const NodeId& id, Instant now) const {
   const auto heard = heard_.find(id);
   if (heard == heard_.end() || now - heard->second.at > limits::kNodeReportValid) return "null";
-  // This turns the 5.0 of earlier releases into 5.
-  const auto parsed = json::parse(heard->second.report);
-  return parsed.index() == 0 ? std::get<picojson::value>(parsed).serialize() : "null";
+  return heard->second.report;
 }
 
 std::vector<findings::Finding> findings_in(const NodeId& self, const contract::ClusterStatus& status,

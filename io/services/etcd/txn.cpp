@@ -335,7 +335,7 @@ Error too_much() {
                "the request involves too many keys or values: a write can compare and read at most " +
                    std::to_string(limits::kDeletePrefixKeysMax) + " keys in ranges and return at most " +
                    in_mib(limits::kBatchResultBytesMax) +
-                   ". Unless an upgrade is in progress, it can delete any number of keys and return up to " +
+                   ". It can delete any number of keys and return up to " +
                    in_mib(limits::kDeletedResultBytesMax) + " of deleted data");
 }
 

@@ -188,7 +188,7 @@ TableFile<ImportPoliciesOp> read_policies_file(std::string_view bytes, const Tab
 }
 
 std::string policies_file(const Tables& tables, bool as_json) {
-  // Earlier releases can import the file as long as no policy has more than they know.
+  // The columns for routing are there only if a policy uses them.
   const bool has_routing = std::ranges::any_of(
       tables.policies(), [](const auto& row) { return row.second.fields.needs_site_routing(); });
   const size_t columns = has_routing ? std::size(policy_sheet::kColumns) : size_t{policy_sheet::kTag};
