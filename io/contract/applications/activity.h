@@ -65,7 +65,7 @@ struct Gathered {
     return {"Gathered",
             {{"nodes", nodes, "The nodes and replicas whose data is included."},
              {"missing_nodes", missing_nodes,
-              "Nodes that did not respond because they are down, unreachable or running an older release."}}};
+              "Nodes that did not respond because they are down or unreachable."}}};
   }
 };
 

@@ -21,7 +21,7 @@ struct LoginRule {
   std::string role = "member";
   std::vector<std::string> groups = {};
   // A response has all three if the rule has any condition. If a request has none of them, the conditions of
-  // the stored rule stay: clients of release 0.3.0 drop them.
+  // the stored rule stay.
   std::optional<std::vector<std::string>> methods = {};
   std::optional<std::vector<std::string>> networks = {};
   std::optional<bool> second_factor = {};

@@ -119,8 +119,7 @@ struct RestorePlan {
         {"policies_now", policies_now},
         {"replaces_tables", replaces_tables, kLater, "False if only some namespaces are restored."},
         {"restores_settings", restores_settings, kLater,
-         "Whether settings are restored for namespaces that have none. False until the upgrade has "
-         "finished."},
+         "Whether settings are restored for namespaces that have none."},
         {"sessions_end", sessions_end},
         {"namespaces", namespaces, kOptional,
          "Present if only some namespaces are restored. The other counts then refer to these namespaces."},

@@ -67,7 +67,7 @@ struct BalancerReport {
             {"version", version, optional(text(32))},
             {"error", error, optional(text(4 * limits::kKiB)),
              "The agent's current error. Long messages are truncated."},
-            {"probes", probes, kOptional, "Sent only to nodes that have returned probe_targets."}};
+            {"probes", probes, kOptional, "The results of probing the probe_targets."}};
   }
 };
 

@@ -55,7 +55,7 @@ struct PublicStatus {
   std::string cluster_id = {};
   NodeId leader = {};
   bool healthy = false;
-  std::optional<bool> degraded = {};  // nodes of an earlier release don't say it
+  std::optional<bool> degraded = {};
   WriteService writes = WriteService::kNoLeader;
   Term term = {};
   std::string waits_for = {};

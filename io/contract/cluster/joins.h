@@ -12,7 +12,7 @@ namespace patronus::contract {
 enum class InvitationKind : uint8_t { kNode, kBalancer };
 inline constexpr Schema kInvitationKind = one_of("node balancer");
 
-// Without a field, the request needs no body, which nodes of release 0.2.0 would refuse.
+// Without a field, the request needs no body.
 struct InvitationWanted {
   InvitationKind kind = InvitationKind::kNode;
   std::optional<uint64_t> count = {};

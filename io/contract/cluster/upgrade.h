@@ -13,7 +13,8 @@ namespace patronus::contract {
 [[nodiscard]] inline std::string version_too_old(protocol::Version cluster) {
   return "the cluster is at version " + std::to_string(cluster) + " and serves clients from version " +
          std::to_string(protocol::kPrevious) +
-         " on. Start every member with this release, or remove the lost ones with `patronusctl node remove`; "
+         " on. Start every member with this release, or remove the lost ones with `patronusctl node remove "
+         "NODE`; "
          "if the version is held, run `patronusctl upgrade finish`";
 }
 

@@ -162,7 +162,7 @@ class Diagnosis {
       return add(Severity::kCritical, "upgrade_pending", "",
                  "the cluster serves no clients until its upgrade is finished",
                  {"start every member with this release, or remove the lost ones with `patronusctl node "
-                  "remove`. To see what the upgrade is waiting for, run",
+                  "remove NODE`. To see what the upgrade is waiting for, run",
                   "patronusctl upgrade status"});
     }
     has_leader_ = false;

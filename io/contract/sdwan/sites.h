@@ -30,7 +30,6 @@ struct LineView {
   std::string address = {};
   std::string interface_type = {};
   double cost_per_gb = 0;
-  // Clients send back what they have read, and nodes of earlier releases refuse this field.
   bool cost_unknown = false;
   std::optional<bool> reachable = {};
   std::string gateway = {};

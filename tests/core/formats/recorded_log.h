@@ -1,4 +1,4 @@
-// A log with what its release computed for each entry, as in tests/fixtures/RELEASE/logs.
+// A log with what its release computed for each entry, as in tests/fixtures/*/logs.
 #pragma once
 
 #include <zstd.h>
