@@ -24,7 +24,7 @@ install(DIRECTORY grafana DESTINATION ${SHARED})
 install(DIRECTORY helm/patronus DESTINATION ${SHARED}/helm PATTERN README.md EXCLUDE)
 
 # The manual's pages keep their places, since they link to one another. The package and the tarball add the site (site/README.md).
-install(FILES README.md TYPE DOC)
+install(FILES README.md ../CHANGELOG.md TYPE DOC)
 install(DIRECTORY docs TYPE DOC)
 install(FILES package/patronusd.conf package/backup.conf package/export.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(DIRECTORY nginx caddy traefik DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
