@@ -68,9 +68,14 @@ class Figures(Case):
     def check_resources(self, page: Page) -> None:
         go(page, "nodes", "Resources", " of ")
         node = self.cluster.nodes[0]
-        memory, disk, uptime = page.wait_text("iB of", selector="#resources tbody tr").split("\t")[1:4]
-        anonymous = int(re.findall(r"RssAnon:\s+(\d+)", Path(f"/proc/{node.process.pid}/status").read_text())[0]) * 1024
-        self.assertAlmostEqual(sizes_in(memory)[0] / anonymous, 1, delta=0.5)
+
+        def cells_with_true_memory() -> list[str]:
+            """A node's last report may be from a login, whose password hash takes more memory than all else."""
+            cells = page.wait_text("iB of", selector="#resources tbody tr").split("\t")[1:4]
+            anonymous = int(re.findall(r"RssAnon:\s+(\d+)", Path(f"/proc/{node.process.pid}/status").read_text())[0]) * 1024
+            return cells if abs(sizes_in(cells[0])[0] / anonymous - 1) <= 0.5 else []
+
+        _, disk, uptime = wait_for("the page to show the node's memory", cells_with_true_memory)
         usage = shutil.disk_usage(self.cluster.directory)
         for shown, seen in zip(sizes_in(disk), (usage.free, usage.total), strict=True):
             self.assertAlmostEqual(shown / seen, 1, delta=0.2)
