@@ -52,7 +52,8 @@ class VersionsPage {
         "This page matters only for a cluster whose upgrade is not finished. Such a cluster refuses the "
         "routes, fields and settings below until it has\nreached their cluster version. "
         "[Upgrades](upgrades.md) explains cluster versions.\n";
-    if (rows_.empty()) page += "\nNothing in this release needs a later version than the previous release has.\n";
+    if (rows_.empty())
+      page += "\nNothing in this release needs a later version than the previous release has.\n";
     for (const auto& [version, lines] : rows_) {
       page += "\n## Cluster version " + std::to_string(version) + "\n" + heading({"kind", "name"});
       for (const std::string& line : lines) page += line;

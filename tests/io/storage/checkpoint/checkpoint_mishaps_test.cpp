@@ -29,9 +29,7 @@ using limits::kMiB;
 
 class CheckpointMishaps : public testing::Test {
  protected:
-  Result<> commit(CheckpointStore& store) {
-    return store.commit(kDirectory, end_at(++index));
-  }
+  Result<> commit(CheckpointStore& store) { return store.commit(kDirectory, end_at(++index)); }
   void publish(CheckpointStore& store, const std::string& key, const std::string& value = "v") {
     ASSERT_TRUE(store.begin().ok() && store.write({{key, RowValue{value, {}}}}).ok() && commit(store).ok());
   }
