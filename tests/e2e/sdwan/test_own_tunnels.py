@@ -61,6 +61,7 @@ class OwnTunnels(SitesCase):
 
     def start_traffic(self) -> None:
         self.return_to_fibre()
+        self.assertIn("10.0.0.0/8", self.oslo.router.sh("ip route show table all type unreachable"), "the block precedes the route")
         self.capture = self.stack.enter_context(contextlib.closing(Capture()))
         self.echoes = self.stack.enter_context(contextlib.closing(Echoes(self.oslo, self.bern.host_address, {"Bern": self.bern.host})))
         self.echoes.wait_replies("Bern")

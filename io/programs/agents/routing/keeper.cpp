@@ -54,11 +54,13 @@ void RouteKeeper::take_layout(RouteLayout layout, const Wanted& wanted) {
   needs_all_outcomes_ = true;
 }
 
-void RouteKeeper::switch_path(const PairKey& pair, PathInUse path) {
+bool RouteKeeper::switch_path(const PairKey& pair, PathInUse path) {
   const auto known = index_.find(pair);
-  if (known == index_.end() || wanted_.pairs[known->second].path == path) return;
-  wanted_.pairs[known->second].path = std::move(path);
+  if (known == index_.end() || wanted_.pairs[known->second].path == path) return false;
+  WantedPair& switching = wanted_.pairs[known->second];
+  const bool is_first = !std::exchange(switching.path, std::move(path));
   switched_.insert(known->second);
+  return is_first && switching.uses_tunnels;
 }
 
 void RouteKeeper::set_machine(MachineNetworks machine) {

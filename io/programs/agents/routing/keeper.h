@@ -20,7 +20,8 @@ class RouteKeeper {
 
   // These four only note what the next apply() has to do.
   void follow(Wanted wanted, MachineNetworks machine);
-  void switch_path(const PairKey& pair, PathInUse path);
+  // Returns true if the pair needs its block in the guard table from now on.
+  bool switch_path(const PairKey& pair, PathInUse path);
   void set_machine(MachineNetworks machine);
   // Repeats what has failed, and lets the target repair.
   void check();

@@ -89,9 +89,11 @@ class Router::Threads {
       if (wanted) {
         MachineNetworks machine = machine_for(*wanted);
         keeper.follow(std::move(*wanted), std::move(machine));
-        keep_underlay(keeper);
       }
-      for (auto& [pair, path] : switches) keeper.switch_path(pair, std::move(path));
+      bool needs_underlay = wanted.has_value();
+      for (auto& [pair, path] : switches)
+        needs_underlay = keeper.switch_path(pair, std::move(path)) || needs_underlay;
+      if (needs_underlay) keep_underlay(keeper);
       publish(keeper.apply());
       const auto began = CheckClock::now();
       if (began < next_check) continue;
@@ -104,7 +106,7 @@ class Router::Threads {
     }
   }
 
-  // Before the routes, which need the tunnels' devices.
+  // Before the routes, which need the tunnels' devices and their blocks in the guard table.
   void keep_underlay(const RouteKeeper& keeper) {
     if (!underlay_) return;
     UnderlayState state = underlay_->apply(keeper.wanted(), keeper.layout(), keeper.has_unresolved_name());

@@ -52,6 +52,15 @@ TEST_F(RouteKeepers, ASwitchAtALargeHubSendsAndReportsOnePair) {
   EXPECT_EQ(progress.outcomes[0].outcome, (Outcome{RouteState::kApplied, "over 203.0.113.1"}));
 }
 
+TEST_F(RouteKeepers, TheFirstPathOverATunnelNeedsTheGuardTable) {
+  for (WantedPair& pair : wanted.pairs) pair.path.reset();
+  wanted.pairs[0].uses_tunnels = true;
+  follow();
+  EXPECT_TRUE(keeper.switch_path({"p", "a"}, path_over("203.0.113.1")));
+  EXPECT_FALSE(keeper.switch_path({"p", "a"}, path_over("203.0.113.2")));
+  EXPECT_FALSE(keeper.switch_path({"p", "b"}, path_over("203.0.113.1")));
+}
+
 TEST_F(RouteKeepers, OnlyAChangeOfNetworksNeedsACompleteBatch) {
   follow();
   EXPECT_TRUE(follow().outcomes.empty());
