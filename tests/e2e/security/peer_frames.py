@@ -9,9 +9,12 @@ import struct
 from dataclasses import dataclass
 from typing import Optional
 
+from cluster import ROOT
+from releases import cluster_version_of
+
 MAGIC = 0x4E525450
 HELLO, MESSAGE = 1, 2
-PROTOCOL = 1
+PROTOCOL = cluster_version_of(ROOT)
 # The kinds of messages, in their order.
 PRE_VOTE, VOTE, APPEND, HEARTBEAT, TIMEOUT_NOW, NOT_MEMBER, DISK_WENT_BACK, MEMBERS = 0, 2, 4, 6, 12, 15, 19, 22
 
@@ -64,7 +67,7 @@ def hello(own: Identity, life: int = 0) -> bytes:
     disk = u32(0) + u64(life) + (u32(1) + u64(process) if life else u32(0))
     return frame(HELLO, u32(MAGIC) + struct.pack("<H", PROTOCOL) + text(own.name.encode())
                  + u64(own.incarnation, *own.cluster) + text(b"") * 2 + text(b"0.0") + b"\0" + u64(1, process) + text(b"")
-                 + disk)
+                 + disk + b"\0")
 
 
 def message(kind: int, cluster: tuple[int, int], term: int, body: bytes) -> bytes:
