@@ -9,8 +9,12 @@ namespace patronus {
 
 #ifdef PATRONUS_MUTANTS
 extern TestHook<const char*> active_mutant;  // its name, or null
-[[nodiscard]] bool is_active_mutant(const char* name);
-#define MUTANT(name) (::patronus::active_mutant.get() != nullptr && ::patronus::is_active_mutant(#name))
+[[nodiscard]] bool names_active_mutant(const char* name);
+// This is on hot paths, so only the usual case is inlined.
+[[nodiscard]] inline bool is_active_mutant(const char* name) {
+  return active_mutant.get() != nullptr && names_active_mutant(name);
+}
+#define MUTANT(name) ::patronus::is_active_mutant(#name)
 #else
 #define MUTANT(name) false
 #endif

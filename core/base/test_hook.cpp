@@ -16,7 +16,7 @@ constinit TestHook<const char*> active_mutant;
 constinit thread_local TestHook<Rarities*> rarities;
 constinit thread_local TestHook<const Ceilings*> ceilings;
 
-bool is_active_mutant(const char* name) { return std::string_view(active_mutant.get()) == name; }
+bool names_active_mutant(const char* name) { return std::string_view(active_mutant.get()) == name; }
 
 }  // namespace patronus
 #endif

@@ -134,6 +134,7 @@ std::vector<int64_t> steps_of_trim(const Execution& run, const Key& stream, int6
     return entries * 40 + entries * bytes_of_each / 16;
   };
   std::vector<int64_t> bytes;
+  bytes.reserve(stream.elements.size());
   for (const Element& one : stream.elements)
     bytes.push_back(element_bytes({.type = stream.type, .elements = {one}}) - kElementOverheadBytes);
   const int64_t size = std::ssize(bytes);

@@ -28,7 +28,7 @@ struct Invocation {
 // After it has thrown Stop, it must not be used again.
 class Interpreter {
  public:
-  Interpreter(uint64_t seed);
+  explicit Interpreter(uint64_t seed);
   Interpreter(const Interpreter&) = delete;
   Interpreter& operator=(const Interpreter&) = delete;
 
