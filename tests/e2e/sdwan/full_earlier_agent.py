@@ -13,6 +13,7 @@ class EarlierAgent(test_own_tunnels.OwnTunnels):
         self.programs[self.oslo] = programs_of(LATEST) / "patronusctl"
         self.join(self.bern, self.invitation, "--route", "10.0.0.0/8", "--wireguard")
         self.join(self.oslo, self.invitation, "--route", "10.0.0.0/8")
+        self.return_to_fibre()
         self.start_traffic()
         self.assertIn("not encrypted because Oslo joined without --wireguard", self.end_of(self.policy, self.oslo, "destination"))
         for site in (self.bern, self.oslo):

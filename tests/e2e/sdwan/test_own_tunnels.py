@@ -60,8 +60,6 @@ class OwnTunnels(SitesCase):
         wait_for("the hub to follow", lambda: self.end_of(self.policy, self.oslo, "destination").startswith(APPLIED), 60)
 
     def start_traffic(self) -> None:
-        self.return_to_fibre()
-        self.assertIn("10.0.0.0/8", self.oslo.router.sh("ip route show table all type unreachable"), "the block precedes the route")
         self.capture = self.stack.enter_context(contextlib.closing(Capture()))
         self.echoes = self.stack.enter_context(contextlib.closing(Echoes(self.oslo, self.bern.host_address, {"Bern": self.bern.host})))
         self.echoes.wait_replies("Bern")
@@ -115,6 +113,8 @@ class OwnTunnels(SitesCase):
     def test_reports_are_true(self) -> None:
         for site in (self.bern, self.oslo):
             self.join(site, self.invitation, "--route", "10.0.0.0/8,fd00::/8")
+        self.return_to_fibre()
+        self.assertIn("10.0.0.0/8", self.oslo.router.sh("ip route show table all type unreachable"), "the block precedes the route")
         self.start_traffic()
         self.check_path_without_tunnel()
         self.check_device_down()
