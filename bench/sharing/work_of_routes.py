@@ -45,7 +45,7 @@ GET audit?limit=1000; GET ws/events; GET ws/metrics; POST ws/ticket
 GET users?limit=1000; GET users/{id}; GET users/{id}/sessions; POST users user; PUT users/{id} user; DELETE users/{id} new
 DELETE users/{id}/factors; DELETE users/{id}/sessions; POST users/invitations invited; POST users/{id}/invitation
 GET groups?limit=1000; GET groups/{name}; POST groups group; PUT groups/{name} other_members; DELETE groups/{name} new
-GET tokens; POST tokens token; POST tokens/{id}/certificates certificate; DELETE tokens/{id} new
+GET tokens; POST tokens token; POST tokens/{id}/certificates certificate; POST tokens/{id}/confirm; DELETE tokens/{id} new
 GET auth/check; GET auth/factors; GET auth/me; GET auth/methods; GET auth/sessions; POST auth/login login
 POST auth/refresh new_session; POST auth/logout new_session; DELETE auth/sessions/{id} new_session; DELETE auth/sessions?others=1
 POST auth/invitation invitation; POST auth/totp/secret; POST auth/devices; POST auth/devices/find device_code
@@ -218,7 +218,7 @@ class RouteCases:
         return {"name": self.name(), "role": "viewer", "namespaces": [f"n{number}" for number in range(32)]}
 
     def login_rules(self) -> Any:
-        rules = [{"path": f"/{number:0200}", "groups": ["staff"]} for number in range(64)]
+        rules = [{"path": f"/{number:0200}", "groups": [self.ids["groups"]]} for number in range(64)]
         return {"hosts": [{"host": self.name() + ".example.org", "rules": rules} for _ in range(4)]}
 
     def application(self) -> Any:

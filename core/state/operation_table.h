@@ -90,6 +90,8 @@ inline constexpr std::tuple kOperations = [] {
                                        return audited("app.remove", op.name,
                                                       "keys: " + std::to_string(result.number));
                                      }},
+      Operation<ConfirmTokenOp>{kAdmin, "confirm token",
+                                [](const auto& op, auto&) { return audited("token.confirm", op.id); }},
 
       Operation<CreateUserOp>{kAdmin, "accounts", audit_creation},
       Operation<UpdateUserOp>{kAdmin, "accounts", audit_update},

@@ -10,7 +10,7 @@ Outcome StateView::check(const Authority& authority, const Stamp& stamp) const {
 
 Outcome StateView::check_token(const Authority& authority, const Stamp& stamp) const {
   const ApiToken* token = api_token(authority.user);
-  if (token == nullptr || has_expired(*token, stamp)) return Outcome::kUnauthorized;
+  if (token == nullptr || !is_usable(*token, stamp)) return Outcome::kUnauthorized;
   return includes(token->role, authority.role) ? Outcome::kOk : Outcome::kForbidden;
 }
 

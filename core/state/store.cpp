@@ -14,7 +14,9 @@
 #include "core/state/kv/writes.h"
 #include "core/state/operation_table.h"
 #include "core/state/redis/writes.h"
+#include "core/state/rights/consequences.h"
 #include "core/state/rights/write_rights.h"
+#include "core/state/tables/probe_keys.h"
 #include "core/state/tables/table_changes.h"
 
 namespace patronus {
@@ -35,14 +37,6 @@ WriteResult apply_operation(std::tuple<Components...>& components, const Op& op,
   };
   (try_it(std::get<Components>(components)), ...);
   return result;
-}
-
-void revoke_created_tokens(const std::string& user_id, Transaction& keys) {
-  for (const std::string& id : keys.keys().registry().tokens_created_by(user_id)) {
-    keys.keys().meter().add(limits::kChangedRowWork);
-    keys.remove(kApiTokenNamespace, id);
-  }
-  keys.commit();
 }
 
 }  // namespace
@@ -89,8 +83,9 @@ Applied Store::apply(const Entry& entry) {
       const std::string changes = of_tables != nullptr && version() >= protocol::kAuditedValues
                                       ? describe_changes(tables(), *of_tables)
                                       : std::string();
-      const std::string access =
-          version() >= protocol::kAuditedAccess ? describe_access_change(command->op, accounts(), kv()) : "";
+      const std::string access = version() >= protocol::kAuditedAccess
+                                     ? describe_access_change(command->op, accounts(), kv(), version())
+                                     : "";
       applied.result = execute(*command, entry.stamp, applied);
       of<ChangeLog>().follow(version());
       of<Tables>().follow(version());
@@ -222,6 +217,10 @@ WriteResult Store::execute_once(const Command& command, const Stamp& stamp, cons
   if (const Outcome name = account != nullptr ? check_username(*account, kv()) : Outcome::kOk;
       name != Outcome::kOk)
     return refused(name);
+  const auto* batch = std::get_if<BatchOp>(&command.op);
+  if (batch != nullptr && terms.version >= protocol::kClosedAccess && changes_probe_key(*batch, *this))
+    return refused(Outcome::kRefused);
+  const std::optional<UserRole> role = account != nullptr ? role_before(*account, accounts()) : std::nullopt;
   of<Tables>().count_work_in(&meter());
   WriteResult result = std::visit(
       [&](const auto& op) {
@@ -243,11 +242,17 @@ WriteResult Store::execute_once(const Command& command, const Stamp& stamp, cons
       },
       command.op);
   if (result.outcome == Outcome::kOk && version() >= protocol::kUsernames) {
-    if (account != nullptr) settle_username(*account, result, of<Accounts>(), keys);
-    if (std::holds_alternative<RaiseVersionOp>(command.op)) name_all_users(of<Accounts>(), keys);
-    if (const auto* deletion = std::get_if<DeleteUserOp>(account);
-        deletion != nullptr && deletion->revokes_tokens)
-      revoke_created_tokens(deletion->id, keys);
+    const std::string_view caller = command.authority ? std::string_view(command.authority->user) : "";
+    if (account != nullptr) {
+      settle_username(*account, result, of<Accounts>(), keys);
+      follow_accounts(*account, role, caller, of<Accounts>(), keys);
+    } else if (batch != nullptr && is_system_namespace(batch->ns)) {
+      follow_system_keys(*batch, caller, of<Accounts>(), keys);
+    } else if (std::holds_alternative<RaiseVersionOp>(command.op)) {
+      name_all_users(of<Accounts>(), keys);
+      if (terms.version < protocol::kClosedAccess && version() >= protocol::kClosedAccess)
+        close_access(members().configuration(), of<Accounts>(), keys);
+    }
   }
   const bool concerns_tables =
       std::holds_alternative<TableOp>(command.op) || std::holds_alternative<SiteAgentOp>(command.op) ||

@@ -90,8 +90,10 @@ Outcome Store::switch_keys(const FinishRestoreOp& op, const Stamp& stamp, Restor
   const bool was_held = op.snapshot_quota != 0 && op.snapshot_quota <= quota();
   if (!was_held && !fits_quota(next.bytes(), next.tables())) return Outcome::kQuotaExceeded;
   of<Tables>().become(next.tables(), applied(), counts);
-  SavedSettings settings = next.settings();
-  std::erase_if(settings, [&](const auto& one) { return registry().has_settings(one.first); });
+  SavedSettings settings;
+  for (const auto& [ns, saved] : next.settings()) {
+    if (auto own = settings_in_place(ns, saved, registry())) settings.emplace(ns, std::move(*own));
+  }
   take_next_keys(settings, stamp, counts);
   return Outcome::kOk;
 }

@@ -54,6 +54,8 @@ inline constexpr auto kSystemData = [] {
       {"_archives", 4, kNoSecrets, kFromSnapshot, kNotForked, kNotAudited},
       // The address at which the load balancer serves Redis clients.
       {"_balancer", 3, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
+      // Namespaces that are private without settings (Closure).
+      {"_closed", 5, kNoSecrets, kFromDatabase, kNotForked, kNotAudited},
       // The cluster's settings, its secret's record, its identity provider and its backup targets.
       {"_config", 2, kWrappedSecrets, kFromDatabase, kNotForked, kAudited},
       // Nodes whose log contradicts the leader (members/contradictions.h).
@@ -103,7 +105,7 @@ inline constexpr auto kSystemData = [] {
       {"_token_uses", 2, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
       // API tokens.
       {"_tokens", 1, kCredentials, kFromDatabase, kNotForked, kAudited},
-      // An operator's hold of an upgrade. It is a key, because the oldest version must be able to store it.
+      // An operator's hold of an upgrade, and what an upgrade has exempted (rights/exemptions.h).
       {"_upgrade", 2, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
       // All usernames that were ever given (accounts/usernames.h).
       {"_usernames", 4, kNoSecrets, kFromDatabase, kNotForked, kNotAudited},
@@ -127,6 +129,7 @@ consteval std::string_view listed_namespace(std::string_view ns) { return system
 inline constexpr std::string_view kApplicationNamespace = listed_namespace("_apps");
 inline constexpr std::string_view kArchiveNamespace = listed_namespace("_archives");
 inline constexpr std::string_view kBalancerNamespace = listed_namespace("_balancer");
+inline constexpr std::string_view kClosureNamespace = listed_namespace("_closed");
 inline constexpr std::string_view kConfigNamespace = listed_namespace("_config");
 inline constexpr std::string_view kContradictionNamespace = listed_namespace("_contradictions");
 inline constexpr std::string_view kDeviceCodes = listed_namespace("_device-codes");

@@ -20,8 +20,9 @@
 #   PATRONUS_POSTGRES         127.0.0.1:5432   and for PostgreSQL's primary
 #   PATRONUS_EXPORT_NAMESPACES                 namespaces that are copied to PostgreSQL, separated by commas
 #   PATRONUS_EXPORT_REPLACE                    after a restore: the id of the former cluster, whose rows are overwritten
-#   PATRONUS_BACKUP_TARGETS   file:///backup   where the archive and Litestream's copies go. That is a volume of this
-#                                              machine; another place is safer
+#   PATRONUS_BACKUP_TARGETS   file:///backup   where the encrypted archive goes. That is a volume of this machine; another
+#                                              place is safer
+#   PATRONUS_LITESTREAM_TARGETS file:///backup where Litestream's copies of the database go, which are not encrypted
 #
 # Each up renews certificates that end within 90 days. Nodes notice, and the HAProxys are told:
 # docker compose kill -s SIGUSR2 haproxy haproxy2
@@ -80,7 +81,9 @@ x-litestream: &litestream
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  environment: *backup
+  environment:
+    <<: *backup
+    PATRONUS_BACKUP_TARGETS: ${PATRONUS_LITESTREAM_TARGETS:-file:///backup}
 
 x-patroni: &patroni
   image: localhost/patronus/postgres

@@ -1,6 +1,7 @@
 # A fourth node, while the others go on serving: docker compose -f compose.yml -f fourth-node.yml up -d
 # HAProxy finds it by itself. For a fifth one copy this file, with 5 in place of each 4, up to seven nodes. To remove it:
-# docker compose exec dashboard1 patronusctl node remove dashboard4, and without this file: docker compose up -d --remove-orphans
+# docker compose exec dashboard1 patronusctl node remove dashboard4 --allow-rejoin
+# Then, without this file: docker compose up -d --remove-orphans
 # Its data does not come back: docker volume rm compose_dashboard4
 x-backup: &backup
   PATRONUS_BACKUP_TARGETS: ${PATRONUS_BACKUP_TARGETS:-file:///backup}
@@ -66,7 +67,9 @@ services:
     depends_on:
       litestream1:
         condition: service_started
-    environment: *backup
+    environment:
+      <<: *backup
+      PATRONUS_BACKUP_TARGETS: ${PATRONUS_LITESTREAM_TARGETS:-file:///backup}
     volumes: ["backup:/backup", "dashboard4:/data"]
     restart: unless-stopped
     logging:

@@ -28,8 +28,8 @@ COMPONENTS = {
     "restore": ["backup.secret=dashboard-backup", "backup.restore.enabled=true"],
     "replicas": ["readReplicas.enabled=true"],
     "ingress": ["ingress.enabled=true", "ingress.host=dashboard.example.org", "ingress.trustedProxies={10.244.0.0/16}"],
-    "redis": ["redis.enabled=true"],
-    "etcd": ["etcd.enabled=true"],
+    "redis": ["redis.enabled=true", "redis.public=false"],
+    "etcd": ["etcd.enabled=true", "etcd.public=false"],
 }
 # The objects in each file. Of an object that the plain manifests have too, a component's file has a patch.
 FILES = {
@@ -43,13 +43,14 @@ FILES = {
     "components/replicas/service.yaml": ["Service/dashboard-replicas"],
     "components/replicas/policies.yaml": ["NetworkPolicy/dashboard-replicas", "PriorityClass/patronus-replicas"],
     "components/ingress/ingress.yaml": ["Ingress/dashboard"],
-    "components/ingress/metrics.yaml": ["Ingress/dashboard-metrics"],
     "components/ingress/service.yaml": ["Service/dashboard"],
     "components/ingress/trust.yaml": ["StatefulSet/dashboard"],
     "components/ingress/policy.yaml": ["NetworkPolicy/dashboard"],
     "components/redis/listener.yaml": ["StatefulSet/dashboard"],
+    "components/redis/service.yaml": ["Service/dashboard-redis"],
     "components/redis/policy.yaml": ["NetworkPolicy/dashboard-redis"],
     "components/etcd/listener.yaml": ["StatefulSet/dashboard"],
+    "components/etcd/service.yaml": ["Service/dashboard-etcd"],
     "components/etcd/policy.yaml": ["NetworkPolicy/dashboard-etcd"],
 }
 # A patch names its object, and repeats a list that Kubernetes replaces as a whole.

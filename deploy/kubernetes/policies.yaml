@@ -31,6 +31,8 @@ spec:
     - ports:
         - port: https
           protocol: TCP
+        - port: direct
+          protocol: TCP
     - ports:
         - port: peers
           protocol: TCP

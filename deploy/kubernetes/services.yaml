@@ -17,7 +17,7 @@ spec:
       targetPort: peers
     - name: https
       port: 8443
-      targetPort: https
+      targetPort: 8443
 ---
 # Where clients go: pods that are ready.
 apiVersion: v1

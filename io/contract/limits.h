@@ -74,7 +74,9 @@ static_assert(kGroupsOfUserMax * (kGroupNameBytesMax + 1) <= kHttpHeaderBytesMax
 // Namespaces in metrics and in the cluster's status.
 inline constexpr size_t kMeasuredNamespaces = 32;      // the largest of those without settings,
 inline constexpr size_t kNamespacesSurveyed = 16'384;  // among the first so many by name
-inline constexpr size_t kNamespacesInStatusMax = 32;   // of each list
+inline constexpr Duration kOutdatedProxyShown = std::chrono::hours(1);
+inline constexpr size_t kOutdatedProxiesMax = 4;      // in a node's report
+inline constexpr size_t kNamespacesInStatusMax = 32;  // of each list
 
 // Tickets for WebSockets.
 inline constexpr Duration kSocketTicketLife = 30s;

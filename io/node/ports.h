@@ -42,6 +42,8 @@ struct Remote {
   std::string key = {};
   uint16_t port = 0;
   bool is_at_etcd_port = false;  // where HTTP has only the paths of etcd
+  uint16_t local_port = 0;
+  bool is_at_public_port = false;  // where /metrics is refused
 };
 
 class Ports {

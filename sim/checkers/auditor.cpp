@@ -43,6 +43,7 @@ model::Json planned_settings(const NamespaceSettings& own) {
                                    : model::to_json(eviction_text(own.eviction));
   return model::object(
       {{"private", own.is_private},
+       {"earlier_tokens", own.admits_earlier_tokens},
        {"history_bytes", own.history_bytes ? model::to_json(*own.history_bytes) : model::Json()},
        {"eviction", eviction},
        {"grant_count", own.grants.size()}});
@@ -52,12 +53,15 @@ void describe_application_op(const ApplicationOp& op, model::LogEntry& to) {
   if (const auto* put = std::get_if<PutApplicationOp>(&op)) {
     to.planned = model::object({{"redis", put->application.has_redis},
                                 {"etcd_namespace", put->application.etcd_namespace},
+                                {"host_count", put->application.hosts.size()},
                                 {"expected", put->expected.value}});
     if (put->token) to.chosen_id = put->token->id;
+    if (put->token) to.creator = put->token->token.created_by;
   }
   if (const auto* rotate = std::get_if<RotateApplicationOp>(&op)) {
     const ApiToken& token = rotate->token.token;
     to.chosen_id = rotate->token.id;
+    to.creator = token.created_by;
     to.planned = model::object({{"replaced", model::List(rotate->replaced.begin(), rotate->replaced.end())},
                                 {"name", token.name},
                                 {"role", role_text(token.role)},
@@ -113,7 +117,10 @@ void Auditor::describe_command(const Command& command, const WriteResult& result
                     (!result.units.empty() && result.units[0].reply.starts_with("-OOM"));
   if (!to.lacked_quota) to.chosen_id = result.id;
   const auto* batch = std::get_if<BatchOp>(&command.op);
-  if (batch != nullptr && batch->ns == kApiTokenNamespace) to.chosen_id = batch->then.at(0).key;
+  if (batch != nullptr && batch->ns == kApiTokenNamespace) {
+    to.chosen_id = batch->then.at(0).key;
+    to.creator = decode_api_token(batch->then.at(0).value.view()).value_or(ApiToken{}).created_by;
+  }
   if (batch != nullptr && batch->ns == kConfigNamespace)
     to.chosen_number = result.outcome == patronus::Outcome::kCompareFailed ? 1 : 0;
   if (batch != nullptr && batch->ns == kSettingsNamespace)
@@ -201,6 +208,7 @@ void Auditor::after_commit(const Entry& entry, const Applied& applied, const Sto
                          .wall_ms = entry.stamp.wall_ms,
                          .used_bytes = static_cast<int64_t>(std::max(state.bytes(), stepwise.bytes()))};
   result.has_usernames = state.version() >= protocol::kUsernames;
+  result.is_closed = state.version() >= protocol::kClosedAccess;
   // A write that its node has given up is void if it arrives after later ones of that node. If another write
   // were, its response would fit no revision.
   if (applied.origin && applied.result.outcome != patronus::Outcome::kRefused) {

@@ -229,6 +229,11 @@ constexpr auto kMutants = std::to_array<const char*>({
     "kTrimInOneStep",          // one step of a long write removes all elements of a range
     "kKeepLogForAbsent",       // an absent member holds back as much log as one that is catching up
     "kHideArchiveGap",         // a base doesn't tell that it follows a gap
+    "kTokensOutliveCreator",   // a user's API tokens stay when the user is deleted
+    "kTokensExceedCreator",    // they keep their role when the user is demoted or disabled
+    "kOpenProgramNamespaces",  // a new token leaves its namespaces open to all roles
+    "kGrantsOutliveGroup",     // a new group gets the grants of a deleted one with the same name
+    "kRemovalOpens",           // a private namespace is open once its settings are deleted
 });
 
 std::string option_name_of(std::string_view mutant) {

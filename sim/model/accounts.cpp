@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "sim/model/closed_access.h"
 #include "sim/model/ownership.h"
 
 namespace patronus::sim::model {
@@ -68,12 +69,16 @@ Response change_user(Execution& run) {
           run.arg("id"))
     refuse(409, "username_taken");
   Json fields = existing_user(run).fields;
+  const auto role_in_effect = [](const Json& user) {
+    return flag_of(user, "disabled") ? Json() : user.get("role");
+  };
+  const Json role_before = role_in_effect(fields);
   std::string detail;
   for (const std::string name : {"email", "name", "username", "role", "disabled", "password"}) {
     if (!has(changes, name)) continue;
     // See log_in().
     if (name == "email") fields = with(fields, {{"until " + text_of(fields, "email"), run.revision}});
-    if (name == "password") fields = with(fields, {{"invited", 0}});
+    if (name == "password") fields = with(doubting_passkeys(run.state, fields), {{"invited", 0}});
     fields = with(fields, {{name, changes.get(name)}});
     detail += detail.empty() ? "" : ", ";
     detail += name == "disabled" && !flag_of(changes, name) ? "enabled" : name;
@@ -81,6 +86,8 @@ Response change_user(Execution& run) {
     if (name == "username") detail += " " + text_of(changes, name);
   }
   put_user(run, run.arg("id"), fields);
+  if (run.has_arg("keep_tokens")) take_over_tokens_of(run, run.arg("id"));
+  if (role_in_effect(fields) != role_before) cap_tokens_of(run.state, run.arg("id"));
   if (flag_of(fields, "disabled") || has(changes, "password")) end_logins(run, run.arg("id"));
   run.audit("user.update", run.arg("id"), beginning_with(detail));
   return user_response(200, run.arg("id"));
@@ -94,7 +101,7 @@ Response invite(Execution& run, const std::string& id) {
       inviter != run.credential.principal)
     refuse(500, "the invitation doesn't name its inviter");
   put_user(run, id,
-           with(run.state.users.at(id).fields,
+           with(doubting_passkeys(run.state, run.state.users.at(id).fields),
                 {{"password", Json()}, {"invited", run.revision}, {"inviter", inviter}}));
   return {.later = [id](const State& state) -> Response {
     if (!state.users.contains(id)) return {404, object({{"code", "not_found"}})};
@@ -123,8 +130,12 @@ Response invite_again(Execution& run) {
 Json check_inviter(const State& state, const Request& request) {
   const auto invited = state.users.find(request.args.at("_user"));
   const std::string id = invited == state.users.end() ? "" : text_of(invited->second.fields, "inviter");
-  const Json inviter = state.users.contains(id) ? state.users.at(id).fields : object();
-  if (!id.empty() && (text_of(inviter, "role") != "admin" || flag_of(inviter, "disabled")))
+  const auto may_invite = [&](const std::string& one) {
+    return state.tokens.contains(one) ? text_of(state.tokens.at(one).fields, "role") == "admin"
+                                      : is_administrator(state, one);
+  };
+  // One that names nobody is from before the upgrade.
+  if (id.empty() ? !std::ranges::all_of(state.earlier_administrators, may_invite) : !may_invite(id))
     refuse(401, "unauthorized");
   return object();
 }
@@ -144,19 +155,13 @@ Response accept_invitation(Execution& run) {
   return user_response(200, id);
 }
 
-// Also those that these tokens have created.
-void revoke_tokens_of(State& state, const std::string& creator) {
-  for (const auto& [id, token] : Rows(state.tokens)) {
-    if (text_of(token.fields, "created_by") == creator && state.tokens.erase(id) > 0)
-      revoke_tokens_of(state, id);
-  }
-}
-
 Response delete_user(Execution& run) {
   const Json user = existing_user(run).fields;
   run.state.users.erase(run.arg("id"));
   end_logins(run, run.arg("id"));
-  if (run.has_arg("revoke_tokens")) revoke_tokens_of(run.state, run.arg("id"));
+  if (run.has_arg("keep_tokens")) take_over_tokens_of(run, run.arg("id"));
+  if (run.has_arg("revoke_tokens") || run.state.is_closed)
+    revoke_tokens_of(run.state, run.arg("id"), !run.has_arg("revoke_tokens"));
   const std::string who =
       text_of(user, "email") + ", " + text_of(user, "role") + ", username " + text_of(user, "username");
   run.audit("user.delete", run.arg("id"), beginning_with(who));
@@ -265,19 +270,27 @@ Json check_databases(const State& state, const Request& request) {
   return object();
 }
 
-std::string token_words(const Json& token) { return text_of(token, "name") + ", " + text_of(token, "role"); }
+std::string token_words(const Json& token) {
+  return text_of(token, "name") + ", " + text_of(token, is_capped(token) ? "full_role" : "role");
+}
 
 Response create_token(Execution& run) {
   const Json& wanted = run.request.body;
   if (has(wanted, "expires_at") && run.number_arg("_expires_ms") <= run.node_wall_ms)
     refuse(422, "invalid_fields");
   run.plan(check_databases);
+  const std::string creator =
+      run.state.is_closed ? user_behind(run.state, run.credential.principal) : creator_of_new_token(run);
   run.put_row(run.state.tokens, run.chosen_id,
-              with(wanted, {{"created_by", run.credential.principal},
+              with(wanted, {{"created_by", creator},
                             {"created_ms", run.chosen_number},
                             {"expires_ms", run.number_arg("_expires_ms")}}));
+  close_namespaces_of(run, run.chosen_id);
   run.audit("token.create", run.chosen_id, beginning_with(token_words(wanted)));
-  return {201, with(token_item(run.chosen_id, run.state.tokens.at(run.chosen_id)), {{"token", anything()}})};
+  // The response is made before the entry, so a creator may be named who has just handed the caller's token
+  // over.
+  return {201, with(token_item(run.chosen_id, run.state.tokens.at(run.chosen_id)),
+                    {{"token", anything()}, {"created_by", creator_of_new_token(run)}})};
 }
 
 Response revoke_token(Execution& run) {
@@ -287,10 +300,17 @@ Response revoke_token(Execution& run) {
   return {204};
 }
 
+Response confirm_token(Execution& run) {
+  const auto token = run.state.tokens.find(run.arg("id"));
+  if (token == run.state.tokens.end()) refuse(404, "not_found");
+  take_over(run, token->second.fields, true);
+  run.audit("token.confirm", run.arg("id"), beginning_with(token_words(token->second.fields)));
+  return {204};
+}
+
 Response list_tokens(Execution& run) {
   List items;
-  for (const auto& [id, token] : run.state.tokens)
-    items.push_back(with(token_item(id, token), {{"last_used_at", anything()}}));
+  for (const auto& [id, token] : run.state.tokens) items.push_back(listed_token_item(run.state, id));
   return {200, object({{"items", items}})};
 }
 
@@ -339,6 +359,7 @@ constexpr Operation kAccountOperations[] = {
     {.action = "GET /api/v1/auth/me", .run = get_caller, .is_stale = true},
     {"POST /api/v1/tokens", create_token},
     {"DELETE /api/v1/tokens/{id}", revoke_token},
+    {"POST /api/v1/tokens/{id}/confirm", confirm_token},
     {"GET /api/v1/tokens", list_tokens},
     {.action = "GET /api/v1/audit", .run = list_audit, .is_stale = true},
 };
@@ -347,17 +368,30 @@ constexpr Operation kAccountOperations[] = {
 
 Json token_item(const std::string& id, const Row& token) {
   const Json& fields = token.fields;
-  return object({{"id", id},
-                 {"name", fields.get("name")},
-                 {"role", fields.get("role")},
-                 {"namespaces", list_of(fields, "namespaces")},
-                 {"redis_namespace", fields.get("redis_namespace")},
-                 {"etcd_namespace", fields.get("etcd_namespace")},
-                 {"hosts", anything()},
-                 {"certificates", 0},
-                 {"created_at", anything()},
-                 {"created_by", fields.get("created_by")},
-                 {"expires_at", fields.get("expires_at")}});
+  Json item = object({{"id", id},
+                      {"name", fields.get("name")},
+                      {"role", fields.get("role")},
+                      {"namespaces", list_of(fields, "namespaces")},
+                      {"redis_namespace", fields.get("redis_namespace")},
+                      {"etcd_namespace", fields.get("etcd_namespace")},
+                      {"hosts", anything()},
+                      {"certificates", 0},
+                      {"created_at", anything()},
+                      {"created_by", fields.get("created_by")},
+                      {"expires_at", fields.get("expires_at")}});
+  if (is_capped(fields) && fields.get("full_role") != fields.get("role"))
+    item = with(item, {{"capped_from", fields.get("full_role")}});
+  return text_of(fields, "cap") == "disabled" ? with(item, {{"suspended", true}}) : item;
+}
+
+Json listed_token_item(const State& state, const std::string& id) {
+  const Json& fields = state.tokens.at(id).fields;
+  const Json item = with(token_item(id, state.tokens.at(id)), {{"last_used_at", anything()}});
+  if (is_capped(fields) || (is_administrator(state, user_behind(state, id)) && !flag_of(fields, "kept")))
+    return item;
+  // One that has expired, or that a rotation has replaced, needs no confirmation.
+  const Json unconfirmed = with(item, {{"unconfirmed", beginning_with("")}});
+  return number_of(fields, "expires_ms") == 0 ? unconfirmed : one_of({item, unconfirmed});
 }
 
 Response user_response(int status, const std::string& id) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sim/model/accounts.h"
+#include "sim/model/closed_access.h"
 #include "sim/model/ownership.h"
 #include "sim/model/state.h"
 
@@ -109,8 +110,7 @@ Response application_response(const Execution& run, const Row& row, bool with_to
     }
     if (with_tokens && !warnings.empty()) item = with(item, {{"warnings", warnings}});
     List tokens;
-    for (const auto& [id, token] : tokens_of(state, name))
-      tokens.push_back(with(token_item(id, token), {{"last_used_at", anything()}}));
+    for (const auto& [id, token] : tokens_of(state, name)) tokens.push_back(listed_token_item(state, id));
     return {200, with_tokens ? with(item, {{"tokens", tokens}}) : item, row.modified};
   }};
 }
@@ -224,7 +224,7 @@ Json plan_token(const std::string& name, const Json& application, const Json& li
 }
 
 Json issue_token(Execution& run, const std::string& name, const Json& plan) {
-  Json fields = object({{"created_by", run.credential.principal}, {"created_ms", run.chosen_number}});
+  Json fields = object({{"created_by", creator_of_new_token(run)}, {"created_ms", run.chosen_number}});
   for (const char* field : {"name", "role", "namespaces", "redis_namespace", "etcd_namespace"}) {
     if (plan.get(field) != Json("")) fields = with(fields, {{field, plan.get(field)}});
   }
@@ -268,12 +268,15 @@ Json plan_change(const State& state, const Request& request) {
   if (etcd_space.empty() && flag_of(request.body, "etcd")) etcd_space = new_etcd_space(name, has_redis);
   const auto match = request.args.find("If-Match");
   const int64_t expected = match == request.args.end() ? row.modified : std::stoll(match->second.substr(1));
-  return claim(state, name, has_redis, etcd_space, expected, false);
+  const List& hosts = list_of(has(request.body, "hosts") ? request.body : row.fields, "hosts");
+  return with(claim(state, name, has_redis, etcd_space, expected, false),
+              {{"hosts", hosts}, {"host_count", hosts.size()}});
 }
 
 Response set_application(Execution& run) {
-  return application_response(
-      run, put_application(run, run.arg("name"), run.request.body, run.plan(plan_change), "app.set"), true);
+  const Json plan = run.plan(plan_change);
+  const Json settings = with(run.request.body, {{"hosts", plan.get("hosts")}});
+  return application_response(run, put_application(run, run.arg("name"), settings, plan, "app.set"), true);
 }
 
 Json plan_adoption(const State& state, const Request& request) {
@@ -369,6 +372,9 @@ Response remove_application(Execution& run) {
     std::erase_if(run.state.locks, [&](const auto& one) { return one.first.starts_with(space + "/"); });
     run.done.clearings.emplace(space, run.revision);
   }
+  keep_closed(run.state, name, {flag_of(row.fields, "redis")});
+  if (const std::string space = text_of(row.fields, "etcd_namespace"); !space.empty())
+    keep_closed(run.state, space, {});
   run.state.applications.erase(name);
   run.audit("app.remove", name, Json("keys: " + std::to_string(deleted)));
   return {200, object({{"deleted_keys", deleted}, {"revision", run.revision}})};

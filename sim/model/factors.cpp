@@ -1,9 +1,8 @@
 // Second factors, and logins that are confirmed in a browser (deploy/docs/reference/second-factors.md).
 //
 // A user's row has `totp`, which is the challenge that added the app, its last `step`, the ids of `passkeys`,
-// the revision of the recovery `codes`, and all that is `used`. A request says in `_totp`, `_step`,
-// `_passkey`,
-// `_challenge`, `_codes` and `_device` what its body shows.
+// those that are `doubted` since a reset, the revision of the recovery `codes`, and all that is `used`. A
+// request says in `_totp`, `_step`, `_passkey`, `_challenge`, `_codes` and `_device` what its body shows.
 #include <algorithm>
 #include <span>
 #include <string>
@@ -120,7 +119,7 @@ Response log_in_by_passkey(Execution& run) {
   if (!run.state.users.contains(id)) refuse(401, "login_failed");
   const Json fields = run.state.users.at(id).fields;
   if (flag_of(fields, "disabled") || number_of(fields, "invited") != 0 || has_lost_race(run, id) ||
-      !use_passkey(run, id))
+      is_listed(fields, "doubted", run.arg("_passkey")) || !use_passkey(run, id))
     refuse(401, "login_failed");
   return open_session(run, id);
 }
@@ -184,6 +183,10 @@ List factor_kinds(const Json& user) {
   return kinds;
 }
 
+Json doubting_passkeys(const State& state, const Json& user) {
+  return state.is_closed ? with(user, {{"doubted", list_of(user, "passkeys")}}) : user;
+}
+
 void use_second_factor(Execution& run, const std::string& user) {
   const Json fields = run.state.users.at(user).fields;
   const bool shows_one = has(run.request.body, "code") || has(run.request.body, "passkey");
@@ -195,6 +198,9 @@ void use_second_factor(Execution& run, const std::string& user) {
                             : shows_one && run.number_arg("_codes") == number_of(fields, "codes") &&
                                   use_once(run, user, text_of(run.request.body, "code"));
   if (!is_right) refuse(401, "login_failed");
+  Json& stored = run.state.users.at(user).fields;
+  List doubted = list_of(stored, "doubted");
+  if (std::erase(doubted, Json(run.arg("_passkey"))) > 0) stored = with(stored, {{"doubted", doubted}});
 }
 
 std::span<const Operation> factor_operations() { return kFactorOperations; }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/model/accounts.h"
+#include "sim/model/closed_access.h"
 #include "sim/model/redis.h"
 #include "sim/world/violation.h"
 
@@ -46,7 +47,9 @@ Rights valid_rights(const State& state, const Call& call, int64_t wall_ms) {
   if (credential.kind == Credential::Kind::kSession)
     return !call.request.is_redis() && state.sessions.contains(credential.id) ? rights_of(state, credential)
                                                                               : Rights();
-  if (!state.tokens.contains(credential.id)) return {};
+  if (!state.tokens.contains(credential.id) ||
+      text_of(state.tokens.at(credential.id).fields, "cap") == "disabled")
+    return {};
   const int64_t expires_ms = number_of(state.tokens.at(credential.id).fields, "expires_ms");
   return expires_ms != 0 && expires_ms <= wall_ms ? Rights() : rights_of(state, credential);
 }
@@ -197,6 +200,7 @@ void Model::commit(const LogEntry& entry, int64_t now_ms) {
   if (!is_known) evict_excess(entry, run);
   if (is_known) execute(call, entry, run, now_ms);
   if (entry.founder) run.put_row(next.users, founder_ = entry.chosen_id, *entry.founder);
+  if (entry.is_closed && !next.is_closed) close_access(run);
   if (entry.restored != 0) {
     restore(entry, run);
     if (!entry.restored_spaces) restores_.insert(run.revision);
@@ -241,6 +245,7 @@ void Model::execute(Call& call, const LogEntry& entry, Execution& run, int64_t n
     run.chosen_id = entry.chosen_id;
     run.chosen_number = entry.chosen_number;
     run.script_ms = entry.script_ms;
+    run.creator = entry.creator;
     run.planned = entry.planned;
     const std::string space = run.arg("_namespace");
     run.is_long_write = entry.halfway.contains(space) && !entry.held.contains(space);
@@ -336,10 +341,14 @@ std::set<int> Model::admissions(const Call& call, int64_t now_ms) const {
       refusal_of({Rank::kOperator}, call.request) == 0 &&
       refusal_of(valid_rights(*at(call.began).state, call, latest_wall_ms(now_ms)), call.request) == 0;
   const State* last = nullptr;
+  Rank rank = Rank::kNobody;
   for (int64_t revision = oldest_known(call); revision <= this->revision(); ++revision) {
     const State* state = at(revision).state.get();
     if (std::exchange(last, state) == state) continue;
-    const int status = refusal_of(valid_rights(*state, call, earliest_ms), call.request);
+    const Rights rights = valid_rights(*state, call, earliest_ms);
+    // A Redis connection is logged out when its token loses its role.
+    if (std::exchange(rank, rights.rank) > rights.rank && call.request.is_redis()) statuses.insert(401);
+    const int status = refusal_of(rights, call.request);
     if (status != 403 || revision >= call.began || !catches_up) statuses.insert(status);
   }
   return statuses;

@@ -35,13 +35,15 @@ struct LogEntry {
   std::optional<std::set<std::string>> restored_spaces = {};  // if it replaces only these
   int64_t restore_began_ms = 0;                               // in lease time
   bool has_usernames = true;  // afterwards; the founder gets one only when the cluster raises its version
+  bool is_closed = false;     // afterwards; see State
   Usages usage = {};          // afterwards; if it is empty, nothing of it is checked
   // What the shared histories would take if the entry had dropped nothing, also those that the model doesn't
   // know.
   int64_t wanted_history_bytes = 0;
   // At most so many keys were evicted from each namespace.
   std::map<std::string, int64_t> evicted = {};
-  int64_t script_ms = 0;  // see Execution, also for the next
+  int64_t script_ms = 0;  // see Execution, also for the next two
+  std::string creator = {};
   Json planned = {};
   std::set<std::string> halfway = {};     // namespaces of large requests that are not complete afterwards
   std::set<std::string> held = {};        // see Execution

@@ -1,6 +1,8 @@
 // The settings of namespaces, their clearing, and groups (deploy/docs/reference/namespaces.md).
+#include <algorithm>
 #include <utility>
 
+#include "sim/model/closed_access.h"
 #include "sim/model/ownership.h"
 #include "sim/model/state.h"
 
@@ -45,7 +47,7 @@ int replace_row(Execution& run, Rows State::* table, const std::string& name, co
 // Those in effect.
 Row settings_of(const State& state, const std::string& name) {
   Row row = state.settings.contains(name) ? state.settings.at(name) : Row{object()};
-  for (const char* field : {"private", "history_bytes", "eviction"})
+  for (const char* field : {"private", "earlier_tokens", "history_bytes", "eviction"})
     row.fields = with(row.fields, {{field, state.setting(name, field)}});
   return row;
 }
@@ -65,6 +67,7 @@ Json namespace_item(const State& state, const std::string& name, const Row& sett
                                         {"oldest_revision", usage.oldest}})}});
   if (const std::string owner = owner_of(state, name); !owner.empty())
     item = with(item, {{"application", owner}});
+  if (flag_of(fields, "earlier_tokens")) item = with(item, {{"earlier_tokens", true}});
   if (shares_quota(state, name)) item = with(item, {{"shares_quota", true}});
   return with_grants ? with(item, {{"grants", living(state, fields)}}) : item;
 }
@@ -119,8 +122,15 @@ Json plan_settings(const State& state, const Request& request) {
           ? (is_none ? Json() : eviction)
           : own_value("eviction", is_none ? Json("never") : eviction, !has(stored, "quota_bytes"));
   const List grants = living(state, body);
+  for (const Json& grant : grants) {
+    const auto names_it = [&](const Json& one) { return one.get("group") == grant.get("group"); };
+    if (has(grant, "group") && !state.groups.contains(text_of(grant, "group")) &&
+        std::ranges::none_of(list_of(stored, "grants"), names_it))
+      refuse(422, "invalid_fields");
+  }
   return object(
-      {{"private", has(body, "private") ? flag_of(body, "private") : !owner.empty()},
+      {{"private", has(body, "private") ? body.get("private") : state.setting(space, "private")},
+       {"earlier_tokens", has(body, "private") ? Json(false) : state.setting(space, "earlier_tokens")},
        {"history_bytes", own_value("history_bytes", body.get("history_bytes"), true)},
        {"eviction", own_eviction},
        {"grants", grants},
@@ -134,7 +144,7 @@ Response put_namespace(Execution& run) {
   const std::string name = run.arg("namespace");
   const Json plan = run.plan(plan_settings);
   Json own = run.request.body;
-  for (const char* field : {"private", "history_bytes", "eviction", "grants"})
+  for (const char* field : {"private", "earlier_tokens", "history_bytes", "eviction", "grants"})
     own = with(own, {{field, plan.get(field)}});
   const int status = replace_row(run, &State::settings, name, own);
   run.audit("namespace.set", name, anything());
@@ -156,8 +166,12 @@ Response clear_namespace(Execution& run) {
 }
 
 Response delete_namespace(Execution& run) {
-  if (!is_in_use(run.state, run.arg("namespace"))) refuse(404, "not_found");
-  run.state.settings.erase(run.arg("namespace"));
+  const std::string name = run.arg("namespace");
+  if (!is_in_use(run.state, name)) refuse(404, "not_found");
+  const Json settings = settings_of(run.state, name).fields;
+  if (flag_of(settings, "private"))
+    keep_closed(run.state, name, {false, flag_of(settings, "earlier_tokens")});
+  run.state.settings.erase(name);
   clear_keys(run, "namespace.delete");
   return {204};
 }
@@ -185,6 +199,7 @@ Response get_group(Execution& run) {
 
 Response delete_group(Execution& run) {
   if (run.state.groups.erase(run.arg("name")) == 0) refuse(404, "not_found");
+  drop_grants_of(run, run.arg("name"));
   run.audit("group.delete", run.arg("name"), anything());
   return {204};
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/model/closed_access.h"
+
 namespace patronus::sim::model {
 namespace {
 
@@ -81,8 +83,13 @@ std::vector<Budget> budgets_of(const State& state, const Rules& rules) {
 // A namespace's own "never" keeps its keys, whatever its application evicts.
 Json State::setting(const std::string& space, const std::string& name) const {
   const Json& own = own_settings(*this, space).get(name);
-  if (name == "private") return settings.contains(space) ? own : Json(!owner_of(*this, space).empty());
   const std::string owner = owner_of(*this, space);
+  if (name == "private" || name == "earlier_tokens") {
+    if (settings.contains(space)) return Json(own == Json(true));
+    const Closure* closure = owner.empty() ? closure_of(*this, space) : nullptr;
+    return Json(name == "private" ? !owner.empty() || closure != nullptr
+                                  : closure != nullptr && closure->admits_earlier_tokens);
+  }
   const bool follows = own.is<picojson::null>() && !owner.empty() &&
                        (name == "history_bytes" || (name == "eviction" && shares_quota(*this, space)));
   if (follows) return applications.at(owner).fields.get(name);

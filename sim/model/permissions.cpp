@@ -76,6 +76,7 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "GET DELETE", "/api/v1/users/{id}/sessions"},
     {kAdmin,    kUnlimited, "DELETE", "/api/v1/tokens/{id}"},
     {kAdmin,    kUnlimited, "POST",   "/api/v1/tokens/{id}/certificates"},
+    {kAdmin,    kUsers,     "POST",   "/api/v1/tokens/{id}/confirm"},
     {kAdmin,    kUnlimited, "POST",   "/api/v1/keys/rotate"},
     {kAdmin,    kUnlimited, "GET",    "/api/v1/cluster/checklist"},
     {kAdmin,    kUnlimited, "GET",    "/api/v1/audit /api/v1/users/{id}/access /api/v1/applications/{name}/access"},
@@ -263,6 +264,13 @@ const Table& table() {
 }
 
 }  // namespace permission_table
+
+Rank rank_of(std::string_view role) {
+  return role == "admin"      ? Rank::kAdmin
+         : role == "operator" ? Rank::kOperator
+         : role == "viewer"   ? Rank::kViewer
+                              : Rank::kMember;
+}
 
 Rank rank_in(const Rights& rights, std::string_view space) {
   const std::string name(space);

@@ -24,6 +24,7 @@ struct Rights {
   friend bool operator==(const Rights&, const Rights&) = default;
 };
 
+[[nodiscard]] Rank rank_of(std::string_view role);
 // The role that counts for the keys and locks of a namespace.
 [[nodiscard]] Rank rank_in(const Rights& rights, std::string_view space);
 

@@ -2,6 +2,7 @@
 #include <string>
 #include <tuple>
 
+#include "sim/model/closed_access.h"
 #include "sim/model/model.h"
 #include "sim/model/ownership.h"
 
@@ -41,11 +42,14 @@ void Model::restore(const LogEntry& entry, Execution& run) const {
   for (const auto& [space, keys] : run.state.spaces) {
     if (!is_restored(space) || run.state.settings.contains(space) || !owner_of(run.state, space).empty())
       continue;
-    if (snapshot.state->settings.contains(space)) {
-      run.put_row(run.state.settings, space, snapshot.state->settings.at(space).fields);
-    } else if (!keys.empty() && !owner_of(*snapshot.state, space).empty()) {
-      run.put_row(run.state.settings, space, object({{"private", true}}));
-    }
+    const bool had_settings = snapshot.state->settings.contains(space);
+    if (!had_settings && (keys.empty() || snapshot.state->setting(space, "private") != Json(true))) continue;
+    const Json saved = had_settings ? snapshot.state->settings.at(space).fields : object({{"private", true}});
+    const Closure* closure = closure_of(run.state, space);
+    if (closure != nullptr && is_bare(saved) && saved.get("eviction") == Json()) continue;
+    run.put_row(run.state.settings, space,
+                with(saved, {{"private", closure != nullptr || flag_of(saved, "private")},
+                             {"earlier_tokens", closure != nullptr && closure->admits_earlier_tokens}}));
   }
   if (entry.restored_spaces) return;
   for (const auto table : {&State::sites, &State::policies}) {

@@ -1,6 +1,7 @@
 // The rights that a caller has in a state, and those that a request needs.
 #include <algorithm>
 
+#include "sim/model/closed_access.h"
 #include "sim/model/redis.h"
 #include "sim/model/state.h"
 
@@ -39,12 +40,7 @@ Rights rights_of(const State& state, const Credential& credential) {
   const Rows& rows = is_token ? state.tokens : state.users;
   if (!rows.contains(credential.principal)) return {};
   const Json& fields = rows.at(credential.principal).fields;
-  const std::string role = text_of(fields, "role");
-  Rights rights{role == "admin"      ? Rank::kAdmin
-                : role == "operator" ? Rank::kOperator
-                : role == "viewer"   ? Rank::kViewer
-                                     : Rank::kMember,
-                is_token};
+  Rights rights{rank_of(text_of(fields, "role")), is_token};
   for (const Json& space : list_of(fields, "namespaces")) rights.namespaces.insert(space.to_str());
   if (has(fields, "redis_namespace")) {
     const std::string name = text_of(fields, "redis_namespace");
@@ -54,7 +50,9 @@ Rights rights_of(const State& state, const Credential& credential) {
   if (has(fields, "etcd_namespace"))
     rights.namespaces.insert(rights.etcd_space = text_of(fields, "etcd_namespace"));
   for (const auto& [space, keys] : state.spaces) {
-    if (state.setting(space, "private") == Json(true)) rights.private_spaces.insert(space);
+    const bool is_admitted =
+        flag_of(fields, "earlier") && state.setting(space, "earlier_tokens") == Json(true);
+    if (state.setting(space, "private") == Json(true) && !is_admitted) rights.private_spaces.insert(space);
   }
   for (const auto& [space, settings] : state.settings) {
     for (const Json& grant : list_of(settings.fields, "grants")) {
@@ -63,6 +61,13 @@ Rights rights_of(const State& state, const Credential& credential) {
       granted = std::max(granted, text_of(grant, "access") == "write" ? Rank::kOperator : Rank::kViewer);
     }
   }
+  if (!is_capped(fields)) return rights;
+  const Rights creator =
+      text_of(fields, "cap") == "disabled"
+          ? Rights()
+          : rights_of(state, {Credential::Kind::kSession, "", text_of(fields, "created_by")});
+  for (auto& [space, granted] : rights.grants) granted = std::min(granted, rank_in(creator, space));
+  std::erase_if(rights.grants, [](const auto& one) { return one.second < Rank::kViewer; });
   return rights;
 }
 

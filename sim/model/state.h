@@ -130,6 +130,13 @@ struct Numbering {
   friend bool operator==(const Numbering&, const Numbering&) = default;
 };
 
+// Makes the namespaces of a name private while they have neither settings nor an application.
+struct Closure {
+  bool has_databases = false;
+  bool admits_earlier_tokens = false;
+  friend bool operator==(const Closure&, const Closure&) = default;
+};
+
 struct State {
   State() {
     for (const char* space : kSpaces) {
@@ -148,6 +155,9 @@ struct State {
   Rows settings;      // the namespaces' own
   Rows applications;  // by name
   Rows groups;
+  bool is_closed = false;  // the cluster has the version of closed_access.h
+  std::map<std::string, Closure> closures;
+  std::set<std::string> earlier_administrators;  // when it got that version
   std::map<std::string, Numbering> numberings;
   List cluster_settings{object()};  // those that are set, by version
   int64_t cluster_settings_modified = 0;
@@ -232,6 +242,7 @@ struct Execution {
   int64_t script_ms = 0;  // the lease time at which the leader ran the request's scripts
   std::function<const State&(int64_t revision)> state_at = nullptr;
   int64_t latest = 0;               // of a read: the revision when its response arrived
+  std::string creator = {};         // of the entry's new token, as its node saw it
   Json planned = {};                // the fields of plan() that the entry tells
   std::set<std::string> held = {};  // namespaces in which nothing ends, since a large request is under way
   bool is_long_write = false;       // the Redis request is large, and runs in steps

@@ -67,11 +67,8 @@ struct Draw {
     return std::max<int64_t>(model.revision() + 5 - number(chance(500) ? 30 : 300), 1);
   }
   // Who ends a session by its id, or asks for grants, is judged by the role at two moments. So half of the
-  // users keep theirs.
-  bool has_fixed_role(const std::string& user) const {
-    return user == model.founder() ||
-           (state().users.contains(user) && state().users.at(user).created % 2 == 0);
-  }
+  // users keep theirs, and so do the tokens that they have created.
+  bool has_fixed_role(const std::string& user_or_token) const;
   model::Key key_in(const std::string& space, const std::string& name) const;
 
   // These add optional parts to a request.

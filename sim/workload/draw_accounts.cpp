@@ -1,6 +1,9 @@
 // Requests about users, sessions, tokens, the audit log, sites and policies. The first administrator is never
 // changed, since all other simulated clients use that account.
+#include <algorithm>
+
 #include "io/base/time_text.h"
+#include "sim/model/closed_access.h"
 #include "sim/workload/draw.h"
 #include "sim/workload/http_text.h"
 
@@ -49,8 +52,28 @@ Request draw_acceptance(Draw& d) {
           body};
 }
 
+// Only the first administrator takes over tokens, so that they keep their role from then on.
+bool chooses_heir(Draw& d) {
+  const auto session = std::ranges::find(d.credentials, d.model.founder(), &model::Credential::principal);
+  if (session == d.credentials.end() || !d.state().is_closed) return false;
+  d.caller = *session;
+  return true;
+}
+
+// Often one who has created a token.
+std::string draw_creator_id(const Draw& d) {
+  const std::string token = d.id_in(d.state().tokens);
+  const std::string id = model::user_behind(d.state(), token);
+  return id != d.model.founder() && d.state().users.contains(id) && d.chance(700) ? id : draw_user_id(d);
+}
+
+Request draw_confirmation(Draw& d) {
+  if (!chooses_heir(d)) return draw_token(d);
+  return {"POST /api/v1/tokens/{id}/confirm", {{"id", d.id_in(d.state().tokens)}}};
+}
+
 Request draw_user_change(Draw& d) {
-  const std::string id = draw_user_id(d);
+  const std::string id = draw_creator_id(d);
   Json changes = object();
   if (d.chance(200)) changes = with(changes, {{"email", draw_email(d)}});
   if (d.chance(200)) changes = with(changes, {{"name", d.pick({"Somebody", "Nobody"})}});
@@ -58,12 +81,14 @@ Request draw_user_change(Draw& d) {
   if (!d.has_fixed_role(id) && d.chance(700)) changes = with(changes, {{"role", draw_role(d)}});
   if (d.chance(300)) changes = with(changes, {{"disabled", d.chance(400)}});
   if (d.chance(150)) changes = with(changes, {{"password", new_password(d)}});
-  return d.idempotent(d.with_condition({"PUT /api/v1/users/{id}", {{"id", id}}, changes}, d.state().users));
+  Request request{"PUT /api/v1/users/{id}", {{"id", id}}, changes};
+  if (d.chance(100) && chooses_heir(d)) request.args["keep_tokens"] = "1";
+  return d.idempotent(d.with_condition(request, d.state().users));
 }
 
 Request draw_user_removal(Draw& d) {
-  Request request{"DELETE /api/v1/users/{id}", {{"id", draw_user_id(d)}}};
-  if (d.chance(500)) request.args["revoke_tokens"] = "1";
+  Request request{"DELETE /api/v1/users/{id}", {{"id", draw_creator_id(d)}}};
+  if (d.chance(500)) request.args[d.chance(500) && chooses_heir(d) ? "keep_tokens" : "revoke_tokens"] = "1";
   return d.idempotent(d.with_condition(request, d.state().users));
 }
 
@@ -117,6 +142,7 @@ constexpr Choice kAccountChoices[] = {
     {1, draw_session_end},
     {2, [](Draw&) { return Request{"GET /api/v1/auth/me"}; }},
     {3, draw_token},
+    {1, draw_confirmation},
     {1, [](Draw& d) { return Request{"DELETE /api/v1/tokens/{id}", {{"id", d.id_in(d.state().tokens)}}}; }},
     {1, [](Draw&) { return Request{"GET /api/v1/tokens"}; }},
     {2, draw_audit_search},
@@ -227,6 +253,16 @@ Request draw_login(Draw& d) {
           object({{"email", email}, {"password", model::text_of(user, "password")}})};
 }
 
+bool Draw::has_fixed_role(const std::string& user_or_token) const {
+  if (const auto token = state().tokens.find(user_or_token); token != state().tokens.end()) {
+    const Json& fields = token->second.fields;
+    return model::is_limited(fields) ||
+           (!model::has(fields, "kept") && has_fixed_role(model::text_of(fields, "created_by")));
+  }
+  const auto user = state().users.find(user_or_token);
+  return user_or_token == model.founder() || (user != state().users.end() && user->second.created % 2 == 0);
+}
+
 std::string draw_user_id(const Draw& d) {
   const std::string id = d.id_in(d.state().users);
   return id == d.model.founder() ? "none" : id;
@@ -256,6 +292,14 @@ Request draw_token(Draw& draw) {
     model::List spaces{Json(draw.space())};
     if (const Json other(draw.space()); other != spaces[0]) spaces.push_back(other);
     request.body = with(request.body, {{"namespaces", spaces}});
+  } else if (draw.chance(300)) {
+    request.body =
+        with(request.body, {{"namespaces", model::List{Json("redis"), Json("redis-1"), Json("etcd")}}});
+  }
+  // Tokens of the first administrator never lose their rights.
+  for (const model::Credential& one : draw.credentials) {
+    if (one.principal != draw.model.founder() && draw.model.permits_now(request, one) && draw.chance(500))
+      draw.caller = one;
   }
   if (draw.chance(200)) request.body = with(request.body, {{"redis_namespace", "shop"}});
   if (draw.chance(100)) request.body = with(request.body, {{"etcd_namespace", "shop"}});

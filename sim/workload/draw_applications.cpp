@@ -79,8 +79,7 @@ Request draw_rotation(Draw& d) {
 // Who asks for tokens or figures is judged by the role at two moments.
 Request draw_application_read(Draw& d) {
   const model::Credential& caller = d.pick_of(d.credentials);
-  if (d.chance(200) ||
-      (caller.kind == model::Credential::Kind::kSession && !d.has_fixed_role(caller.principal)))
+  if (d.chance(200) || !d.has_fixed_role(caller.principal))
     return d.with_consistency(d.paged({"GET /api/v1/applications"}));
   d.caller = caller;
   if (d.chance(300)) return d.with_consistency(about_an_application(d, "GET"));

@@ -34,7 +34,7 @@ Request draw_settings(Draw& d) {
     if (name != "none" && d.chance(600))
       grants.push_back(object({{kind, name}, {"access", d.pick({"read", "write"})}}));
   };
-  grant("group", draw_group_name(d));
+  grant("group", d.chance(100) ? draw_group_name(d) : d.id_in(d.state().groups));
   grant("user", d.id_in(d.state().users));
   grant("token", d.id_in(d.state().tokens));
   Request request = about_a_namespace(d, "PUT");
@@ -43,7 +43,8 @@ Request draw_settings(Draw& d) {
     request.body = draw_owned_settings(d, d.state().applications.at(owner).fields, grants);
     return d.if_unchanged(request, d.state().settings);
   }
-  request.body = object({{"private", d.chance(500)}, {"grants", grants}});
+  request.body = object({{"grants", grants}});
+  if (d.chance(800)) request.body = with(request.body, {{"private", d.chance(500)}});
   if (d.chance(400))
     request.body = with(request.body, {{"history_bytes", d.chance(200) ? 0 : d.number(3'000)}});
   if (d.profile.small_quotas && d.chance(850))
@@ -56,8 +57,7 @@ Request draw_settings(Draw& d) {
 
 Request draw_usage(Draw& d) {
   const model::Credential& caller = d.pick_of(d.credentials);
-  if (caller.kind == model::Credential::Kind::kSession && !d.has_fixed_role(caller.principal))
-    return draw_settings(d);
+  if (!d.has_fixed_role(caller.principal)) return draw_settings(d);
   d.caller = caller;
   return d.with_consistency(d.chance(300) ? Request{"GET /api/v1/namespaces"} : about_a_namespace(d, "GET"));
 }

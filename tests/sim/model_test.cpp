@@ -48,6 +48,7 @@ class ModelTest : public ::testing::Test {
                    .origin = std::to_string(++sent_),
                    .chosen_id = chosen_id,
                    .used_bytes = 1'000,
+                   .creator = "root",
                    .planned = planned},
                   now_ms_);
   }

@@ -28,6 +28,19 @@ void Accounts::set_username(const std::string& id, std::string name) {
   put(std::move(changed));
 }
 
+void Accounts::set_credential_limits(const std::string& id, CredentialLimits credentials) {
+  User changed = *user(id);
+  changed.access.credentials = std::move(credentials);
+  put(std::move(changed));
+}
+
+uint64_t Accounts::end_logins(const std::string& id) {
+  User changed = *user(id);
+  const size_t tokens = std::exchange(changed.access.tokens, {}).size();
+  if (tokens > 0) put(std::move(changed));
+  return tokens + end_sessions_of(id, {});
+}
+
 WriteResult Accounts::execute(const AddPersonalTokenOp& op, Index, const Stamp& stamp) {
   const User* found = user(op.user_id);
   if (found == nullptr || found->disabled) return refused(Outcome::kUnauthorized);

@@ -50,6 +50,7 @@ struct UpdateUserOp {
   std::optional<Index> expected;        // mod_revision
   bool drops_factors = false;           // also ends all sessions of the user
   std::string username = {};            // empty: it stays
+  bool keeps_tokens = false;            // the caller takes over the API tokens that the user has created
 
   // The user's sessions and personal tokens.
   [[nodiscard]] bool ends_logins() const { return disabled.value_or(false) || password || drops_factors; }
@@ -65,6 +66,7 @@ struct UpdateUserOp {
     ar(expected);
     ar.added(protocol::kCompanyLogin, drops_factors);
     ar.added(protocol::kUsernames, username, limits::kUsernameBytesMax);
+    ar.added(protocol::kClosedAccess, keeps_tokens);
   }
   friend bool operator==(const UpdateUserOp&, const UpdateUserOp&) = default;
 };
@@ -72,12 +74,14 @@ struct DeleteUserOp {
   static constexpr uint8_t kTag = 2;
   std::string id;
   std::optional<Index> expected;
-  bool revokes_tokens = false;  // Registry::tokens_created_by() the user
+  bool revokes_tokens = false;  // all that the user has created, even those of programs
+  bool keeps_tokens = false;    // the caller takes them over
 
   void serialize(auto& ar) {
     ar(id, limits::kAccountIdBytesMax);
     ar(expected);
     ar.added(protocol::kWholeRemovals, revokes_tokens);
+    ar.added(protocol::kClosedAccess, keeps_tokens);
   }
   friend bool operator==(const DeleteUserOp&, const DeleteUserOp&) = default;
 };

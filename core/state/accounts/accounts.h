@@ -34,6 +34,10 @@ struct User {
   LoginState login = {};
   UserAccess access = {};
 
+  // nullopt while the user is disabled.
+  [[nodiscard]] std::optional<UserRole> role_in_effect() const {
+    return disabled ? std::nullopt : std::optional(role);
+  }
   // Null if the user has none with this id. It may have expired.
   [[nodiscard]] const PersonalToken* personal_token(std::string_view token_id) const;
   // For a session of this user.
@@ -99,6 +103,10 @@ class Accounts : public TableComponent<Accounts> {
   std::vector<Session> sessions_of(std::string_view user_id) const { return sessions_.of_user(user_id); }
   // Up to `limit` users with an id above the one given.
   std::vector<const User*> users_after(std::string_view id, size_t limit) const;
+  bool is_administrator(std::string_view id) const {
+    const User* found = user(id);
+    return found != nullptr && found->role_in_effect() == UserRole::kAdmin;
+  }
   size_t user_count() const { return users_.size(); }
   size_t session_count() const { return sessions_.size(); }
   size_t session_bytes() const { return sessions_.bytes(); }
@@ -109,6 +117,10 @@ class Accounts : public TableComponent<Accounts> {
   WriteResult apply(const AccountOp& op, Index at, const Stamp& stamp);
   // For usernames.h, which keeps them unique. The user exists.
   void set_username(const std::string& id, std::string name);
+  // For rights/consequences.h. The user exists.
+  void set_credential_limits(const std::string& id, CredentialLimits credentials);
+  // Ends the sessions and personal tokens of a user who exists. Returns how many ended.
+  uint64_t end_logins(const std::string& id);
 
   // Ends all sessions except `but_not`, for a restore. Returns how many ended.
   uint64_t end_all_sessions(std::string_view but_not) { return sessions_.erase_all(but_not); }

@@ -9,6 +9,7 @@
 #include "core/base/limits.h"
 #include "core/state/accounts/limits.h"
 #include "core/state/rights/limits.h"
+#include "core/state/rights/role.h"
 
 namespace patronus {
 
@@ -57,18 +58,34 @@ struct ApplicationUse {
   friend bool operator==(const ApplicationUse&, const ApplicationUse&) = default;
 };
 
+// What limits a user's earlier credentials, from protocol::kClosedAccess on.
+struct CredentialLimits {
+  // The ids of passkeys from before the password was reset. Each may be an intruder's, so it doesn't log in
+  // alone until it has been used with the new password.
+  std::vector<std::string> doubted_passkeys = {};
+  int64_t provider_wall_ms = 0;  // of the latest login at the provider, on which personal tokens depend
+
+  void serialize(auto& ar) {
+    ar(doubted_passkeys, limits::kPasskeysMax, 4, limits::kPasskeyIdBytesMax);
+    ar.time(provider_wall_ms);
+  }
+  friend bool operator==(const CredentialLimits&, const CredentialLimits&) = default;
+};
+
 struct UserAccess {
   std::string username = {};  // empty below protocol::kUsernames
   std::vector<PersonalToken> tokens = {};
   std::vector<ApplicationUse> uses = {};  // the latest last
   // The ids of sessions for which the provider has reported a second factor; some may have ended.
   std::vector<std::string> factor_sessions = {};
+  CredentialLimits credentials = {};
 
   void serialize(auto& ar) {
     ar(username, limits::kUsernameBytesMax);
     ar(tokens, limits::kPersonalTokensMax, 37);
     ar(uses, limits::kApplicationUsesMax, 12);
     ar(factor_sessions, limits::kSessionsPerUserMax, 4, limits::kAccountIdBytesMax);
+    if (ar.has(protocol::kClosedAccess)) ar.last_struct(credentials);
   }
   friend bool operator==(const UserAccess&, const UserAccess&) = default;
 };

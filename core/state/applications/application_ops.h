@@ -79,6 +79,21 @@ struct RemoveApplicationOp {
   friend bool operator==(const RemoveApplicationOp&, const RemoveApplicationOp&) = default;
 };
 
-using ApplicationOp = std::variant<PutApplicationOp, RotateApplicationOp, RemoveApplicationOp>;
+// An administrator answers for any API token from now on, as if they had created it.
+struct ConfirmTokenOp {
+  static constexpr uint8_t kTag = 3;
+  std::string id;
+  std::string user_id;
+
+  void serialize(auto& ar) {
+    ar(id, limits::kAccountIdBytesMax);
+    ar(user_id, limits::kAccountIdBytesMax);
+    ar.needs(protocol::kClosedAccess);
+  }
+  friend bool operator==(const ConfirmTokenOp&, const ConfirmTokenOp&) = default;
+};
+
+using ApplicationOp =
+    std::variant<PutApplicationOp, RotateApplicationOp, RemoveApplicationOp, ConfirmTokenOp>;
 
 }  // namespace patronus

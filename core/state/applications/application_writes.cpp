@@ -9,6 +9,7 @@
 #include "core/base/archive.h"
 #include "core/base/limits.h"
 #include "core/state/kv/writes.h"
+#include "core/state/rights/closures.h"
 
 namespace patronus {
 namespace {
@@ -104,7 +105,7 @@ WriteResult change(const RemoveApplicationOp& op, Transaction& keys) {
   for (const std::string& ns : namespaces) {
     const size_t count = keys.keys().count(ns);
     deleted += count;
-    // The namespace won't be private any more, and even an empty one has values in its history.
+    // Even an empty one has values in its history.
     count > 0 ? keys.clear(ns) : keys.end_history(ns);
   }
   if (keys.terms().version >= protocol::kWholeRemovals) {
@@ -112,11 +113,27 @@ WriteResult change(const RemoveApplicationOp& op, Transaction& keys) {
     for (const std::string& ns : namespaces) left -= drop_locks(ns, left, keys);
   }
   for (const std::string& id : token_ids_of(op.name, keys.keys())) keys.remove(kApiTokenNamespace, id);
+  if (keys.terms().version >= protocol::kClosedAccess) {
+    keep_closed(op.name, {application->has_redis}, keys);
+    if (!application->etcd_namespace.empty()) keep_closed(application->etcd_namespace, {}, keys);
+  }
   for (const std::string& ns : namespaces) keys.erase(kSettingsNamespace, ns);
   remove_redis_state(op.name, keys);
   keys.remove(kApplicationNamespace, op.name);
   keys.commit();
   return done(op.name, deleted);
+}
+
+WriteResult change(const ConfirmTokenOp& op, Transaction& keys) {
+  const ApiToken* present = keys.keys().registry().token(op.id);
+  if (present == nullptr) return refused(Outcome::kNotFound);
+  ApiToken token = *present;
+  token.created_by = op.user_id;
+  token.is_kept = false;
+  token.follow(UserRole::kAdmin);
+  keys.put(kApiTokenNamespace, {op.id, encode(token)});
+  keys.commit();
+  return done(op.id);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "core/state/audit/access_changes.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <optional>
 #include <set>
@@ -74,7 +75,8 @@ std::string rule_words(const LoginHost& host, const LoginRule& rule) {
   Words networks;
   for (const Network& network : rule.conditions.networks) networks.push_back(network.text());
   if (!networks.empty()) text += " from " + either_of(networks);
-  return text + (rule.conditions.needs_factor ? " with a second factor" : "");
+  return text + (rule.conditions.needs_factor ? " with a second factor" : "") +
+         (rule.is_widened ? " (widened)" : "");
 }
 
 Words application_words(const Application& one) {
@@ -106,8 +108,11 @@ std::string lifetime_words(int64_t created_ms, int64_t expires_ms) {
 
 class Describer {
  public:
-  Describer(const Accounts& accounts, const Keys& keys)
-      : accounts_(accounts), registry_(keys.registry()), meter_(keys.meter()) {}
+  Describer(const Accounts& accounts, const Keys& keys, protocol::Version version)
+      : accounts_(accounts),
+        registry_(keys.registry()),
+        meter_(keys.meter()),
+        follows_creators_(version >= protocol::kClosedAccess) {}
 
   std::string operator()(const auto&) const { return {}; }
   template <typename... Ops>
@@ -139,6 +144,11 @@ class Describer {
     return Detail().add_changes(without(after, before), without(before, after)).text();
   }
 
+  std::string operator()(const ConfirmTokenOp& op) const {
+    const ApiToken* token = registry_.token(op.id);
+    return token != nullptr ? of_token(*token) : "";
+  }
+
   std::string operator()(const UpdateUserOp& op) const {
     const User* user = accounts_.user(op.id);
     if (user == nullptr) return {};
@@ -147,8 +157,17 @@ class Describer {
     if (op.role && *op.role != user->role) earlier.push_back("role " + std::string(role_text(user->role)));
     if (!op.username.empty() && op.username != user->access.username)
       earlier.push_back("username " + user->access.username);
+    const bool is_disabled = op.disabled.value_or(user->disabled);
+    const UserRole role = op.role.value_or(user->role);
+    const bool caps = follows_creators_ && (is_disabled || role != UserRole::kAdmin) &&
+                      (is_disabled ? !user->disabled : role != user->role_in_effect());
+    const auto is_affected = [&](const ApiToken& token) { return op.keeps_tokens || !token.is_limited(); };
     return Detail(audit_update(op, {}).value_or(AuditedAction{}).detail)
         .add("previously", earlier)
+        .add(op.keeps_tokens ? "took over the API tokens"
+             : is_disabled   ? "suspended the API tokens"
+                             : "capped the API tokens",
+             op.keeps_tokens || caps ? tokens_of(op.id, is_affected) : Words())
         .add("ended the personal tokens", op.ends_logins() ? personal_tokens_of(*user, "") : Words())
         .text();
   }
@@ -156,14 +175,16 @@ class Describer {
   std::string operator()(const DeleteUserOp& op) const {
     const User* user = accounts_.user(op.id);
     if (user == nullptr) return {};
-    meter_.add((registry_.tokens().size() + registry_.groups().size()) * limits::kRedisFindWork);
-    Words tokens;
-    for (const std::string& id : registry_.tokens_created_by(op.id))
-      tokens.push_back(registry_.token(id)->name);
+    meter_.add(registry_.groups().size() * limits::kRedisFindWork);
+    const auto ends = [&](const ApiToken& token) {
+      return !op.keeps_tokens && (op.revokes_tokens || (follows_creators_ && !token.is_limited()));
+    };
     const std::vector<std::string_view> groups = registry_.groups_of(op.id);
     return Detail(user->email + ", " + std::string(role_text(user->role)) + ", username " +
                   user->access.username)
-        .add(op.revokes_tokens ? "revoked the API tokens" : "kept the API tokens", tokens)
+        .add("revoked the API tokens", tokens_of(op.id, ends))
+        .add(op.keeps_tokens ? "took over the API tokens" : "kept the API tokens",
+             tokens_of(op.id, std::not_fn(ends)))
         .add("ended the personal tokens", personal_tokens_of(*user, ""))
         .add("groups", Words(groups.begin(), groups.end()))
         .text();
@@ -193,6 +214,16 @@ class Describer {
   }
 
  private:
+  [[nodiscard]] Words tokens_of(const std::string& creator,
+                                const std::function<bool(const ApiToken&)>& is_wanted) const {
+    meter_.add(registry_.tokens().size() * limits::kRedisFindWork);
+    Words names;
+    for (const std::string& id : registry_.tokens_created_by(creator)) {
+      if (const ApiToken& token = *registry_.token(id); is_wanted(token)) names.push_back(token.name);
+    }
+    return names;
+  }
+
   // An empty id stands for all.
   static Words personal_tokens_of(const User& user, const std::string& id) {
     Words names;
@@ -206,7 +237,7 @@ class Describer {
     const auto if_any = [](const std::string& word) { return word.empty() ? Words() : Words{word}; };
     const bool expires = token.expires_wall_ms > token.created_wall_ms && token.created_wall_ms >= 0 &&
                          token.expires_wall_ms <= limits::kStampMax;
-    return Detail(token.name + ", " + std::string(role_text(token.role)))
+    return Detail(token.name + ", " + std::string(role_text(token.full_role())))
         .add("valid for", if_any(expires ? lifetime_words(token.created_wall_ms, token.expires_wall_ms) : ""))
         .add("Redis databases", if_any(token.redis_namespace))
         .add("etcd namespace", if_any(token.etcd_namespace))
@@ -243,6 +274,7 @@ class Describer {
                                                     ? "never"
                                                     : eviction_text(settings.eviction)));
     }
+    if (settings.admits_earlier_tokens) words.emplace_back("earlier tokens");
     for (const Grant& grant : settings.grants) {
       const User* user = grant.kind == Grantee::kUser ? accounts_.user(grant.name) : nullptr;
       const ApiToken* token = grant.kind == Grantee::kToken ? registry_.token(grant.name) : nullptr;
@@ -269,12 +301,14 @@ class Describer {
   const Accounts& accounts_;
   const Registry& registry_;
   WorkMeter& meter_;
+  bool follows_creators_;
 };
 
 }  // namespace
 
-std::string describe_access_change(const WriteOp& op, const Accounts& accounts, const Keys& keys) {
-  return Describer(accounts, keys)(op);
+std::string describe_access_change(const WriteOp& op, const Accounts& accounts, const Keys& keys,
+                                   protocol::Version version) {
+  return Describer(accounts, keys, version)(op);
 }
 
 }  // namespace patronus

@@ -13,6 +13,6 @@ namespace patronus {
 // The detail of the operation's record, by the state before it is applied. Empty if the record keeps the
 // detail of operation_table.h.
 [[nodiscard]] std::string describe_access_change(const WriteOp& op, const Accounts& accounts,
-                                                 const Keys& keys);
+                                                 const Keys& keys, protocol::Version version);
 
 }  // namespace patronus

@@ -2,6 +2,7 @@
 #include "core/state/kv/writes.h"
 
 #include "core/base/mutant.h"
+#include "core/state/rights/closures.h"
 #include "core/state/version_one/room.h"
 
 namespace patronus {
@@ -52,6 +53,10 @@ WriteResult run(const ClearOp& op, Transaction& keys) {
   const size_t count = keys.keys().count(op.ns);
   if (op.drops_settings && !settings && count == 0) return refused(Outcome::kNotFound);
   keys.clear(op.ns);
+  if (const NamespaceSettings& own = keys.keys().registry().settings(op.ns);
+      op.drops_settings && own.is_private && keys.terms().version >= protocol::kClosedAccess &&
+      !MUTANT(kRemovalOpens))
+    keep_closed(op.ns, {.admits_earlier_tokens = own.admits_earlier_tokens}, keys);
   if (op.drops_settings) keys.erase(kSettingsNamespace, op.ns);
   keys.commit();
   return done(op.ns, count);

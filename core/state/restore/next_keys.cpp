@@ -81,8 +81,9 @@ void NextKeys::add_piece(std::string_view piece, Index snapshot, const Keys& pre
       add_key(*row, present);
     } else if (row->ns == kSettingsNamespace) {
       settings_.emplace(row->key, deserialized<NamespaceSettings>(row->value).value());
-    } else if (row->ns == kApplicationNamespace) {
-      for (std::string& ns : namespaces_of_application(row->key, row->value)) owned_.push_back(std::move(ns));
+    } else if (closes_namespaces(row->ns)) {
+      for (std::string& ns : namespaces_closed_by(row->ns, row->key, row->value))
+        owned_.push_back(std::move(ns));
     } else if (row->ns == kStagedElements) {
       add_element(*row, present);
     } else {
@@ -246,7 +247,7 @@ bool NextKeys::complete(const Staging& staging, Keys& present, Index at) {
   while (is_behind(staging)) step(staging, present);
   close_collection(present);
   if (!MUTANT(kRestoreWithoutLease)) remove_orphans(present);
-  // Applications are not restored, but their keys stay private without them.
+  // Applications and closures are not restored, but their keys stay private without them.
   for (const std::string& ns : owned_) {
     const auto copy = destinations_.find(ns);
     const bool has_keys = destinations_.empty()

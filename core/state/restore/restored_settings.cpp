@@ -15,8 +15,9 @@ NamespaceSettings settings_of_copy(const RestoredNamespace& one, const SavedSett
   NamespaceSettings settings = registry.has_settings(one.from) ? registry.settings(one.from) : then;
   present.meter().add(registry.tokens().size() * limits::kRedisFindWork);
   settings.is_private =
-      settings.is_private || then.is_private ||
+      settings.is_private || then.is_private || registry.settings(one.from).is_private ||
       std::ranges::any_of(registry.tokens(), [&](const auto& token) { return token.second.names(one.from); });
+  settings.admits_earlier_tokens = false;
   return settings;
 }
 
@@ -28,14 +29,25 @@ bool has_grant(const NamespaceSettings& settings, const Grant& wanted) {
 
 }  // namespace
 
+std::optional<NamespaceSettings> settings_in_place(std::string_view ns, NamespaceSettings saved,
+                                                   const Registry& present) {
+  if (present.has_settings(ns)) return std::nullopt;
+  const NamespaceSettings& closed = present.settings(ns);
+  if (!closed.is_private) return saved;
+  saved.is_private = true;
+  saved.admits_earlier_tokens = closed.admits_earlier_tokens;
+  return saved == closed ? std::nullopt : std::optional(saved);
+}
+
 std::optional<NamespaceSettings> restored_settings(const RestoredNamespace& one, const SavedSettings& saved,
                                                    const Keys& present) {
   if (present.registry().has_settings(one.to)) return std::nullopt;
   if (!one.is_copy()) {
     const auto found = saved.find(one.from);
-    return found == saved.end() ? std::nullopt : std::optional(found->second);
+    return found == saved.end() ? std::nullopt : settings_in_place(one.to, found->second, present.registry());
   }
-  const NamespaceSettings settings = settings_of_copy(one, saved, present);
+  NamespaceSettings settings = settings_of_copy(one, saved, present);
+  settings.is_private = settings.is_private || present.registry().settings(one.to).is_private;
   return settings == NamespaceSettings{} ? std::nullopt : std::optional(settings);
 }
 

@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "core/state/kv/keys.h"
 #include "core/state/restore/restore_ops.h"
@@ -14,6 +15,11 @@ namespace patronus {
 
 // Those of a snapshot, by namespace.
 using SavedSettings = Registry::ByName<NamespaceSettings>;
+
+// What to store for a namespace that is restored in place, given the snapshot's settings; nullopt if it keeps
+// what it has. One that is private stays so.
+[[nodiscard]] std::optional<NamespaceSettings> settings_in_place(std::string_view ns, NamespaceSettings saved,
+                                                                 const Registry& present);
 
 // The settings to store for the destination; nullopt if it keeps what it has.
 [[nodiscard]] std::optional<NamespaceSettings> restored_settings(const RestoredNamespace& one,

@@ -99,10 +99,10 @@ std::optional<StagedRow> StagedReader::next() {
   const bool is_settings = version_ >= protocol::kRestoredSettings && row.ns == kSettingsNamespace &&
                            !has_lifetime && is_bytes && !namespace_fault(row.key) &&
                            deserialized<NamespaceSettings>(row.value);
-  const bool is_application = version_ >= protocol::kApplications && row.ns == kApplicationNamespace &&
-                              !has_lifetime && is_bytes && !namespace_fault(row.key) &&
-                              deserialized<Application>(row.value);
-  ok_ = in.ok() && (is_sane || is_settings || is_application);
+  const bool closes = closes_namespaces(row.ns) && version_ >= system_data(row.ns)->since && !has_lifetime &&
+                      is_bytes && !namespace_fault(row.key) &&
+                      !namespaces_closed_by(row.ns, row.key, row.value).empty();
+  ok_ = in.ok() && (is_sane || is_settings || closes);
   if (!ok_) return std::nullopt;
   begin_ = at_;
   at_ += in.position();

@@ -18,6 +18,7 @@
 #include "core/base/protocol.h"
 #include "core/state/kv/item.h"
 #include "core/state/kv/key_ops.h"
+#include "core/state/rights/application.h"
 
 namespace patronus {
 
@@ -37,8 +38,7 @@ struct StagedRow {
   ValueType type = ValueType::kBytes;
 
   [[nodiscard]] bool is_key() const {
-    return ns != kStagedTables && ns != kStagedElements && ns != kSettingsNamespace &&
-           ns != kApplicationNamespace;
+    return ns != kStagedTables && ns != kStagedElements && ns != kSettingsNamespace && !closes_namespaces(ns);
   }
   // In the quota.
   [[nodiscard]] size_t cost(protocol::Version version = protocol::kNewest) const;

@@ -22,4 +22,14 @@ std::vector<std::string> namespaces_of_application(std::string_view name, std::s
   return application ? application->namespaces(name) : std::vector<std::string>();
 }
 
+bool closes_namespaces(std::string_view ns) { return ns == kApplicationNamespace || ns == kClosureNamespace; }
+
+std::vector<std::string> namespaces_closed_by(std::string_view ns, std::string_view key,
+                                              std::string_view value) {
+  if (ns == kApplicationNamespace) return namespaces_of_application(key, value);
+  const std::optional<Closure> closure =
+      ns == kClosureNamespace ? deserialized<Closure>(value) : std::nullopt;
+  return closure ? Application{closure->has_databases}.namespaces(key) : std::vector<std::string>();
+}
+
 }  // namespace patronus

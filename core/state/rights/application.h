@@ -40,22 +40,26 @@ struct LoginRule {
   UserRole role = UserRole::kMember;     // the lowest
   std::vector<std::string> groups = {};  // the user must be in one of them, if there are any
   LoginConditions conditions = {};
+  bool is_widened = false;  // an administrator has said that it may admit more than the enclosing rule
 
   void serialize(auto& ar) {
     constexpr uint8_t kPublic = 1;
     constexpr uint8_t kHasConditions = 2;
-    auto flags = static_cast<uint8_t>((is_public ? kPublic : 0) |
+    constexpr uint8_t kWidened = 4;
+    auto flags = static_cast<uint8_t>((is_public ? kPublic : 0) | (is_widened ? kWidened : 0) |
                                       (conditions != LoginConditions{} ? kHasConditions : 0));
     ar(path, limits::kLoginPathBytesMax);
     const bool has_flags = ar.has(protocol::kLoginConditions);
     has_flags ? ar(flags) : ar(is_public);
     if ((flags & kPublic) != 0 && !is_public) is_public = true;
+    if ((flags & kWidened) != 0 && !is_widened) is_widened = true;
+    if (is_widened) ar.needs(protocol::kClosedAccess);
     ar(role, UserRole::kMember);
     ar(groups, limits::kLoginGroupsMax, 4, limits::kGroupNameBytesMax);
     if ((flags & kHasConditions) != 0) ar(conditions);
     if (!has_flags) return;
-    ar.check(flags <= (kPublic | kHasConditions) &&
-             (flags >= kHasConditions) == (conditions != LoginConditions{}));
+    ar.check(flags <= (kPublic | kHasConditions | kWidened) &&
+             ((flags & kHasConditions) != 0) == (conditions != LoginConditions{}));
   }
   friend bool operator==(const LoginRule&, const LoginRule&) = default;
 };
@@ -112,5 +116,10 @@ struct Application {
 // For the key and the value with which an application is stored; none if the value makes no sense.
 [[nodiscard]] std::vector<std::string> namespaces_of_application(std::string_view name,
                                                                  std::string_view value);
+// True for the namespaces of applications and of closures, whose keys make others private.
+[[nodiscard]] bool closes_namespaces(std::string_view ns);
+// Those that such a key makes private while they have no settings; none if the value makes no sense.
+[[nodiscard]] std::vector<std::string> namespaces_closed_by(std::string_view ns, std::string_view key,
+                                                            std::string_view value);
 
 }  // namespace patronus

@@ -11,6 +11,7 @@
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
 #include "core/state/accounts/limits.h"
+#include "core/state/rights/role.h"
 
 namespace patronus {
 
@@ -52,6 +53,9 @@ struct NamespaceSettings {
   Eviction eviction = Eviction::kNone;
   bool is_private = false;  // roles below admin give no access
   std::vector<Grant> grants = {};
+  // The upgrade to protocol::kClosedAccess has made it private. Running programs may use it with tokens from
+  // before (ApiToken::is_earlier), so these keep the access of their roles.
+  bool admits_earlier_tokens = false;
 
   void serialize(auto& ar) {
     ar(quota_bytes);
@@ -61,9 +65,29 @@ struct NamespaceSettings {
     ar(eviction, ar.has(protocol::kEvictionByAge) ? Eviction::kNever : Eviction::kExpiring);
     ar(is_private);
     ar(grants, limits::kGrantsMax, 6);
+    if (!ar.has(protocol::kClosedAccess) || !ar.continues(admits_earlier_tokens)) return;
+    ar(admits_earlier_tokens);
+    ar.check(admits_earlier_tokens && is_private);
   }
   friend bool operator==(const NamespaceSettings&, const NamespaceSettings&) = default;
 };
+
+// Makes a namespace private while it has no settings. It outlives the token or settings that have caused it,
+// since a program may go on writing there.
+struct Closure {
+  bool has_databases = false;  // it also covers the Redis databases of this name
+  bool admits_earlier_tokens = false;
+
+  void serialize(auto& ar) {
+    ar(has_databases);
+    ar(admits_earlier_tokens);
+  }
+  friend bool operator==(const Closure&, const Closure&) = default;
+};
+
+// Replaces the last group of a login rule when that is deleted, so that the rule admits nobody. No group can
+// have this name.
+inline constexpr std::string_view kDeletedGroup = "(deleted)";
 
 struct Group {
   std::vector<std::string> users;  // ids, in ascending order; some may have been deleted since

@@ -35,6 +35,7 @@ bool role_permits(const Principal& who, Action action) {
 
 void Registry::note(std::string_view ns, std::string_view key, std::optional<std::string_view> value) {
   if (ns == kApiTokenNamespace) follow(tokens_, key, value);
+  if (ns == kClosureNamespace) follow(closures_, key, value);
   if (ns == kGroupNamespace) follow(groups_, key, value);
   if (ns == kEtcdNumberingNamespace) follow(etcd_numberings_, key, value);
   if (ns == kApplicationNamespace) note_application(key, value);
@@ -70,12 +71,27 @@ std::vector<std::string> Registry::tokens_created_by(std::string_view user) cons
   return ids;
 }
 
+std::string_view Registry::user_behind(std::string_view id) const {
+  for (size_t left = tokens_.size(); left > 0 && token(id) != nullptr; --left) id = token(id)->created_by;
+  return id;
+}
+
 const Group* Registry::group(std::string_view name) const { return find_in(groups_, name); }
 
 const NamespaceSettings& Registry::settings(std::string_view ns) const {
-  static const NamespaceSettings kDefaults;
-  const InEffect* found = find_in(in_effect_, ns);
-  return found == nullptr ? kDefaults : found->settings;
+  static const NamespaceSettings kOpen;
+  static const NamespaceSettings kClosed{.is_private = true};
+  static const NamespaceSettings kClosedByUpgrade{.is_private = true, .admits_earlier_tokens = true};
+  if (const InEffect* found = find_in(in_effect_, ns)) return found->settings;
+  const Closure* closure = closure_of(ns);
+  return closure == nullptr ? kOpen : closure->admits_earlier_tokens ? kClosedByUpgrade : kClosed;
+}
+
+const Closure* Registry::closure_of(std::string_view ns) const {
+  if (const Closure* own = find_in(closures_, ns)) return own;
+  const std::string_view first = first_database_of(ns);
+  const Closure* shared = first.empty() ? nullptr : find_in(closures_, first);
+  return shared != nullptr && shared->has_databases ? shared : nullptr;
 }
 
 const EtcdNumbering& Registry::etcd_numbering(std::string_view ns) const {
@@ -106,6 +122,14 @@ std::vector<std::string_view> Registry::groups_of(std::string_view user) const {
 }
 
 bool Registry::is_granted(const Principal& who, Action action, const NamespaceSettings& settings) const {
+  // A grant gives a token no more than its creator has.
+  if (who.token != nullptr && who.token->cap) {
+    if (who.token->is_suspended()) return false;
+    const Principal creator{who.token->created_by, *who.token->cap->creator_role};
+    if (!is_granted(creator, action, settings) &&
+        by_role(creator, action, "", settings) != Permission::kGiven)
+      return false;
+  }
   return std::ranges::any_of(settings.grants, [&](const Grant& grant) {
     if (grant.access < action && !MUTANT(kGrantWritesToReaders)) return false;
     if (who.token != nullptr) return grant.kind == Grantee::kToken && grant.name == who.id;
@@ -116,9 +140,18 @@ bool Registry::is_granted(const Principal& who, Action action, const NamespaceSe
 
 Permission Registry::permission(const Principal& who, Action action, std::string_view ns) const {
   const NamespaceSettings& own = settings(ns);
-  if (is_granted(who, action, own)) return Permission::kGiven;
-  const bool is_closed = own.is_private && !who.is_limited() && who.role != UserRole::kAdmin;
-  if (is_closed && !MUTANT(kIgnorePrivate)) return Permission::kPrivate;
+  return is_granted(who, action, own) ? Permission::kGiven : by_role(who, action, ns, own);
+}
+
+Permission Registry::permission_by_role(const Principal& who, Action action, std::string_view ns) const {
+  return by_role(who, action, ns, settings(ns));
+}
+
+Permission Registry::by_role(const Principal& who, Action action, std::string_view ns,
+                             const NamespaceSettings& settings) {
+  const bool is_admitted = who.is_limited() || who.role == UserRole::kAdmin ||
+                           (settings.admits_earlier_tokens && who.token != nullptr && who.token->is_earlier);
+  if (settings.is_private && !is_admitted && !MUTANT(kIgnorePrivate)) return Permission::kPrivate;
   if (!role_permits(who, action)) return Permission::kNeedsRole;
   return !who.is_limited() || who.token->names(ns) ? Permission::kGiven : Permission::kOutsideToken;
 }

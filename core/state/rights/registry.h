@@ -76,6 +76,8 @@ class Registry {
   // The ids of the tokens that this user has created, also through other tokens that still exist. It looks at
   // all tokens.
   [[nodiscard]] std::vector<std::string> tokens_created_by(std::string_view user) const;
+  // The id of the user on whose behalf this user or token acts; empty for a token of the system.
+  [[nodiscard]] std::string_view user_behind(std::string_view id) const;
   // These know only applications that are stored, and not those that consist of tokens alone. They return
   // null or an empty name if there is none.
   [[nodiscard]] const ByName<Application>& applications() const { return applications_; }
@@ -90,6 +92,8 @@ class Registry {
   [[nodiscard]] const Group* group(std::string_view name) const;
   // Those in effect: its own, what it gets from its application, or the defaults. The quota is only its own.
   [[nodiscard]] const NamespaceSettings& settings(std::string_view ns) const;
+  // Null if no closure covers the namespace.
+  [[nodiscard]] const Closure* closure_of(std::string_view ns) const;
   // Of its own, or from its application.
   [[nodiscard]] bool has_settings(std::string_view ns) const { return in_effect_.contains(ns); }
   // Calls `visit` with the name and the settings in effect of each such namespace.
@@ -121,6 +125,8 @@ class Registry {
   [[nodiscard]] bool permits(const Principal& who, Action action, std::string_view ns) const {
     return permission(who, action, ns) == Permission::kGiven;
   }
+  // The same without grants.
+  [[nodiscard]] Permission permission_by_role(const Principal& who, Action action, std::string_view ns) const;
   // By its role or by any grant. Leases belong to no namespace, and need this.
   [[nodiscard]] bool permits_anywhere(const Principal& who, Action action) const;
   [[nodiscard]] LeaseScope scope_of(const Principal& who) const;
@@ -147,10 +153,13 @@ class Registry {
   void derive(std::string_view ns, const Application* owner, std::shared_ptr<const Pool> pool);
 
   [[nodiscard]] bool is_granted(const Principal& who, Action action, const NamespaceSettings& settings) const;
+  [[nodiscard]] static Permission by_role(const Principal& who, Action action, std::string_view ns,
+                                          const NamespaceSettings& settings);
 
   ByName<ApiToken> tokens_;
   ByName<Group> groups_;
   ByName<NamespaceSettings> settings_;
+  ByName<Closure> closures_;
   ByName<Application> applications_;
   ByName<std::string> owners_;  // applications, by namespace
   ByName<std::string> hosts_;   // the same, by host

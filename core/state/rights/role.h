@@ -9,6 +9,11 @@
 
 namespace patronus {
 
+namespace protocol {
+// Programs' namespaces are private, and access ends with what it derives from (rights/consequences.h).
+inline constexpr Version kClosedAccess = 5;
+}  // namespace protocol
+
 // A member may log in to applications, and use what grants give it. Viewers, operators and administrators
 // each may do everything that the role before may do.
 enum class UserRole : uint8_t { kViewer = 1, kOperator = 2, kAdmin = 3, kMember = 4 };

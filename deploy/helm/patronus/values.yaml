@@ -62,10 +62,12 @@ ingress:
 
 redis:
   enabled: false
+  public: null
   url: ""
 
 etcd:
   enabled: false
+  public: null
   url: ""
 
 backup:

@@ -25,35 +25,45 @@ struct Token {
   Time created_at = {};
   std::string created_by = {};
   Time expires_at = {};
+  std::string capped_from = {};
+  bool suspended = false;
 
   Object table() {
-    return {"Token",
-            {{"id", id},
-             {"name", name},
-             {"role", role, kRole},
-             {"namespaces", namespaces,
-              "If empty, the token is unrestricted unless it has a redis_namespace or etcd_namespace."},
-             {"redis_namespace", redis_namespace, kOrNull,
-              "The namespace for Redis database 0, if the token has dedicated databases."},
-             {"etcd_namespace", etcd_namespace, kOrNull,
-              "The namespace for the etcd API, if the token has a dedicated one."},
-             {"hosts", hosts, "Application hosts that accept the token for login, or null if unrestricted."},
-             {"certificates", certificates, kLater,
-              "Number of client certificates that authenticate as this token."},
-             {"created_at", created_at},
-             {"created_by", created_by, "The ID of the user who created the token."},
-             {"expires_at", expires_at, kOrNull}}};
+    return {
+        "Token",
+        {{"id", id},
+         {"name", name},
+         {"role", role, kRole},
+         {"namespaces", namespaces,
+          "If empty, the token is unrestricted unless it has a redis_namespace or etcd_namespace."},
+         {"redis_namespace", redis_namespace, kOrNull,
+          "The namespace for Redis database 0, if the token has dedicated databases."},
+         {"etcd_namespace", etcd_namespace, kOrNull,
+          "The namespace for the etcd API, if the token has a dedicated one."},
+         {"hosts", hosts, "Application hosts that accept the token for login, or null if unrestricted."},
+         {"certificates", certificates, kLater,
+          "Number of client certificates that authenticate as this token."},
+         {"created_at", created_at},
+         {"created_by", created_by,
+          "The ID of the user who created the token, directly or with another token, or who took it over."},
+         {"expires_at", expires_at, kOrNull},
+         {"capped_from", capped_from, optional(kRole),
+          "The role that the token gets back once its creator has it again."},
+         {"suspended", suspended, kOptional, "True while the token's creator is disabled."}}};
   }
 };
 
 struct ListedToken : Token {
   Time last_used_at = {};
+  std::string unconfirmed = {};
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {"",
             {{"last_used_at", last_used_at, kOrNull,
-              "May lag by up to five minutes if the token was used on another node."}},
+              "May lag by up to five minutes if the token was used on another node."},
+             {"unconfirmed", unconfirmed, kOptional,
+              "Why an administrator should replace or confirm the token."}},
             &table_of<Token>()};
   }
 };
@@ -106,6 +116,7 @@ struct TokenCertificate {
 constexpr Route<List<ListedToken>> kListTokens{"/api/v1/tokens"};
 constexpr Route<CreatedToken, NewToken> kCreateToken{kListTokens.path, Method::kPost};
 constexpr Route<> kRevokeToken{"/api/v1/tokens/{id}", Method::kDelete};
+constexpr Route<> kConfirmToken{"/api/v1/tokens/{id}/confirm", Method::kPost};
 constexpr Route<Nothing, TokenCertificate> kAddTokenCertificate{"/api/v1/tokens/{id}/certificates",
                                                                 Method::kPost};
 

@@ -15,44 +15,50 @@ namespace patronus::contract {
 
 inline constexpr int64_t kDefaultOverlapSeconds = 86'400;
 
+// A response has all fields but the last two.
 struct LoginRule {
   std::string path = {};
   bool is_public = false;
-  std::string role = "member";
-  std::vector<std::string> groups = {};
-  // A response has all three if the rule has any condition. If a request has none of them, the conditions of
-  // the stored rule stay.
+  std::optional<std::string> role = {};
+  std::optional<std::vector<std::string>> groups = {};
   std::optional<std::vector<std::string>> methods = {};
   std::optional<std::vector<std::string>> networks = {};
   std::optional<bool> second_factor = {};
+  bool widen = false;
+  bool widened = false;
 
   Object table() {
     return {
         "LoginRule",
         {{"path", path, text(1, limits::kLoginPathBytesMax),
           "The rule applies to this path and all paths below it. The rules with the longest matching path "
-          "take precedence, and a request must satisfy one of them."},
+          "take precedence, and a request must satisfy one of them. Omitted fields are taken from the "
+          "existing "
+          "rule for the path, or else from the enclosing rule."},
          {"public", is_public, kDefaulted, "Whether the path is accessible without logging in."},
-         {"role", role, defaulted(kRole), "The minimum role required for access."},
-         {"groups", groups, defaulted(list_of(text(1, limits::kGroupNameBytesMax), limits::kLoginGroupsMax)),
-          "The user must belong to one of these groups. If empty, no group is required."},
+         {"role", role, optional(kRole), "The minimum role required for access."},
+         {"groups", groups, optional(list_of(text(1, limits::kGroupNameBytesMax), limits::kLoginGroupsMax)),
+          "The user must belong to one of these groups, which must exist. If empty, no group is required."},
          {"methods", methods,
           optional(list_of(text(1, limits::kLoginMethodBytesMax), limits::kLoginMethodsMax)),
-          "Allowed request methods; GET includes HEAD. If empty, all methods are allowed. If methods, "
-          "networks and second_factor are all omitted, the conditions of the existing rule for the path are "
-          "kept."},
+          "Allowed request methods; GET includes HEAD. If empty, all methods are allowed."},
          {"networks", networks,
           optional(list_of(text(1, limits::kAddressBytesMax), limits::kLoginNetworksMax)),
           "Allowed client networks, such as 10.0.0.0/8. If empty, all networks are allowed."},
          {"second_factor", second_factor, kOptional,
-          "Whether the user must have logged in with a second factor."}}};
+          "Whether the user must have logged in with a second factor."},
+         {"widen", widen, kOptional,
+          "Request only. Required for a new or changed rule that is not public and admits anyone whom the "
+          "existing or the enclosing rule refuses."},
+         {"widened", widened, optional(kReadOnly),
+          "True if an administrator has confirmed that the rule admits more than the enclosing rule."}}};
   }
 };
 
 struct LoginHost {
   std::string host = {};
   std::vector<std::string> upstreams = {};
-  std::vector<LoginRule> rules = {};
+  std::optional<std::vector<LoginRule>> rules = {};
   std::string rules_from = {};
 
   Object table() {
@@ -63,8 +69,9 @@ struct LoginHost {
               defaulted(list_of(text(1, limits::kAddressBytesMax), limits::kUpstreamsMax)),
               "The backend servers that the bundled HAProxy forwards requests to: HOST:PORT, "
               "https://HOST:PORT, or https+insecure://HOST:PORT to skip certificate verification."},
-             {"rules", rules, defaulted(at_most(limits::kLoginRulesMax)),
-              "Paths without a rule are accessible to anyone with an account."},
+             {"rules", rules, optional(at_most(limits::kLoginRulesMax)),
+              "Paths without a rule are accessible to anyone with an account. If omitted, the host keeps its "
+              "rules, and a new host gets those of the first host."},
              {"rules_from", rules_from, optional(text(1, limits::kAddressBytesMax)),
               "Request only; alternative to rules. Copies the rules from this existing host of the "
               "application."}}};

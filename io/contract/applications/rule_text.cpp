@@ -26,9 +26,11 @@ std::string who_may_open(const contract::LoginRule& rule) {
   const std::string conditions = conditions_text(rule);
   const std::string rest = conditions.empty() ? "" : ", " + conditions;
   if (rule.is_public) return "everyone (no login)" + rest;
-  if (rule.role == "member" && rule.groups.empty()) return "everyone with an account" + rest;
-  return "users" + (rule.role == "member" ? "" : " with role " + rule.role + " or higher") +
-         (rule.groups.empty() ? "" : " in group " + any_of_words(rule.groups)) + rest;
+  const std::string role = rule.role.value_or("member");
+  const std::string groups = rule.groups ? any_of_words(*rule.groups) : "";
+  if (role == "member" && groups.empty()) return "everyone with an account" + rest;
+  return "users" + (role == "member" ? "" : " with role " + role + " or higher") +
+         (groups.empty() ? "" : " in group " + groups) + rest;
 }
 
 }  // namespace patronus::api

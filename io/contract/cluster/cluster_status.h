@@ -7,6 +7,7 @@
 
 #include "io/contract/cluster/network.h"
 #include "io/contract/cluster/nodes.h"
+#include "io/contract/cluster/open_access.h"
 
 namespace patronus::contract {
 
@@ -106,6 +107,7 @@ struct ClusterStatus : PublicStatus {
   std::vector<std::string> exposed_namespaces = {};
   std::vector<std::string> overlapping_names = {};
   std::vector<std::string> tokens_without_hosts = {};
+  std::optional<OpenAccess> open_access = {};
   std::vector<ExportStatus> exports = {};
   std::vector<std::string> failing_notifications = {};
   bool notifications_unconfirmed = false;
@@ -168,8 +170,10 @@ struct ClusterStatus : PublicStatus {
           "One message for each application whose keys are accessible to another application. Omitted if "
           "there are none."},
          {"tokens_without_hosts", tokens_without_hosts, kSome,
-          "Names of tokens with the member role that can log in to every application. Omitted if there are "
+          "Names of tokens with the member role that are not restricted to hosts. Omitted if there are "
           "none."},
+         {"open_access", open_access, kOptional,
+          "Access that an administrator should close or confirm. Omitted if there is none."},
          {"exports", exports, kOptional, "PostgreSQL exports that use --follow. Omitted if there are none."},
          {"failing_notifications", failing_notifications, kOptional,
           "Names of notification targets to which delivery has been failing for several minutes. Omitted if "

@@ -114,6 +114,8 @@ struct NodeReport : ShortReport {
   std::optional<MemoryUse> memory = {};
   bool addresses_limited = false;
   bool scripts_unconfined = false;
+  bool scripts_refused = false;
+  std::vector<std::string> outdated_proxies = {};
   bool probes_cut_off = false;
   bool replica = false;
   std::map<NodeId, ShortReport> replicas = {};
@@ -156,7 +158,13 @@ struct NodeReport : ShortReport {
               "True if the node can't reserve enough address space for more than the default quota; "
               "otherwise omitted."},
              {"scripts_unconfined", scripts_unconfined, kOptional,
-              "True if the node would run Lua scripts without seccomp; otherwise omitted."},
+              "True if the node runs Lua scripts without seccomp because it did so before an upgrade; "
+              "otherwise omitted."},
+             {"scripts_refused", scripts_refused, kOptional,
+              "True if the node refuses Lua scripts because it lacks seccomp; otherwise omitted."},
+             {"outdated_proxies", outdated_proxies, kOptional,
+              "Application hosts for which a proxy with outdated configuration files sent a check within the "
+              "last hour."},
              {"probes_cut_off", probes_cut_off, kOptional},
              {"replica", replica, kOptional},
              {"replicas", replicas, kOptional,

@@ -52,8 +52,8 @@ void look_at_removed_nodes(const contract::ClusterStatus& status, std::vector<Fi
     findings.push_back(finding_of(
         Severity::kOk, "certificate_not_revoked", id,
         "node " + id + " was removed, but its certificate is still valid, so its host can rejoin the cluster",
-        {"revoke the certificate unless you expect the host to rejoin",
-         "patronusctl node remove " + id + " --revoke", true}));
+        {"revoke the certificate unless you expect the host to rejoin", "patronusctl node remove " + id,
+         true}));
   }
 }
 

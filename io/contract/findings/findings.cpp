@@ -61,6 +61,7 @@ class Diagnosis {
         expired_.insert(one.node.empty() ? one.member : one.node);
       look_at_components(one);
       look_at_settings(one, findings_);
+      look_at_safeguards(one, findings_);
       look_at_certificates(one, status_, findings_);
       const contract::NodeView* member = listed(one.node);
       look_at_disk(one, member != nullptr && member->has_full_disk(), findings_);
@@ -317,7 +318,7 @@ class Diagnosis {
                              "is on. Otherwise, reattach its original disk. Only if that disk is lost, "
                              "remove the node and then re-add it with `patronusctl node add NODE --address "
                              "HOST:PORT`",
-                             "patronusctl node remove " + id, true}
+                             "patronusctl node remove " + id + " --allow-rejoin", true}
                       : Help{"reattach the node's original disk; with an empty disk, it can't join until "
                              "there is a leader"});
     // For an expired certificate there is a finding already.

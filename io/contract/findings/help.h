@@ -30,6 +30,12 @@ struct Help {
   return std::to_string(count) + " " + what + (count == 1 ? "" : "s");
 }
 
+// ---- access.cpp: access that is wider than a new cluster would allow.
+
+void look_at_open_access(const contract::OpenAccess& open, std::vector<Finding>& findings);
+// By the node's report.
+void look_at_safeguards(const Examined& one, std::vector<Finding>& findings);
+
 // ---- belonging.cpp: who belongs to the cluster.
 
 // Nodes whose logs contradict each other, by the full status of the node `self`. Returns true if that node

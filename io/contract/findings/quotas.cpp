@@ -24,13 +24,13 @@ void look_at_exposed(const std::vector<std::string>& exposed, std::vector<Findin
     listed += (listed.empty() ? "" : ", ") + name;
     words += (words.empty() ? "" : " ") + name;
   }
-  findings.push_back(
-      finding_of(Severity::kOk, "keys_exposed", "",
-                 "viewers and operators can read Redis or etcd client keys in namespace" +
-                     std::string(exposed.size() == 1 ? " " : "s ") + listed,
-                 {"use `patronusctl token list` to check that each client has a token scoped to its "
-                  "namespace, because other tokens will lose access. Then restrict access",
-                  set_command("namespace", words, "--private")}));
+  findings.push_back(finding_of(
+      Severity::kOk, "keys_exposed", "",
+      "viewers, operators or their unrestricted tokens can read Redis or etcd client keys in namespace" +
+          std::string(exposed.size() == 1 ? " " : "s ") + listed,
+      {"use `patronusctl token list` to check that each client has a token scoped to its "
+       "namespace, because other tokens will lose access. Then restrict access",
+       set_command("namespace", words, "--private")}));
 }
 
 void look_at_near_quota(const contract::NearQuota& space, bool is_application,
@@ -115,6 +115,7 @@ void look_at_memory(const std::vector<Examined>& examined, const contract::Clust
 
 void look_at_namespaces(const contract::ClusterStatus& status, std::vector<Finding>& findings) {
   look_at_exposed(status.exposed_namespaces, findings);
+  if (status.open_access) look_at_open_access(*status.open_access, findings);
   for (const std::string& overlap : status.overlapping_names) {
     findings.push_back(finding_of(
         Severity::kOk, "names_overlap", "",
@@ -122,11 +123,12 @@ void look_at_namespaces(const contract::ClusterStatus& status, std::vector<Findi
         {"switch one of the applications to a token with a different name, then revoke its old token"}));
   }
   for (const std::string& name : status.tokens_without_hosts) {
-    findings.push_back(
-        finding_of(Severity::kOk, "token_without_hosts", "",
-                   "token " + name + " can access every web application that allows the member role",
-                   {"replace it using `patronusctl token add NAME --role member`, with --host for each "
-                    "application it needs"}));
+    findings.push_back(finding_of(
+        Severity::kOk, "token_without_hosts", "",
+        "token " + name +
+            " can access every web application from before release 0.5.0 that allows the member role",
+        {"replace it using `patronusctl token add NAME --role member`, with --host for each "
+         "application it needs"}));
   }
   for (const contract::NearQuota& space : status.namespaces_near_quota)
     look_at_near_quota(space, false, findings);

@@ -41,14 +41,6 @@ void look_at_settings(const Examined& one, std::vector<Finding>& findings) {
         "the configuration file on " + node + " has changes that require a restart: " + with_commas(pending),
         {"restart the node while the other nodes are healthy"}));
   }
-  if (one.report.scripts_unconfined) {
-    findings.push_back(finding_of(
-        Severity::kOk, "scripts_unconfined", one.node,
-        node + " can't install a seccomp filter, so a script that escapes the Lua sandbox could read the "
-               "node's files",
-        {"run the node on a host that supports seccomp. Disable scripts only if no Redis client needs them",
-         "patronusctl config set redis_scripts off", true}));
-  }
   if (!one.report.reload_error.empty()) {
     findings.push_back(finding_of(
         Severity::kWarning, "reload_failed", one.node,

@@ -69,6 +69,9 @@ struct Namespace {
               "keys with a TTL, earliest expiry first. oldest: evict the least recently written keys."},
              {"private", settings.is_private,
               "Restrict access to administrators, grantees and tokens scoped to the namespace."},
+             {"earlier_tokens", settings.admits_earlier_tokens, optional(kReadOnly),
+              "True if an upgrade made the namespace private, so API tokens from before the upgrade keep "
+              "their access. A request that has private but not this field ends that."},
              {"grants", grants, optional(at_most(limits::kGrantsMax)), "Available only to administrators."},
              {"application", application, optional(kReadOnly),
               "The application that owns the namespace. If set, the settings shown are the effective ones, "

@@ -220,6 +220,7 @@ struct PlannedPair {
   bool is_second_choice = false;
   std::optional<PlannedPeer> peer_agent = {};
   std::optional<PlannedVerdicts> verdicts = {};
+  bool needs_private_uplink = false;
 
   Object table() {
     return {
@@ -238,7 +239,10 @@ struct PlannedPair {
          {"is_second_choice", is_second_choice, kOptional,
           "True if the selected path exceeds the policy's limits."},
          {"peer_agent", peer_agent, kOptional, "Omitted if the peer has no agent."},
-         {"verdicts", verdicts, kOptional, "Omitted if the nodes measure the paths."}}};
+         {"verdicts", verdicts, kOptional, "Omitted if the nodes measure the paths."},
+         {"needs_private_uplink", needs_private_uplink, kOptional,
+          "True if only one end uses WireGuard. The agent then blocks the pair's traffic on uplinks whose "
+          "type lacks the word private."}}};
   }
   friend bool operator==(const PlannedPair&, const PlannedPair&) = default;
 };

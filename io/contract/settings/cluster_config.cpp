@@ -39,10 +39,12 @@ std::string check_roles(std::string& text) {
   return "";
 }
 
-std::string check_switch(std::string& text) {
+std::string check_scripts(std::string& text) {
+  text = ascii_lower(trimmed(text));
+  if (text == kUnconfinedScripts) return "";
   const std::optional<bool> is_on = parse_switch(text);
   text = is_on.value_or(false) ? "on" : "off";
-  return is_on ? "" : "must be on or off";
+  return is_on ? "" : "must be on, off or unconfined";
 }
 
 std::string check_txn_ops(std::string& text) {
@@ -67,8 +69,10 @@ std::vector<SharedSetting> shared_rows() {
                 "Preferred leader zone; leadership moves to a healthy voter in this zone.", check_zone},
                {std::string(kFactorRolesSetting),
                 "Comma-separated list of roles that require a second factor.", check_roles},
-               {std::string(kScriptsSetting), "Whether Redis clients can run Lua scripts: on or off.",
-                check_switch, "on"},
+               {std::string(kScriptsSetting),
+                "Whether Redis clients can run Lua scripts: on, off, or unconfined to run them even on nodes "
+                "without seccomp.",
+                check_scripts, "on"},
                {std::string(kTxnOpsSetting), "Maximum number of operations in an etcd transaction.",
                 check_txn_ops, std::to_string(limits::kBatchOpsMax)}});
   return rows;

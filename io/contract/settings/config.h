@@ -48,6 +48,7 @@ struct Config {
   std::string zone;                     // empty if it isn't set
   std::optional<Address> listen_https;  // uses https_tls
   std::optional<TlsPaths> https_tls;
+  std::optional<Address> listen_public;  // the same without /metrics
   std::optional<Address> listen_plain;
   std::optional<Address> listen_redis;     // uses https_tls, unless it is a loopback address
   std::optional<Address> listen_sentinel;  // like listen_redis
@@ -139,6 +140,9 @@ struct Config {
          "path to the HTTPS certificate, as created by patronusctl tls issue"},
         {"TLS_KEY", setting::shown(https_tls ? https_tls->key.path : ""),
          "path to the private key for the HTTPS certificate"},
+        {"PUBLIC_ADDR", port(listen_public),
+         "additional listen address for HTTPS that doesn't serve /metrics, for a load balancer that can't "
+         "block that path"},
         {"LISTEN_PLAIN", port(listen_plain),
          "additional listen address for plain HTTP; must be a loopback address, such as 127.0.0.1:8081"},
         {"REDIS_ADDR", port(listen_redis),

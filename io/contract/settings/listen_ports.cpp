@@ -54,9 +54,11 @@ std::optional<Address> read_address(Reading& in, std::string_view name, std::str
 void read_https(Reading& in, Config& config) {
   const bool wanted = is_given(in, "TLS_CERT") || is_given(in, "TLS_KEY");
   if (!wanted) {
-    if (const std::optional<std::string> address = in.given("NODE_ADDR")) {
+    for (const char* name : {"NODE_ADDR", "PUBLIC_ADDR"}) {
+      const std::optional<std::string> address = in.given(name);
+      if (!address) continue;
       in.wrong(
-          "NODE_ADDR", *address,
+          name, *address,
           std::string("requires a certificate for HTTPS; set PATRONUS_TLS_CERT and PATRONUS_TLS_KEY to ") +
               kHowToGetCertificates);
     }
@@ -65,6 +67,7 @@ void read_https(Reading& in, Config& config) {
   const std::optional<Address> address = read_address(in, "NODE_ADDR", "0.0.0.0:8443");
   if (!has_pair(in, "TLS_CERT", "TLS_KEY", "HTTPS") || !address) return;
   config.listen_https = address;
+  if (!in.is_off("PUBLIC_ADDR")) config.listen_public = read_address(in, "PUBLIC_ADDR", "0.0.0.0:8444");
   config.https_tls = TlsPaths{path_of(in, "TLS_CERT"), path_of(in, "TLS_KEY"), {}};
 }
 

@@ -137,6 +137,7 @@ inline constexpr std::string_view kLeaderZoneSetting =
     "leader_zone";  // or leadership would go back and forth
 inline constexpr std::string_view kFactorRolesSetting = "second_factor_roles";  // a list
 inline constexpr std::string_view kScriptsSetting = "redis_scripts";
+inline constexpr std::string_view kUnconfinedScripts = "unconfined";  // its value beside on and off
 inline constexpr std::string_view kTxnOpsSetting = "etcd_max_txn_ops";
 
 // By the name that a setting has in the cluster: its variable in lower case, without the prefix.

@@ -9,6 +9,8 @@
 #include "io/base/limits.h"
 #include "io/contract/limits.h"
 #include "io/node/calls/dispatcher.h"
+
+#include "io/contract/cluster/health.h"
 #include "io/node/limits.h"
 #include "io/node/operations/no_password.h"
 #include "io/node/operations/relay.h"
@@ -70,6 +72,9 @@ void Dispatcher::begin(ConnId conn, http::Request&& request, Now now) {
         waiting,
         api::Problem::not_found("no_such_path", "this port serves only the etcd API; use the HTTPS port"),
         now);
+  if (call.remote.is_at_public_port && waiting.target.path() == contract::kGetMetrics.path)
+    return answer(waiting,
+                  api::Problem::forbidden("metrics_not_public", "metrics are not served on this port"), now);
   if (std::optional<http::Response> refusal =
           api::refuse(waiting.target, call.request, call.remote.lacks_tls, call.origin))
     return answer(waiting, std::move(*refusal), now);

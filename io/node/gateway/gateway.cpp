@@ -9,6 +9,7 @@
 
 #include "core/node/node.h"
 #include "core/node/requests/charge.h"
+#include "core/state/rights/exemptions.h"
 #include "io/base/limits.h"
 #include "io/contract/settings/live_settings.h"
 #include "io/node/limits.h"
@@ -67,7 +68,7 @@ Identification Gateway::identify(const shown::Credentials& credentials, Now now,
 bool Gateway::confirm(const Caller& program, Now now) {
   const ApiToken* token = store().api_token(program.user);
   const Stamp stamp = cluster_stamp(now);
-  if (token == nullptr || has_expired(*token, stamp)) return false;
+  if (token == nullptr || !is_usable(*token, stamp) || !includes(token->role, program.role)) return false;
   token_uses_.note(program.user, stamp.wall_ms);
   return true;
 }
@@ -226,9 +227,11 @@ bool Gateway::is_member(const NodeId& id) const {
   return node_.raft().log().configuration().find(id) != nullptr;
 }
 
-bool Gateway::runs_scripts() const {
+ScriptService Gateway::script_service() const {
   const std::string* setting = store().registry().cluster_settings().find(kScriptsSetting);
-  return setting == nullptr || *setting != "off";
+  if (setting != nullptr && *setting == "off") return ScriptService::kOff;
+  if (confines_scripts_ || (setting != nullptr && *setting == kUnconfinedScripts)) return ScriptService::kOn;
+  return is_earlier_node(store(), self()) ? ScriptService::kExempt : ScriptService::kRefused;
 }
 
 bool Gateway::is_silent(const NodeId& member, Now now) const {

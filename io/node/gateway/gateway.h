@@ -31,6 +31,9 @@ namespace patronus {
 
 using CoreRequest = std::variant<ClientWrite, ClientRead, ClientTransfer>;
 
+// Whether this node runs Lua scripts. The last two are for a node without seccomp.
+enum class ScriptService : uint8_t { kOn, kOff, kRefused, kExempt };
+
 class Gateway {
  public:
   struct Options {
@@ -67,7 +70,7 @@ class Gateway {
   // `stale_will_do`: don't ask how old this node's state is, since the node has just caught up, or since the
   // request is to find out why the node can't check tokens.
   [[nodiscard]] Identification identify(const shown::Credentials& credentials, Now now, bool stale_will_do);
-  // For a connection that shows its token only once: false if the token has ended.
+  // For a connection that shows its token only once: false if the token has ended, or has lost its role.
   [[nodiscard]] bool confirm(const Caller& program, Now now);
   // Of a program that was just identified.
   [[nodiscard]] const ApiToken& token_of(const Caller& program) const {
@@ -105,6 +108,7 @@ class Gateway {
   void answered(RequestId request, const Answer& answer, Now now);
   [[nodiscard]] size_t unanswered() const { return pending_.size() - unused_.size(); }
   [[nodiscard]] size_t held_bytes() const { return writes_.bytes(); }
+  void set_confines_scripts(bool confines) { confines_scripts_ = confines; }
   void set_memory_max(size_t bytes) { writes_.set_memory_max(bytes); }
   [[nodiscard]] Duration request_timeout() const { return request_timeout_; }
 
@@ -119,7 +123,7 @@ class Gateway {
   }
   [[nodiscard]] Stamp cluster_stamp(Now now) const;
   [[nodiscard]] bool vouches(Now now) const;
-  [[nodiscard]] bool runs_scripts() const;
+  [[nodiscard]] ScriptService script_service() const;
   [[nodiscard]] bool is_draining() const;
   [[nodiscard]] size_t cache_bytes_max() const;  // for one cache, by the budget of memory
   [[nodiscard]] uint64_t random_word() { return Reader(crypto_.random(sizeof(uint64_t))).u64(); }
@@ -161,6 +165,7 @@ class Gateway {
   auth::Crypto& crypto_;
   Core& core_;
   Identifier identifier_;
+  bool confines_scripts_ = true;
   WorkLimits work_limits_;
   WriteQueue writes_;
   std::map<std::string, std::deque<HeldRead>, std::less<>> held_reads_;  // by application; none is empty

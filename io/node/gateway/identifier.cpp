@@ -17,6 +17,7 @@
 #include "io/protocols/auth/tokens/personal_token_text.h"
 #include "io/protocols/auth/tokens/recovery_token.h"
 #include "io/protocols/auth/tokens/refresh_token.h"
+#include "io/protocols/oidc/settings.h"
 
 namespace patronus {
 namespace {
@@ -140,10 +141,12 @@ Identification Identifier::identify_user(std::string_view token, Now now) {
 
 Identification Identifier::identify_program(std::string id, Now now, bool stale_will_do) const {
   const ApiToken* known = node_.store().api_token(id);
-  if (known != nullptr && !has_expired(*known, node_.cluster_stamp(now)))
+  if (known != nullptr && is_usable(*known, node_.cluster_stamp(now)))
     return Caller{std::move(id), "", known->role, known->is_limited()};
   // Another node may have created it a moment ago.
-  if (known == nullptr && !stale_will_do) return NotYet{};
+  if ((known == nullptr || known->is_suspended()) && !stale_will_do) return NotYet{};
+  if (known != nullptr && known->is_suspended())
+    return unknown("the token is suspended because the user who created it is disabled", now);
   return unknown(known != nullptr ? "the token has expired; ask an administrator to create a new one"
                                   : "the token is unknown or was revoked",
                  now);
@@ -185,6 +188,19 @@ Identification Identifier::identify(const shown::Sessions& sessions, Now now, bo
   return Nobody{};
 }
 
+// The provider doesn't say when a user leaves, so a personal token counts only as long as a session would.
+bool Identifier::needs_provider_login(const User& user, Now now) const {
+  const StateView& store = node_.store();
+  if (!user.login.provider || store.version() < protocol::kClosedAccess) return false;
+  const std::optional<KeyView> stored = store.get(kConfigNamespace, kProviderKey);
+  if (!stored) return true;
+  if (std::exchange(provider_revision_, stored->mod_revision) != stored->mod_revision) {
+    const ProviderRecord record = deserialized<ProviderRecord>(stored->value).value_or(ProviderRecord{});
+    provider_age_ms_ = oidc::stored_settings(record.settings).max_age_seconds * 1000;
+  }
+  return node_.cluster_stamp(now).wall_ms - user.access.credentials.provider_wall_ms > provider_age_ms_;
+}
+
 Identification Identifier::identify(const shown::PersonalToken& personal, Now now, bool stale_will_do) const {
   if (!stale_will_do && !node_.vouches(now)) return too_old(now);
   const User* user = node_.store().accounts().user_of_personal_token(personal.id);
@@ -193,6 +209,10 @@ Identification Identifier::identify(const shown::PersonalToken& personal, Now no
   if (user == nullptr || user->disabled) return unknown("the personal token is unknown or was revoked", now);
   if (user->personal_token(personal.id)->expires_wall_ms <= node_.cluster_stamp(now).wall_ms)
     return unknown("the personal token has expired; create a new one in the dashboard", now);
+  if (needs_provider_login(*user, now)) {
+    if (!stale_will_do) return NotYet{};
+    return unknown("the personal token works again once you have logged in to the dashboard", now);
+  }
   return Caller{.user = user->id,
                 .session = std::string(personal.id),
                 .role = user->role,

@@ -42,7 +42,12 @@ class Identifier {
   // because it has just started, must not log the user out: the client is to ask another node.
   [[nodiscard]] Identification unknown(std::string reason, Now now) const;
 
+  [[nodiscard]] bool needs_provider_login(const User& user, Now now) const;
+
   const Node& node_;
+  // The provider's max_age_seconds, as of that revision of its settings.
+  mutable Index provider_revision_;
+  mutable int64_t provider_age_ms_ = 0;
   auth::Crypto& crypto_;
   auth::TokenCache cache_;
   std::string active_key_;  // when the cache was last checked against it

@@ -44,6 +44,8 @@ struct BalancerCertificate {
 struct Metrics {
   // The keys come from fixed tables of routes and methods, so the map's size is limited.
   std::map<std::tuple<std::string_view, std::string_view, int>, DurationHistogram> requests;
+  // The hosts of proxies that have sent checks without ?client=, and when they last did.
+  std::map<std::string, Instant> outdated_proxies;
   DurationHistogram wal_fsync;
   DurationHistogram checkpoints;
   uint64_t wal_bytes = 0;

@@ -184,10 +184,11 @@ std::optional<Problem> namespace_problem(const Gateway& gateway, const Caller& c
     case Permission::kPrivate:
       break;
   }
-  return Problem::forbidden(
-      "forbidden", "namespace " + std::string(ns) + " is private, and you do not have " +
-                       (action == Action::kWrite ? "write" : "read") +
-                       " access; an administrator can grant it with patronusctl namespace grant NAMESPACE");
+  return Problem::forbidden("forbidden",
+                            "namespace " + std::string(ns) + " is private, and you do not have " +
+                                (action == Action::kWrite ? "write" : "read") +
+                                " access; an administrator can grant it with patronusctl namespace grant "
+                                "NAMESPACE, or create a token for this namespace");
 }
 
 bool is_application_host(const LiveSettings& settings, const Registry& registry, std::string_view host) {

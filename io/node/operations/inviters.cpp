@@ -1,19 +1,19 @@
 #include "io/node/operations/inviters.h"
 
-#include "core/base/protocol.h"
+#include "core/state/rights/exemptions.h"
 
 namespace patronus::api {
 
 std::string inviter_for(const StateView& store, const Caller& caller) {
-  std::string_view id = caller.user;
-  for (size_t left = store.registry().tokens().size(); left > 0 && store.api_token(id) != nullptr; --left)
-    id = store.api_token(id)->created_by;
-  return std::string(may_still_invite(store, id) ? id : "");
+  const std::string_view user = store.registry().user_behind(caller.user);
+  if (store.accounts().is_administrator(user)) return std::string(user);
+  return store.version() >= protocol::kClosedAccess ? caller.user : "";
 }
 
 bool may_still_invite(const StateView& store, std::string_view inviter) {
-  const User* user = store.accounts().user(inviter);
-  return inviter.empty() || (user != nullptr && user->role == UserRole::kAdmin && !user->disabled);
+  if (inviter.empty()) return do_earlier_administrators_remain(store);
+  const ApiToken* token = store.api_token(inviter);
+  return token != nullptr ? token->role == UserRole::kAdmin : store.accounts().is_administrator(inviter);
 }
 
 }  // namespace patronus::api

@@ -10,10 +10,9 @@
 
 namespace patronus::api {
 
-// The user to store with a new invitation: the caller, or the administrator who has created the caller's
-// token. Empty if there is none, or if the cluster's version can't store one.
+// The id to store with a new invitation: the administrator behind the caller, or else the caller's token.
 [[nodiscard]] std::string inviter_for(const StateView& store, const Caller& caller);
-// True also if no user is stored.
+// An invitation that names nobody may be any earlier administrator's.
 [[nodiscard]] bool may_still_invite(const StateView& store, std::string_view inviter);
 
 }  // namespace patronus::api

@@ -55,7 +55,7 @@ std::optional<BatchOp> missing_no_password_token(const StateView& state, int64_t
   token.name = kNoPasswordToken;
   token.role = UserRole::kOperator;
   token.created_wall_ms = wall_ms;
-  token.redis_namespace = "redis";
+  token.redis_namespace = kSharedRedisName;
   token.etcd_namespace = kSharedEtcdNamespace;
   token.keys = {unreachable_key()};
   return settings_batch(kApiTokenNamespace, token.name, encode(token), std::nullopt);

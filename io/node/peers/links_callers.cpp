@@ -125,10 +125,13 @@ void PeerLinks::refuse_duplicate(ConnId conn, const Slot& link, Instant now) {
 bool PeerLinks::refuse_if_revoked(ConnId conn, Instant now) {
   Stream& stream = streams_.at(conn);
   const std::string key = ports_.proven_key(conn);
-  if (key.empty() || !listener_.is_revoked(stream.session.peer().id, key)) return false;
-  const std::string text = "the certificate of node " + stream.session.peer().id +
-                           " was revoked when the node was removed; to rejoin, its machine needs a "
-                           "certificate with a new key and an empty data directory";
+  const NodeId& id = stream.session.peer().id;
+  if (!listener_.is_revoked(id, key)) return false;
+  const std::string text =
+      "node " + id +
+      " was removed from the cluster; to rejoin, its machine needs an empty data directory, and " +
+      (key.empty() ? "an administrator must run " : "either a certificate with a new key or ") +
+      "patronusctl node remove " + id + " --allow-rejoin";
   if (stream.slot == kAccepted) {
     stream.session.refuse(peer::Refusal::kRevoked, text);
     write_out(conn, stream);

@@ -64,6 +64,7 @@ void Driver::follow_shortage() {
 void Driver::set_process_figures(const ProcessFigures& figures) {
   now_ = ports_.now();
   process_ = figures;
+  gateway_.set_confines_scripts(figures.confines_scripts);
   if (figures.disk) report(DiskFree{static_cast<size_t>(figures.disk->free_bytes)});
   follow_memory(true);
   follow_shortage();
@@ -113,7 +114,6 @@ bool Driver::is_revoked(const NodeId& id, const std::string& key) const {
 }
 
 void Driver::follow_deny_list() {
-  if (!process_.peer_key) return;
   const std::pair version{node_.store().kv().count(kJoinNamespace), node_.store().members().version()};
   if (std::exchange(deny_list_version_, version) != version) links_.refuse_revoked(now_.mono);
 }

@@ -240,7 +240,12 @@ void Driver::perform(Effect&& effect) {
   } else if (auto* redial = std::get_if<Redial>(&effect)) {
     to_redial_.push_back(std::move(redial->peer));
   } else if (auto* tell = std::get_if<TellScripts>(&effect)) {
-    ports_.tell_scripts(tell->process, std::move(tell->message));
+    // The node that has taken the request may have seccomp.
+    if (gateway_.script_service() == ScriptService::kRefused) {
+      step(ScriptsEnded{tell->process, "this node refuses to run scripts without seccomp"});
+    } else {
+      ports_.tell_scripts(tell->process, std::move(tell->message));
+    }
   } else if (const auto* end = std::get_if<EndScripts>(&effect)) {
     ports_.end_scripts(end->process);
   } else if (const auto* announce = std::get_if<Announce>(&effect)) {

@@ -9,6 +9,7 @@
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/url.h"
+#include "io/protocols/oidc/claims.h"
 
 namespace patronus::oidc {
 namespace {
@@ -117,6 +118,14 @@ void read_settings(json::Fields& in, Settings& settings) {
              "is off and no groups or domains are configured, so no user would be able to log in");
   if (settings.default_role == UserRole::kAdmin && settings.admit_all)
     in.error("default_role", "can't be admin while admit_all is on");
+}
+
+Settings stored_settings(std::string_view json) {
+  const Claims fields = object_in(json);
+  json::Fields in(fields);
+  Settings settings;
+  read_settings(in, settings);
+  return settings;
 }
 
 void write_settings(json::Writer& out, const Settings& settings) {

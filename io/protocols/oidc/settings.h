@@ -63,6 +63,8 @@ struct CopiedGroup {
 
 // Changes those that `in` has; null gives the default. Then checks them together.
 void read_settings(json::Fields& in, Settings& settings);
+// Of the JSON in the state, which was checked when it was written.
+[[nodiscard]] Settings stored_settings(std::string_view json);
 // Into an open object.
 void write_settings(json::Writer& out, const Settings& settings);
 

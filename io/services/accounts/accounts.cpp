@@ -43,9 +43,9 @@ std::optional<Problem> hashing_problem(const auth::PasswordDone& done) {
 contract::User user_body(const User& user, const StateView& store) {
   const Registry& registry = store.registry();
   // A link whose inviter is gone is shown as one that has expired.
-  const int64_t invited_until = may_still_invite(store, auth::inviter_in(user.password))
-                                    ? auth::invitation_end(user.password).value_or(0)
-                                    : user.created_wall_ms;
+  int64_t invited_until = auth::invitation_end(user.password).value_or(0);
+  if (invited_until != 0 && !may_still_invite(store, auth::inviter_in(user.password)))
+    invited_until = user.created_wall_ms;
   contract::User body{.id = user.id,
                       .email = user.email,
                       .name = user.name,

@@ -45,6 +45,8 @@ Judged judge_passkey(AccountService& node, const User* user, const contract::Pas
     return Error::denied("without a PIN or fingerprint, this passkey also requires your password");
   if (user->disabled || !has_password(*user))
     return Error::denied("this account is disabled or has been reset");
+  if (is_alone && std::ranges::count(user->access.credentials.doubted_passkeys, use.id) > 0)
+    return Error::denied("your password was reset, so log in with the new password and this passkey once");
   return LoginProof{LoginProof::Kind::kPasskey, use.id, ceremony.uses, std::move(*challenge)};
 }
 

@@ -5,7 +5,6 @@
 
 #include "core/base/archive.h"
 #include "core/base/result.h"
-#include "io/base/json/fields.h"
 #include "io/node/operations/settings_keys.h"
 #include "io/protocols/oidc/limits.h"
 #include "io/services/accounts/provider_secret.h"
@@ -51,12 +50,7 @@ std::optional<ProviderSetup> provider_setup(const StateView& store) {
   const std::optional<ProviderRecord> record =
       stored ? deserialized<ProviderRecord>(stored->value) : std::nullopt;
   if (!record) return std::nullopt;
-  ProviderSetup setup{{}, record->wrapped_secret, stored->mod_revision};
-  const oidc::Claims fields = oidc::object_in(record->settings);
-  // They were checked when they were written.
-  json::Fields in(fields);
-  oidc::read_settings(in, setup.settings);
-  return setup;
+  return ProviderSetup{oidc::stored_settings(record->settings), record->wrapped_secret, stored->mod_revision};
 }
 
 BatchOp provider_batch(const ProviderSetup& setup, std::string change) {

@@ -40,8 +40,7 @@ Step write_token(const Caller& caller, const std::string& id, bool exists, Batch
 
 Step list_tokens(AccountService& node, Call&, Now) {
   contract::List<contract::ListedToken> list;
-  for (const auto& [id, token] : node.state.registry().tokens())
-    list.items.push_back({token_body(id, token), {node.gateway.token_uses().last(node.state, id)}});
+  for (const auto& [id, token] : node.state.registry().tokens()) list.items.push_back(listed_token(node, id));
   return respond_with(list);
 }
 
@@ -109,7 +108,7 @@ Step create_token(AccountService& node, Call& call, Now now) {
                        std::move(wanted.namespaces),
                        now_ms,
                        parse_time(wanted.expires_at).value_or(0),
-                       call.caller->user,
+                       std::string(node.state.registry().user_behind(call.caller->user)),
                        std::move(wanted.redis_namespace),
                        std::move(wanted.etcd_namespace),
                        {},
@@ -132,6 +131,17 @@ Step revoke_token(AccountService&, Call& call, Now) {
   const std::string& id = call.request.path_param("id");
   if (key_fault(id)) return no_such_token();
   return write_token(*call.caller, id, true, {StepKind::kDelete, id, Blob(), ""}, no_content());
+}
+
+Step confirm_token(AccountService&, Call& call, Now) {
+  if (const auto unexpected = no_body(call.request)) return *unexpected;
+  const std::string& id = call.request.path_param("id");
+  if (id.size() > limits::kAccountIdBytesMax) return no_such_token();
+  return write_for(call, ApplicationOp{ConfirmTokenOp{id, call.caller->user}},
+                   [](const WriteResult& result, Now) -> Step {
+                     if (result.outcome == Outcome::kOk) return no_content();
+                     return result.outcome == Outcome::kNotFound ? no_such_token() : write_problem(result);
+                   });
 }
 
 Step add_certificate(AccountService& node, Call& call, Now) {
@@ -190,6 +200,16 @@ const Operation kTokenOperations[] = {
      .results = {{204, "Revoked."}},
      .errors = {404},
      .handler = revoke_token},
+    {.route = contract::kConfirmToken,
+     .id = "confirmToken",
+     .summary = "Confirm that a token is still needed, and take it over from its creator",
+     .need = Need::kAdmin,
+     .programs = Programs::kNone,
+     .since = protocol::kClosedAccess,
+     .writes = true,
+     .results = {{204, "Confirmed."}},
+     .errors = {404},
+     .handler = confirm_token},
     {.route = contract::kAddTokenCertificate,
      .id = "addTokenCertificate",
      .summary = "Bind a client certificate to a token for the etcd gRPC API",
@@ -205,6 +225,32 @@ const Operation kTokenOperations[] = {
 
 }  // namespace
 
+std::string confirmation_reason(const StateView& store, const std::string& id, const ApiToken& token) {
+  const Registry& registry = store.registry();
+  const std::string_view creator = registry.user_behind(id);
+  const bool is_vouched_for = creator.empty() || store.accounts().is_administrator(creator);
+  if ((is_vouched_for && !token.is_kept) || token.cap || has_expired(token, store.base().stamp)) return "";
+  const auto replaces_it = [&](const auto& other) {
+    return other.second.created_wall_ms > token.created_wall_ms && other.second.name == token.name &&
+           registry.application_of(other.second) == registry.application_of(token);
+  };
+  if (token.expires_wall_ms != 0 && !registry.application_of(token).empty()) {
+    store.meter().add(registry.tokens().size());
+    if (std::ranges::any_of(registry.tokens(), replaces_it)) return "";
+  }
+  if (is_vouched_for) return "was taken over from its creator";
+  const User* user = store.accounts().user(creator);
+  return user == nullptr ? "has outlived its creator"
+                         : "was created by a user who is no longer an administrator";
+}
+
+contract::ListedToken listed_token(const View& node, const std::string& id) {
+  const ApiToken& token = *node.state.api_token(id);
+  return {token_body(id, token),
+          {node.gateway.token_uses().last(node.state, id)},
+          confirmation_reason(node.state, id, token)};
+}
+
 contract::Token token_body(const std::string& id, const ApiToken& token) {
   return {.id = id,
           .name = token.name,
@@ -216,7 +262,9 @@ contract::Token token_body(const std::string& id, const ApiToken& token) {
           .certificates = token.keys.size(),
           .created_at = {token.created_wall_ms},
           .created_by = token.created_by,
-          .expires_at = {token.expires_wall_ms}};
+          .expires_at = {token.expires_wall_ms},
+          .capped_from = token.role != token.full_role() ? std::string(role_text(token.full_role())) : "",
+          .suspended = token.is_suspended()};
 }
 
 Step own_token(const AccountService& node, const Caller& caller) {

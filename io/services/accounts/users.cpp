@@ -7,6 +7,7 @@
 #include "io/node/operations/body.h"
 #include "io/node/operations/conditions.h"
 #include "io/node/operations/operations.h"
+#include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/services/accounts/accounts.h"
@@ -24,6 +25,16 @@ std::optional<Problem> refuse_unseen_last_admin(const StateView& store, const Us
       accounts.users_after("", accounts.user_count()),
       [](const User* one) { return one->role == UserRole::kAdmin && !has_password(*one); });
   return is_one_unfit ? refuse_last_admin(accounts, user) : std::nullopt;
+}
+
+// Whether the request hands the user's API tokens to the administrator who is behind the caller.
+Checked<bool> keeps_tokens_of(const StateView& store, const Call& call, const std::string& id) {
+  if (!TRY(flag(call.request, "keep_tokens"))) return false;
+  if (store.version() < protocol::kClosedAccess) return upgrade_pending();
+  const std::string_view heir = store.registry().user_behind(call.caller->user);
+  if (heir != id && store.accounts().is_administrator(heir)) return true;
+  return Problem::conflict("no_heir",
+                           "only another administrator can take over this user's tokens; log in as one");
 }
 
 Step list_users(AccountService& node, Call& call, Now) {
@@ -83,6 +94,7 @@ Step change_user(AccountService& node, Call& call, Now) {
   UpdateUserOp op{
       id, std::move(changes.email), std::move(changes.name), role, changes.disabled, std::nullopt, expected};
   op.username = std::move(changes.username);
+  op.keeps_tokens = TRY(keeps_tokens_of(node.state, call, id));
   const auto changed = [&node](const WriteResult& result, Now) { return user_result(node, 200, result); };
   if (!changes.password) return by.write(std::move(op), UserRole::kAdmin, changed);
   return write_password(by, std::move(*changes.password), node.client_of(call.request, call.remote).limit_key,
@@ -102,7 +114,10 @@ Step delete_user(AccountService& node, Call& call, Now) {
     if (auto last = refuse_unseen_last_admin(node.state, *user)) return std::move(*last);
   }
   const bool revokes_tokens = TRY(flag(call.request, "revoke_tokens"));
-  return by.write(DeleteUserOp{id, expected, revokes_tokens}, UserRole::kAdmin, empty_result);
+  const bool keeps_tokens = TRY(keeps_tokens_of(node.state, call, id));
+  if (revokes_tokens && keeps_tokens)
+    return Problem::bad_request("bad_parameter", "keep_tokens and revoke_tokens can't be combined");
+  return by.write(DeleteUserOp{id, expected, revokes_tokens, keeps_tokens}, UserRole::kAdmin, empty_result);
 }
 
 Step rotate_keys(AccountService& node, Call& call, Now) {
@@ -111,6 +126,9 @@ Step rotate_keys(AccountService& node, Call& call, Now) {
   if (auto wrong = by.read_key(node, call)) return std::move(*wrong);
   return by.write(node.logins.next_key(), UserRole::kAdmin, empty_result);
 }
+
+constexpr const char* kKeepTokens =
+    "Set to 1 to take over the API tokens created by the user, with their full rights.";
 
 const Operation kUserOperations[] = {
     {.route = contract::kListUsers,
@@ -142,9 +160,12 @@ const Operation kUserOperations[] = {
     {.route = contract::kChangeUser,
      .id = "changeUser",
      .summary = "Update a user; omitted fields are unchanged",
+     .description = "The API tokens created by the user never exceed the user's rights, except those that "
+                    "are scoped to namespaces.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
+     .query = {{"keep_tokens", kFlag, kKeepTokens}},
      .headers = {kIfMatch, kIdempotencyKey},
      .results = {{200, "The user.", {kEtag}}},
      .errors = {404, 409},
@@ -152,12 +173,15 @@ const Operation kUserOperations[] = {
     {.route = contract::kDeleteUser,
      .id = "deleteUser",
      .summary = "Delete a user and revoke their sessions, personal tokens and invitations",
+     .description =
+         "Also revokes the API tokens created by the user, except those that are scoped to namespaces.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .query = {{"revoke_tokens", kFlag,
-                "Set to 1 to also revoke the API tokens created by the user, as listed by GET "
-                "/users/{id}/access."}},
+     .query =
+         {{"revoke_tokens", kFlag,
+           "Set to 1 to revoke the user's namespace-scoped tokens too. GET /users/{id}/access lists them."},
+          {"keep_tokens", kFlag, kKeepTokens}},
      .headers = {kIfMatch, kIdempotencyKey},
      .results = {{204, "Deleted."}},
      .errors = {404, 409},

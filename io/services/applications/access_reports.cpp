@@ -85,7 +85,7 @@ class AccessSurvey {
     if (holder.user != nullptr) model.last_used_at = {last_use(*holder.user, name, application)};
     for (const LoginHost& host : application.hosts) {
       const ApiToken* token = holder.who.token;
-      if (token != nullptr && token->hosts && std::ranges::count(*token->hosts, host.host) == 0) continue;
+      if (token != nullptr && !is_for_host(store_, *token, host.host)) continue;
       if (host.rules.empty() || host.rules.front().path != "/") add_path(holder.who, model, host, {"/"});
       for (const LoginRule& rule : host.rules) add_path(holder.who, model, host, rule);
     }
@@ -97,9 +97,7 @@ class AccessSurvey {
     if (!registry_.permits(who, Action::kRead, ns)) return;
     const Action action = registry_.permits(who, Action::kWrite, ns) ? Action::kWrite : Action::kRead;
     std::vector<std::string> reasons;
-    const bool is_open =
-        who.is_limited() ? who.token->names(ns) : !settings.is_private || who.role == UserRole::kAdmin;
-    if (is_open && includes(who.role, action == Action::kWrite ? UserRole::kOperator : UserRole::kViewer))
+    if (registry_.permission_by_role(who, action, ns) == Permission::kGiven)
       reasons.push_back(role_words(who.role) + (who.is_limited() ? " for these namespaces" : ""));
     for (const Grant& grant : settings.grants) {
       const bool is_group = grant.kind == Grantee::kGroup;
@@ -208,8 +206,7 @@ Step report_user_access(View& node, Call& call, Now) {
     report.personal_tokens = personal_tokens_body(*user, store.registry());
     store.meter().add(store.registry().tokens().size() * limits::kRedisFindWork);
     for (const std::string& id : store.registry().tokens_created_by(user->id))
-      report.created_tokens.push_back(
-          {token_body(id, *store.api_token(id)), {node.gateway.token_uses().last(store, id)}});
+      report.created_tokens.push_back(listed_token(node, id));
   }
   AccessSurvey survey(store, wanted.limit);
   if (!user->disabled) report.cursor = survey_user(survey, store, *user, wanted.after);
@@ -248,7 +245,7 @@ std::string survey_application(AccessSurvey& survey, View& node, const std::stri
   const auto& tokens = store.registry().tokens();
   for (auto at = is_at_users ? tokens.end() : tokens.upper_bound(last); at != tokens.end(); ++at) {
     const auto& [id, token] = *at;
-    if (has_expired(token, time)) continue;
+    if (!is_usable(token, time)) continue;
     const AccessItem model{.holder_kind = "token",
                            .holder_id = id,
                            .holder = token.name,

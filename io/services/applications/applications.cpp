@@ -43,8 +43,7 @@ http::Response application_response(View& node, const Caller& caller, const std:
     body.warnings = exposures_of(store, name, application);
     body.tokens.emplace();
     for (const std::string& id : store.registry().tokens_of(name))
-      body.tokens->push_back(
-          {token_body(id, *store.api_token(id)), {node.gateway.token_uses().last(store, id)}});
+      body.tokens->push_back(listed_token(node, id));
   }
   return object_response(200, contract::to_json(body), revision);
 }
@@ -158,9 +157,9 @@ void check_history_budgets(json::Fields& in, const Registry& registry, const std
                                 format_size(registry.quota()));
 }
 
-// Changes `application`, which is new or the present one.
-void take_settings(json::Fields& in, const View& node, const std::string& name,
-                   const contract::ApplicationSettings& given, Application& application) {
+// Changes `application`, which is new or the present one. Returns CheckedHosts::widening.
+std::optional<Problem> take_settings(json::Fields& in, const View& node, const std::string& name,
+                                     const contract::ApplicationSettings& given, Application& application) {
   constexpr const char* kStays =
       "can't be disabled because its keys would no longer belong to an application";
   if (application.has_redis && !given.redis) in.error("redis", kStays);
@@ -178,15 +177,18 @@ void take_settings(json::Fields& in, const View& node, const std::string& name,
   application.connections_max = given.connections_max;
   application.work_percent = given.work_percent;
   application.script_seconds = given.script_seconds;
-  application.hosts = check_hosts(in, node, name, given.hosts);
+  CheckedHosts checked = check_hosts(in, node, name, given.hosts);
+  if (in.optional_value("hosts") != nullptr) application.hosts = std::move(checked.hosts);
   check_history_budgets(in, node.state.registry(), name, application);
+  return checked.widening;
 }
 
 // Gives `token` the application's namespaces, and puts the secret into `shown`.
 NamedToken issue_token(View& node, const Caller& caller, const Application& application, ApiToken token,
                        contract::ApplicationToken& shown, Now now) {
   token.created_wall_ms = node.cluster_stamp(now).wall_ms;
-  token.created_by = caller.user;
+  token.created_by = node.state.registry().user_behind(caller.user);
+  token.is_kept = false;
   token.expires_wall_ms = 0;
   token.keys.clear();
   if (application.has_redis) token.redis_namespace = shown.name;
@@ -205,12 +207,14 @@ Step add_application(View& node, Call& call, Now now) {
   contract::NewApplication given;
   Application application{.created_wall_ms = node.cluster_stamp(now).wall_ms,
                           .created_by = call.caller->user};
+  std::optional<Problem> widening;
   const auto check = [&](json::Fields& in) {
     if (const auto error = in.is_wrong("name") ? std::nullopt : application_name_error(given.name))
       in.error("name", "has the invalid value '" + given.name + "': " + *error);
-    take_settings(in, node, given.name, given, application);
+    widening = take_settings(in, node, given.name, given, application);
   };
   if (auto problem = read_into(given, call, check, kApplicationBody)) return *problem;
+  if (widening) return *widening;
   const std::string& name = given.name;
   if (find_application(node.state, name))
     return application_exists(name, node.state.registry().application(name) != nullptr);
@@ -246,12 +250,14 @@ Step set_application(View& node, Call& call, Now) {
   Application application = *node.state.registry().application(name);
   contract::Replacement<contract::Application> body;
   contract::Application& given = body.wanted;
+  std::optional<Problem> widening;
   const auto check = [&](json::Fields& in) {
     if (!in.has("redis")) given.redis = application.has_redis;
     if (!in.has("etcd")) given.etcd = !application.etcd_namespace.empty();
-    take_settings(in, node, name, given, application);
+    widening = take_settings(in, node, name, given, application);
   };
   if (auto problem = read_into(body, call, check, kApplicationBody)) return *problem;
+  if (widening) return *widening;
   if (auto problem = check_namespaces(node.state, name, application, Claim::kUnused)) return *problem;
   return write_application(node, call, application, expected.value_or(present));
 }
@@ -376,8 +382,8 @@ const Operation kApplicationObjectOperations[] = {
      .handler = get_application},
     {.route = contract::kPutApplication,
      .id = "putApplication",
-     .summary =
-         "Replace an application's settings; omitted fields revert to their defaults, except redis and etcd",
+     .summary = "Replace an application's settings; omitted fields revert to their defaults, except redis, "
+                "etcd and hosts",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/state/rights/exemptions.h"
 #include "io/base/percent.h"
 #include "io/base/values/address.h"
 #include "io/contract/limits.h"
@@ -268,6 +269,36 @@ std::optional<Problem> request_problem(const View& node, const Call& call, const
   return std::nullopt;
 }
 
+// The files for proxies that don't send ?client= also let clients forge the headers that the application
+// gets.
+std::optional<Problem> proxy_problem(View& node, const Call& call, const std::string& host, Now now) {
+  if (call.request.param("client") != nullptr || call.request.header("x-forwarded-host") == nullptr)
+    return std::nullopt;
+  if (!is_earlier_host(node.state, host)) {
+    return Problem::forbidden(
+        "outdated_proxy",
+        "the configuration of this application's proxy is outdated; an administrator must "
+        "replace it with the example from this release, whose check has ?client=");
+  }
+  auto& seen = node.metrics.outdated_proxies;
+  std::erase_if(seen, [&](const auto& one) { return now.mono - one.second >= limits::kOutdatedProxyShown; });
+  if (call.caller && !host.empty() && (seen.size() < limits::kOutdatedProxiesMax || seen.contains(host)))
+    seen[host] = now.mono;
+  return std::nullopt;
+}
+
+// No rule would apply there, so an application under a name that was forgotten would be open to all tokens.
+std::optional<Problem> unknown_host_problem(const StateView& store, const Call& call,
+                                            const std::string& host) {
+  const ApiToken* token = call.caller ? store.api_token(call.caller->user) : nullptr;
+  if (token == nullptr || token->hosts || !host.empty() ||
+      call.request.header("x-forwarded-host") == nullptr || is_earlier_host(store, host))
+    return std::nullopt;
+  return Problem::forbidden("unknown_host",
+                            "this host belongs to no application; an administrator must add it with "
+                            "patronusctl app set NAME --host HOST");
+}
+
 Step check(View& node, Call& call, Now now) {
   const http::Request& request = call.request;
   const Visit visit{host_in_url(only_value(request, "x-forwarded-host")).value_or(""),
@@ -279,6 +310,9 @@ Step check(View& node, Call& call, Now now) {
   if (std::ranges::any_of(request.headers, pretends_identity)) return forged();
   const std::string host = application_host(node, request);
   if (const auto problem = request_problem(node, call, host)) return refusal(node, request, *problem);
+  if (const auto problem = proxy_problem(node, call, host, now)) return refusal(node, request, *problem);
+  if (const auto problem = unknown_host_problem(node.state, call, host))
+    return refusal(node, request, *problem);
   const LoginHost* stored = node.state.registry().login_host(host);
   const bool tells_upstreams = asks_for_upstreams(request);
   if (const auto problem = tells_upstreams ? upstreams_problem(node, call, stored) : std::nullopt)
@@ -341,7 +375,8 @@ const Operation kCheckOperations[] = {
                {"group", kText, "Restrict the path to members of this group, regardless of role."},
                {"client", kText,
                 "The client's IP address, for network rules. Use x-real-ip to read it from that header, as "
-                "set by the load balancer."}},
+                "set by the load balancer. Required with X-Forwarded-Host: it declares that the load "
+                "balancer overwrites the X-Forwarded-* and Remote-* headers of clients."}},
      .headers = {{"X-Patronus-Ask-Upstreams", kText,
                   "Requests the X-Patronus-Upstreams header. Honoured only from a trusted proxy, in a "
                   "request without X-Forwarded-For."}},

@@ -12,8 +12,6 @@ namespace {
 
 // ".etcd" or "-15" may follow.
 constexpr size_t kApplicationNameBytesMax = limits::kNamespaceBytesMax - 5;
-// Tokens without a Redis name of their own use its databases.
-constexpr std::string_view kSharedRedisName = "redis";
 
 // The name of another application that has this namespace; empty if there is none.
 std::string other_owner(const Registry& registry, const Registry::ByName<Application>& of_tokens,

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/state/rights/exemptions.h"
 #include "io/contract/accounts/group_name.h"
 #include "io/node/operations/access.h"
 
@@ -63,6 +64,8 @@ std::optional<Problem> rule_problem(const StateView& store, const LoginRule& rul
     return Problem::forbidden("forbidden", "access requires the role " + std::string(role_text(rule.role)) +
                                                "; your role is " + std::string(role_text(caller.role)));
   }
+  if (rule.groups.size() == 1 && rule.groups.front() == kDeletedGroup)
+    return Problem::forbidden("forbidden", "access is restricted to a group that has been deleted");
   if (!is_admitted(store, rule, caller.user, caller.role))
     return Problem::forbidden("forbidden",
                               "access is restricted to members of group " + alternatives_text(rule.groups));
@@ -89,7 +92,7 @@ std::optional<Problem> host_problem(const StateView& store, const std::string& h
     return Problem::forbidden("forbidden", "this personal token was not created for this application");
   }
   const ApiToken* token = caller.is_program() ? store.api_token(caller.user) : nullptr;
-  if (token == nullptr || !token->hosts || std::ranges::count(*token->hosts, host) > 0) return std::nullopt;
+  if (token == nullptr || is_for_host(store, *token, host)) return std::nullopt;
   return Problem::forbidden("forbidden",
                             "this token is not valid for this application's host; create one with "
                             "patronusctl token add NAME --host HOST");
@@ -141,6 +144,11 @@ bool is_admitted(const StateView& store, const LoginRule& rule, std::string_view
   store.meter().add((1 + rule.groups.size()) * limits::kLookedKeyWork);
   const auto is_in = [&](const std::string& group) { return store.registry().is_in_group(id, group); };
   return includes(role, rule.role) && (rule.groups.empty() || std::ranges::any_of(rule.groups, is_in));
+}
+
+bool is_for_host(const StateView& store, const ApiToken& token, const std::string& host) {
+  if (token.hosts) return std::ranges::count(*token.hosts, host) > 0;
+  return token.full_role() != UserRole::kMember || token.is_limited() || is_earlier_host(store, host);
 }
 
 bool is_for_application(const PersonalToken& token, const Registry& registry, std::string_view name) {

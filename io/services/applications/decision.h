@@ -38,5 +38,8 @@ Checked<std::optional<LoginRule>> rule_of_balancer(const std::string* role, cons
 // Whether the token was made for the present application of this name.
 [[nodiscard]] bool is_for_application(const PersonalToken& token, const Registry& registry,
                                       std::string_view name);
+// A member's token without hosts is from release 0.2.0, and opens no application that was added after the
+// upgrade.
+[[nodiscard]] bool is_for_host(const StateView& store, const ApiToken& token, const std::string& host);
 
 }  // namespace patronus::api

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "io/services/applications/rule_changes.h"
 
 namespace patronus::api {
 namespace {
@@ -16,14 +17,30 @@ bool may_share_a_server(const LoginHost& one, const LoginHost& other) {
 // A rule of `other` that keeps somebody out, at a path for which `host` has none. Null if there is none.
 const LoginRule* missing_rule(const LoginHost& host, const LoginHost& other) {
   const auto found = std::ranges::find_if(other.rules, [&](const LoginRule& rule) {
-    const bool restricts = !rule.is_public && rule != LoginRule{rule.path};
+    const auto is_plain = [](const LoginRule& one) {
+      return one == LoginRule{.path = one.path, .is_widened = one.is_widened};
+    };
+    const bool restricts = !rule.is_public && !is_plain(rule);
     const auto own = std::ranges::lower_bound(host.rules, rule.path, {}, &LoginRule::path);
-    return restricts && (own == host.rules.end() || own->path != rule.path || *own == LoginRule{rule.path});
+    return restricts && (own == host.rules.end() || own->path != rule.path || is_plain(*own));
   });
   return found == other.rules.end() ? nullptr : &*found;
 }
 
 }  // namespace
+
+std::vector<contract::WiderRule> wider_rules_of(const StateView& store, const std::string& name,
+                                                const Application& application) {
+  std::vector<contract::WiderRule> found;
+  for (const LoginHost& host : application.hosts) {
+    store.meter().add(host.rules.size() * limits::kRedisFindWork);
+    for (const LoginRule& rule : host.rules) {
+      if (const LoginRule* enclosing = rule.is_widened ? nullptr : narrower_enclosing(host.rules, rule))
+        found.push_back({name, host.host, rule.path, enclosing->path});
+    }
+  }
+  return found;
+}
 
 std::vector<std::string> exposures_of(const StateView& store, const std::string& name,
                                       const Application& application) {
@@ -34,6 +51,10 @@ std::vector<std::string> exposures_of(const StateView& store, const std::string&
       found.push_back(ns + " has its own settings and is not private; run patronusctl namespace set " + ns +
                       " --private to make it private");
     }
+  }
+  for (const contract::WiderRule& rule : wider_rules_of(store, name, application)) {
+    found.push_back(rule.host + rule.path + " admits users whom the rule for " + rule.enclosing +
+                    " refuses; narrow it with patronusctl app rule add, or confirm it with --widen");
   }
   for (const LoginHost& host : application.hosts) {
     for (const LoginHost& other : application.hosts) {

@@ -11,8 +11,11 @@
 #include "io/contract/accounts/group_name.h"
 #include "io/contract/applications/host_text.h"
 #include "io/contract/applications/rule_path.h"
+#include "io/contract/applications/rule_text.h"
 #include "io/node/operations/access.h"
+#include "io/node/operations/group_names.h"
 #include "io/services/applications/host_names.h"
+#include "io/services/applications/rule_changes.h"
 
 namespace patronus::api {
 namespace {
@@ -31,91 +34,114 @@ void add_if_missing(std::vector<std::string>& list, std::string item) {
   if (std::ranges::count(list, item) == 0) list.push_back(std::move(item));
 }
 
-LoginConditions checked_conditions(json::Fields& in, const contract::LoginRule& given) {
-  LoginConditions conditions{.needs_factor = given.second_factor.value_or(false)};
-  for (const std::string& typed : given.methods.value_or(std::vector<std::string>())) {
+std::vector<std::string> checked_methods(json::Fields& in, const std::vector<std::string>& given) {
+  std::vector<std::string> methods;
+  for (const std::string& typed : given) {
     std::string method = without_stray_spaces(typed);
     for (char& c : method) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
     if (std::ranges::count(kKnownMethods, method) == 0)
       refuse_item(in, "method", typed, "is not an HTTP or WebDAV method such as GET or POST");
-    add_if_missing(conditions.methods, std::move(method));
+    add_if_missing(methods, std::move(method));
   }
-  for (const std::string& typed : given.networks.value_or(std::vector<std::string>())) {
+  return methods;
+}
+
+std::vector<Network> checked_networks(json::Fields& in, const std::vector<std::string>& given) {
+  std::vector<Network> networks;
+  for (const std::string& typed : given) {
     const std::optional<Network> network = Network::parse(without_stray_spaces(typed));
     if (!network) {
       refuse_item(in, "network", typed, "is not an IP address or a network such as 10.0.0.0/8");
     } else if (*network != network->masked()) {
       refuse_item(in, "network", typed, "has host bits set; use " + network->masked().text());
-    } else if (std::ranges::count(conditions.networks, network->unmapped()) == 0) {
-      conditions.networks.push_back(network->unmapped());
+    } else if (std::ranges::count(networks, network->unmapped()) == 0) {
+      networks.push_back(network->unmapped());
     }
   }
-  return conditions;
+  return networks;
 }
 
-// Those of the path's only present rule, for the path's only given rule if that says nothing about them.
-LoginConditions kept_conditions(const std::string& path, const std::vector<contract::LoginRule>& given,
-                                const std::vector<LoginRule>& present) {
-  const auto has_path = [&](const contract::LoginRule& one) {
-    std::string normal = one.path;
-    return !normalize_rule_path(normal) && normal == path;
-  };
-  const auto found = std::ranges::find(present, path, &LoginRule::path);
-  const bool is_kept = found != present.end() && found->conditions != LoginConditions{} &&
-                       std::ranges::count(present, path, &LoginRule::path) == 1 &&
-                       std::ranges::count_if(given, has_path) == 1;
-  return is_kept ? found->conditions : LoginConditions{};
+// A group that the present rules name stays valid, so that they can be sent back.
+std::vector<std::string> checked_groups(json::Fields& in, const StateView& store,
+                                        const std::vector<std::string>& given,
+                                        const std::vector<LoginRule>& present) {
+  std::vector<std::string> groups;
+  for (const std::string& typed : given) {
+    std::string group = without_stray_spaces(typed);
+    const auto names_it = [&](const LoginRule& rule) { return std::ranges::count(rule.groups, group) > 0; };
+    if (in.errors().empty() && std::ranges::none_of(present, names_it)) {
+      const std::optional<std::string> fault = group_name_fault(group);
+      if (const auto reason = fault ? "is invalid: " + *fault : unknown_group(store, group))
+        refuse_item(in, "group", typed, *reason);
+    }
+    add_if_missing(groups, std::move(group));
+  }
+  return groups;
 }
 
-std::vector<LoginRule> checked_rules(json::Fields& in, const std::vector<contract::LoginRule>& given,
-                                     const std::vector<LoginRule>& present) {
-  std::vector<LoginRule> rules;
-  for (const contract::LoginRule& one : given) {
-    LoginRule rule{one.path, one.is_public, role_of(one.role).value_or(UserRole::kAdmin)};
-    const std::optional<std::string> fault = normalize_rule_path(rule.path);
-    const bool has_conditions = one.methods || one.networks || one.second_factor;
-    rule.conditions =
-        has_conditions ? checked_conditions(in, one) : kept_conditions(rule.path, given, present);
+RuleWish checked_wish(json::Fields& in, const StateView& store, const contract::LoginRule& given,
+                      const std::vector<LoginRule>& present) {
+  RuleWish wish{.path = given.path,
+                .is_public = given.is_public,
+                .needs_factor = given.second_factor,
+                .may_widen = given.widen};
+  if (const auto fault = normalize_rule_path(wish.path)) refuse_item(in, "path", given.path, *fault);
+  if (given.role) wish.role = role_of(*given.role);
+  if (given.groups) wish.groups = checked_groups(in, store, *given.groups, present);
+  if (given.methods) wish.methods = checked_methods(in, *given.methods);
+  if (given.networks) wish.networks = checked_networks(in, *given.networks);
+  return wish;
+}
+
+void check_together(json::Fields& in, const std::vector<LoginRule>& rules) {
+  for (auto rule = rules.begin(); rule != rules.end(); ++rule) {
     const auto is_twin = [&](const LoginRule& other) {
-      return other.path == rule.path && other.conditions == rule.conditions;
+      return other.path == rule->path && other.conditions == rule->conditions;
     };
-    if (fault) {
-      refuse_item(in, "path", one.path, *fault);
-    } else if (std::ranges::any_of(rules, is_twin)) {
-      refuse_item(in, "path", rule.path,
+    if (std::any_of(rules.begin(), rule, is_twin)) {
+      refuse_item(in, "path", rule->path,
                   "has two rules with the same conditions; a single rule can list several groups");
-    } else if (rule.is_public && (rule.role != UserRole::kMember || !one.groups.empty())) {
-      refuse_item(in, "path", rule.path, "is public and therefore can't require a role or group");
-    } else if (rule.is_public && rule.conditions.needs_factor) {
-      refuse_item(in, "path", rule.path, "is public and therefore can't require a second factor");
+    } else if (rule->is_public && (rule->role != UserRole::kMember || !rule->groups.empty())) {
+      refuse_item(in, "path", rule->path, "is public and therefore can't require a role or group");
+    } else if (rule->is_public && rule->conditions.needs_factor) {
+      refuse_item(in, "path", rule->path, "is public and therefore can't require a second factor");
     }
-    for (const std::string& typed : one.groups) {
-      std::string group = without_stray_spaces(typed);
-      if (const auto reason = group_name_fault(group))
-        refuse_item(in, "group", typed, "is invalid: " + *reason);
-      add_if_missing(rule.groups, std::move(group));
-    }
-    rules.push_back(std::move(rule));
   }
-  std::ranges::stable_sort(rules, {}, &LoginRule::path);
-  return rules;
 }
 
-std::vector<LoginRule> rules_of_host(json::Fields& in, const Application* present,
-                                     const contract::LoginHost& given) {
+// A new host begins with the rules of the first one, so that it is no more open.
+ChangedRules rules_of_host(json::Fields& in, const StateView& store, const Application* application,
+                           const contract::LoginHost& given) {
   std::string source = given.rules_from.empty() ? given.host : given.rules_from;
   (void)normalize_host(source);
-  const std::span hosts = present != nullptr ? std::span(present->hosts) : std::span<const LoginHost>();
+  const std::span hosts =
+      application != nullptr ? std::span(application->hosts) : std::span<const LoginHost>();
   const auto found = std::ranges::find(hosts, source, &LoginHost::host);
-  if (given.rules_from.empty()) {
-    // patronusctl copies the rules of the first host for a new one.
-    const auto model = found != hosts.end() ? found : hosts.begin();
-    return checked_rules(in, given.rules, model != hosts.end() ? model->rules : std::vector<LoginRule>());
-  }
-  if (!given.rules.empty()) refuse_item(in, "host", given.host, "has both rules and rules_from");
-  if (found != hosts.end()) return found->rules;
-  refuse_item(in, "rules_from", given.rules_from, "is not an existing host of this application");
-  return {};
+  const std::vector<LoginRule> present = found != hosts.end() ? found->rules
+                                         : hosts.empty()      ? std::vector<LoginRule>()
+                                                              : hosts.front().rules;
+  if (!given.rules_from.empty() && given.rules && !given.rules->empty())
+    refuse_item(in, "host", given.host, "has both rules and rules_from");
+  if (!given.rules_from.empty() && found == hosts.end())
+    refuse_item(in, "rules_from", given.rules_from, "is not an existing host of this application");
+  if (!given.rules_from.empty() || !given.rules) return {present};
+  std::vector<RuleWish> wishes;
+  for (const contract::LoginRule& one : *given.rules) wishes.push_back(checked_wish(in, store, one, present));
+  if (!in.errors().empty()) return {};
+  store.meter().add(wishes.size() * (1 + present.size()) * limits::kRedisFindWork);
+  ChangedRules changed = change_rules(present, std::move(wishes));
+  check_together(in, changed.rules);
+  for (LoginRule& rule : changed.rules) rule.is_widened &= store.version() >= protocol::kClosedAccess;
+  return changed;
+}
+
+Problem widening_problem(const std::string& host, const Widening& widening) {
+  const auto& [rule, refusing] = widening;
+  return Problem::conflict("rule_widens", host + rule.path + " would be open to " +
+                                              who_may_open(rule_body(rule)) + ", but the rule for " +
+                                              refusing.path + " admits only " +
+                                              who_may_open(rule_body(refusing)) +
+                                              "; if you mean to widen access, add --widen (widen)");
 }
 
 // Why the application can't have this host, whose spelling is valid.
@@ -139,12 +165,14 @@ std::optional<std::string> host_conflict(const View& node, const std::string& na
 
 }  // namespace
 
-std::vector<LoginHost> check_hosts(json::Fields& in, const View& node, const std::string& name,
-                                   const std::vector<contract::LoginHost>& given) {
-  std::vector<LoginHost> hosts;
-  if (in.is_wrong("hosts")) return hosts;
+CheckedHosts check_hosts(json::Fields& in, const View& node, const std::string& name,
+                         const std::vector<contract::LoginHost>& given) {
+  CheckedHosts checked;
+  std::vector<LoginHost>& hosts = checked.hosts;
+  if (in.is_wrong("hosts")) return checked;
   for (const contract::LoginHost& one : given) {
-    LoginHost host{one.host, {}, rules_of_host(in, node.state.registry().application(name), one)};
+    ChangedRules changed = rules_of_host(in, node.state, node.state.registry().application(name), one);
+    LoginHost host{one.host, {}, std::move(changed.rules)};
     for (std::string upstream : one.upstreams) {
       if (const auto reason = normalize_upstream(upstream)) refuse_item(in, "upstream", upstream, *reason);
       add_if_missing(host.upstreams, std::move(upstream));
@@ -153,26 +181,28 @@ std::vector<LoginHost> check_hosts(json::Fields& in, const View& node, const std
     if (!reason && std::ranges::count(hosts, host.host, &LoginHost::host) > 0) reason = "is listed twice";
     if (!reason) reason = host_conflict(node, name, host);
     if (reason) refuse_item(in, "host", host.host, *reason);
+    if (changed.widening && !checked.widening)
+      checked.widening = widening_problem(host.host, *changed.widening);
     hosts.push_back(std::move(host));
   }
-  return hosts;
+  return checked;
 }
 
 contract::LoginRule rule_body(const LoginRule& rule) {
   contract::LoginRule body{rule.path, rule.is_public, std::string(role_text(rule.role)), rule.groups};
-  if (rule.conditions == LoginConditions{}) return body;
   body.methods = rule.conditions.methods;
   body.networks.emplace();
   for (const Network& network : rule.conditions.networks) body.networks->push_back(network.text());
   body.second_factor = rule.conditions.needs_factor;
+  body.widened = rule.is_widened;
   return body;
 }
 
 std::vector<contract::LoginHost> hosts_body(const std::vector<LoginHost>& hosts) {
   std::vector<contract::LoginHost> body;
   for (const LoginHost& one : hosts) {
-    body.push_back({one.host, one.upstreams});
-    for (const LoginRule& rule : one.rules) body.back().rules.push_back(rule_body(rule));
+    body.push_back({one.host, one.upstreams, std::vector<contract::LoginRule>()});
+    for (const LoginRule& rule : one.rules) body.back().rules->push_back(rule_body(rule));
   }
   return body;
 }

@@ -195,13 +195,19 @@ PathRules rules_for(const std::vector<LoginRule>& rules, std::string_view uri, c
   const bool is_certainly_open = certain != nullptr && is_open(*certain);
   const auto least_depth = depth_of(certain != nullptr ? folded(certain->path) : "/");
   const std::optional<Reading> routed = without_script(reading, least_depth.first);
+  // A rule for "/index.php" must not hide the one for "/admin" from "/index.php/admin".
+  const Reading own = reading_of(certain != nullptr && certain->path != "/" ? certain->path : "");
+  const std::optional<Reading> behind_own =
+      without_script(own, 0) ? without_script(reading, 0) : std::nullopt;
   PathRules found;
   for (const LoginRule& rule : rules) {
     if (is_open(rule) || (is_certainly_open && shares_path(rule, certain))) continue;
     const std::string loose = folded(rule.path);
     const bool may_apply = depth_of(loose) >= least_depth &&
                            (may_be_within(reading, loose) || (routed && may_be_within(*routed, loose)));
-    if (shares_path(rule, certain) || may_apply) found.required.push_back(&rule);
+    const bool is_behind_own =
+        behind_own && depth_of(loose).first >= least_depth.first && may_be_within(*behind_own, loose);
+    if (shares_path(rule, certain) || may_apply || is_behind_own) found.required.push_back(&rule);
   }
   found.is_public = is_certainly_open && found.required.empty();
   for (const LoginRule& rule : rules) {

@@ -15,6 +15,7 @@
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
+#include "io/services/cluster/open_access.h"
 #include "io/services/cluster/service.h"
 #include "io/services/keys/namespace_survey.h"
 #include "io/services/notifications/records.h"
@@ -39,6 +40,7 @@ void add_namespace_advice(contract::ClusterStatus& out, const StateView& store) 
   add_some(out.exposed_namespaces, exposed_namespaces(store));
   add_some(out.overlapping_names, overlapping_names(store));
   add_some(out.tokens_without_hosts, tokens_without_hosts(store));
+  out.open_access = open_access_in(store);
 }
 
 // Any operator can write these keys, so one that is no report is skipped.

@@ -92,36 +92,31 @@ Checked<std::string> node_id_of(const http::Request& request) {
 
 // The node is removed first, so that a removal that is refused revokes nothing. It may have been removed
 // before.
-Step remove_and_revoke(ClusterService& node, const Call& call, Now now, const RemoveNodeOp& op,
-                       const contract::NodeChange& change) {
+Step remove_node(ClusterService& node, Call& call, Now now) {
   const StateView& store = node.state;
-  const bool is_wanted = store.members().wanted(op.id) != nullptr;
-  if (!revoke_node_keys(store, op.id)) {
-    if (!is_wanted) return change_result(change, refused(Outcome::kNotFound));
-    return Problem::conflict("unknown_certificate",
-                             "no certificate is on record for node " + op.id +
-                                 " because it has never run with one; remove it without revoking, and use "
-                                 "patronusctl tls revoke if it does have a certificate");
-  }
+  const RemoveNodeOp op{TRY(node_id_of(call.request)), TRY(flag(call.request, "force"))};
+  const bool revokes = !TRY(flag(call.request, "allow_rejoin"));
+  if (TRY(flag(call.request, "revoke")) && !revokes)
+    return Problem::bad_request("bad_parameter", "revoke and allow_rejoin can't be combined");
+  const contract::NodeChange change{.id = op.id,
+                                    .wanted = false,
+                                    .revoked = revokes && has_node_keys(store, op.id),
+                                    .dry_run = TRY(flag(call.request, "dry_run"))};
+  const bool was_member =
+      store.members().wanted(op.id) == nullptr &&
+      (has_node_keys(store, op.id) || (!revokes && !allow_node_keys(store, op.id).then.empty()));
   if (change.dry_run)
-    return is_wanted ? change_member(node, call, now, op, change) : change_result(change, WriteResult{});
+    return was_member ? change_result(change, WriteResult{}) : change_member(node, call, now, op, change);
   return write_for(
-      call, MemberOp(op), [&store, caller = *call.caller, change](const WriteResult& removal, Now) -> Step {
-        if (removal.outcome != Outcome::kOk && removal.outcome != Outcome::kNotFound)
+      call, MemberOp(op),
+      [&store, caller = *call.caller, change, revokes, was_member](const WriteResult& removal, Now) -> Step {
+        if (removal.outcome != Outcome::kOk && !(removal.outcome == Outcome::kNotFound && was_member))
           return change_result(change, removal);
-        std::optional<BatchOp> revocation = revoke_node_keys(store, change.id);
-        if (!revocation) return change_result(change, removal);  // its certificates have just expired
-        return Write{write_by(caller, std::move(*revocation)),
+        BatchOp keys = revokes ? revoke_node_keys(store, change.id) : allow_node_keys(store, change.id);
+        if (keys.then.empty()) return change_result(change, WriteResult{});
+        return Write{write_by(caller, std::move(keys)),
                      [change](const WriteResult& result, Now) { return change_result(change, result); }};
       });
-}
-
-Step remove_node(ClusterService& node, Call& call, Now now) {
-  const RemoveNodeOp op{TRY(node_id_of(call.request)), TRY(flag(call.request, "force"))};
-  const bool dry_run = TRY(flag(call.request, "dry_run"));
-  const bool revoke = TRY(flag(call.request, "revoke"));
-  const contract::NodeChange change{.id = op.id, .wanted = false, .revoked = revoke, .dry_run = dry_run};
-  return revoke ? remove_and_revoke(node, call, now, op, change) : change_member(node, call, now, op, change);
 }
 
 Step reinit_node(ClusterService& node, Call& call, Now now) {
@@ -168,8 +163,9 @@ const Operation kMemberOperations[] = {
     {.route = contract::kRemoveNode,
      .id = "removeNode",
      .summary = "Remove a node",
-     .description = "The node's data can't be reused; a node with the same id and an empty data directory "
-                    "may join later. Returns 409 if the remaining healthy voters would not form a quorum.",
+     .description = "The node's data can't be reused, and all nodes reject its certificates from now on. "
+                    "This also works for a previously removed node. Returns 409 if the remaining healthy "
+                    "voters would not form a quorum.",
      .need = Need::kAdmin,
      .since = protocol::kOldest,
      .writes = true,
@@ -178,9 +174,10 @@ const Operation kMemberOperations[] = {
                 "Set to 1 to remove the node immediately, without draining, even if other nodes are also "
                 "leaving and quorum would eventually be lost. The request is still rejected if quorum would "
                 "be lost immediately."},
-               {"revoke", kFlag,
-                "Set to 1 to make all nodes reject this node's certificates from now on. Also works for a "
-                "previously removed node."},
+               {"allow_rejoin", kFlag,
+                "Set to 1 to keep the node's certificates valid, so that its machine can rejoin with an "
+                "empty data directory."},
+               {"revoke", kFlag, "The opposite of allow_rejoin, and the default."},
                kDryRun},
      .headers = {kIdempotencyKey},
      .results = {{200, "Removal is in progress; the node stops when it completes."}},

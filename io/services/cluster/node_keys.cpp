@@ -69,27 +69,40 @@ std::optional<BatchOp> missing_node_key(const StateView& store, const NodeId& id
   return op;
 }
 
-std::optional<BatchOp> revoke_node_keys(const StateView& store, const NodeId& id) {
+BatchOp revoke_node_keys(const StateView& store, const NodeId& id) {
   const auto leaving = store.members().leaving().find(id);
-  const RevokedKey revoked{
-      id, leaving == store.members().leaving().end() ? Incarnation{} : leaving->second.incarnation};
+  const Blob revoked(serialized(RevokedKey{
+      id, leaving == store.members().leaving().end() ? Incarnation{} : leaving->second.incarnation}));
   BatchOp op{std::string(kJoinNamespace), {}, {}, std::nullopt};
-  bool has_keys = false;
   for (const auto& [key, used] : used_keys(store)) {
-    if (used.node != id) continue;
     // The first one is written in any case, so that a repeated request has something to write.
-    const bool is_listed =
-        std::exchange(has_keys, true) && store.get(kJoinNamespace, revoked_name(key)).has_value();
-    if (!is_listed && op.then.size() < limits::kBatchOpsMax)
-      op.then.push_back({StepKind::kPut, revoked_name(key), Blob(serialized(revoked)), ""});
+    const bool is_listed = !op.then.empty() && store.get(kJoinNamespace, revoked_name(key)).has_value();
+    if (used.node == id && !is_listed && op.then.size() < limits::kBatchOpsMax)
+      op.then.push_back({StepKind::kPut, revoked_name(key), revoked, ""});
   }
-  return has_keys ? std::optional(std::move(op)) : std::nullopt;
+  if (op.then.empty()) op.then.push_back({StepKind::kPut, revoked_name(key_of_node(id, "")), revoked, ""});
+  return op;
+}
+
+BatchOp allow_node_keys(const StateView& store, const NodeId& id) {
+  BatchOp op{std::string(kJoinNamespace), {}, {}, std::nullopt};
+  const std::string prefix = revoked_name(key_of_node(id, ""));
+  store.kv().for_each(kJoinNamespace, {prefix, end_of_prefix(prefix)}, limits::kBatchOpsMax,
+                      [&](const KeyView& one) {
+                        op.then.push_back({StepKind::kDelete, std::string(one.key), Blob(), ""});
+                        return true;
+                      });
+  return op;
+}
+
+bool has_node_keys(const StateView& store, const NodeId& id) {
+  return std::ranges::any_of(used_keys(store), [&](const auto& one) { return one.second.node == id; });
 }
 
 bool is_revoked_key(const StateView& store, const Configuration& latest, const NodeId& id,
                     const std::string& key) {
   const std::optional<KeyView> record = store.get(kJoinNamespace, revoked_name(key_of_node(id, key)));
-  if (!record) return false;
+  if (!record || (key.empty() && store.members().wanted(id) != nullptr)) return false;
   const RevokedKey revoked = deserialized<RevokedKey>(record->value).value_or(RevokedKey{});
   return !latest.is_member(revoked.node, revoked.incarnation) &&
          !store.members().configuration().is_member(revoked.node, revoked.incarnation);

@@ -1,5 +1,5 @@
 // The keys of the nodes' certificates, and the deny list. Each member records the key that it uses. When a
-// node is removed with ?revoke=1, its keys go on the deny list, and all nodes refuse them in the handshake.
+// node is removed, its keys go on the deny list, and all nodes refuse them in the handshake.
 // That needs no key of the authority. A key is named by the SHA-256 of its public part, in hexadecimal.
 #pragma once
 
@@ -28,8 +28,12 @@ inline constexpr std::string_view kRevokedNodeKeyPrefix = "revoked.";
                                                       const std::string& key, int64_t not_after,
                                                       int64_t now_s);
 
-// A write that puts all recorded keys of the node on the deny list; nullopt if none is recorded.
-[[nodiscard]] std::optional<BatchOp> revoke_node_keys(const StateView& store, const NodeId& id);
+[[nodiscard]] bool has_node_keys(const StateView& store, const NodeId& id);
+// A write that puts all recorded keys of the node on the deny list. A node without a certificate has the
+// empty key, which is refused until an administrator adds the node again.
+[[nodiscard]] BatchOp revoke_node_keys(const StateView& store, const NodeId& id);
+// One that takes them off it. It has no steps if none is there.
+[[nodiscard]] BatchOp allow_node_keys(const StateView& store, const NodeId& id);
 
 // A key stays usable while its node's removal is under way, since that may need the node's vote. `latest`:
 // the last configuration in the log.

@@ -7,6 +7,7 @@
 #include "core/base/hash.h"
 #include "core/node/node.h"
 #include "io/contract/codec.h"
+#include "io/contract/limits.h"
 #include "io/services/cluster/balancers.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/cluster/service.h"
@@ -81,8 +82,13 @@ contract::NodeReport own_report(const ClusterService& node, Now now) {
   report.traffic = traffic_of(node.metrics);
   add_replicas(report, node, now);
   report.probes_cut_off = node.metrics.probes && node.metrics.probes->is_cut_off;
-  report.scripts_unconfined = !figures.confines_scripts && node.gateway.runs_scripts() &&
-                              node.state.kv().count(kRedisAddressNamespace) > 0;
+  if (node.state.kv().count(kRedisAddressNamespace) > 0) {
+    report.scripts_unconfined = node.gateway.script_service() == ScriptService::kExempt;
+    report.scripts_refused = node.gateway.script_service() == ScriptService::kRefused;
+  }
+  for (const auto& [host, seen] : node.metrics.outdated_proxies) {
+    if (now.mono - seen < limits::kOutdatedProxyShown) report.outdated_proxies.push_back(host);
+  }
   report.secrets = node.crypto.fingerprints();
   report.has_retired_secret = node.crypto.has_retired();
   report.is_first_node = node.joins.is_first_node;

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/base/number_text.h"
 #include "core/base/protocol.h"
 #include "core/state/accounts/api_token.h"
 #include "io/contract/findings/quotas.h"
@@ -15,9 +14,6 @@
 
 namespace patronus::api {
 namespace {
-
-// Where Redis clients without databases of their own keep their keys.
-constexpr std::string_view kOfRedisClients = "redis";
 
 NamespaceFigures figures_of_namespace(const StateView& store, const std::string& name) {
   const Budget budget = store.registry().budget_of(name);
@@ -50,18 +46,26 @@ ApplicationSize size_of_application(const StateView& store, const std::string& n
   return size;
 }
 
-bool has_readers_below_admin(const StateView& store) {
+// Who reads by role alone, without being an administrator.
+struct RoleReaders {
+  bool of_open = false;
+  bool of_earlier = false;  // see NamespaceSettings::admits_earlier_tokens
+};
+
+RoleReaders role_readers(const StateView& store) {
   const auto reads_by_role = [](UserRole role) {
     return role == UserRole::kViewer || role == UserRole::kOperator;
   };
-  for (const auto& [id, token] : store.registry().tokens()) {
-    if (reads_by_role(token.role) && !token.is_limited() && !has_expired(token, store.base().stamp))
-      return true;
-  }
   const Accounts& accounts = store.accounts();
   store.meter().add(accounts.user_count() * limits::kLookedKeyWork);
-  return std::ranges::any_of(accounts.users_after("", accounts.user_count()),
-                             [&](const User* user) { return reads_by_role(user->role) && !user->disabled; });
+  RoleReaders readers{
+      std::ranges::any_of(accounts.users_after("", accounts.user_count()),
+                          [&](const User* user) { return reads_by_role(user->role) && !user->disabled; })};
+  for (const auto& [id, token] : store.registry().tokens()) {
+    if (reads_by_role(token.role) && !token.is_limited() && is_usable(token, store.base().stamp))
+      readers = {true, readers.of_earlier || token.is_earlier};
+  }
+  return readers;
 }
 
 }  // namespace
@@ -122,9 +126,13 @@ std::vector<ApplicationSize> applications_near_quota(const StateView& store) {
 
 std::vector<std::string> exposed_namespaces(const StateView& store) {
   std::set<std::string> found;
+  std::optional<RoleReaders> readers;
   const auto look_at = [&](std::string name) {
     store.meter().add(limits::kLookedKeyWork);
-    const bool is_exposed = store.kv().count(name) > 0 && !store.registry().settings(name).is_private;
+    const NamespaceSettings& settings = store.registry().settings(name);
+    if (store.kv().count(name) == 0 || (settings.is_private && !settings.admits_earlier_tokens)) return;
+    if (!readers) readers = role_readers(store);
+    const bool is_exposed = settings.is_private ? readers->of_earlier : readers->of_open;
     if (is_exposed && found.size() < limits::kNamespacesInStatusMax) found.insert(std::move(name));
   };
   const auto look_at_databases = [&](std::string_view first) {
@@ -132,17 +140,16 @@ std::vector<std::string> exposed_namespaces(const StateView& store) {
       look_at(redis_database(first, number));
   };
   look_at(std::string(kSharedEtcdNamespace));
-  look_at_databases(kOfRedisClients);
+  look_at_databases(kSharedRedisName);
   for (const auto& [id, token] : store.registry().tokens()) {
     if (!token.redis_namespace.empty()) look_at_databases(token.redis_namespace);
     if (!token.etcd_namespace.empty()) look_at(token.etcd_namespace);
   }
-  if (found.empty() || !has_readers_below_admin(store)) return {};
   return {found.begin(), found.end()};
 }
 
 std::set<std::string> overlapping_names(const StateView& store, const ApiToken& more) {
-  std::set<std::string_view> of_redis{kOfRedisClients, more.redis_namespace};
+  std::set<std::string_view> of_redis{kSharedRedisName, more.redis_namespace};
   std::set<std::string_view> all{more.redis_namespace, more.etcd_namespace};
   for (const auto& [id, token] : store.registry().tokens()) {
     store.meter().add(limits::kRedisFindWork);
@@ -151,12 +158,9 @@ std::set<std::string> overlapping_names(const StateView& store, const ApiToken& 
   }
   std::set<std::string> found;
   for (const std::string_view name : all) {
-    const size_t dash = name.rfind('-');
-    if (dash == std::string_view::npos || dash == 0 || !of_redis.contains(name.substr(0, dash))) continue;
-    const int64_t database = exact_number(name.substr(dash + 1)).value_or(0);
-    if (database > 0 && database < limits::kRedisDatabases)
-      found.insert(std::string(name) + " is also Redis database " + std::to_string(database) + " of " +
-                   std::string(name.substr(0, dash)));
+    if (const std::string first(first_database_of(name)); !first.empty() && of_redis.contains(first))
+      found.insert(std::string(name) + " is also Redis database " +
+                   std::string(name.substr(first.size() + 1)) + " of " + first);
   }
   return found;
 }
@@ -164,7 +168,7 @@ std::set<std::string> overlapping_names(const StateView& store, const ApiToken& 
 std::vector<std::string> tokens_without_hosts(const StateView& store) {
   std::vector<std::string> names;
   for (const auto& [id, token] : store.registry().tokens()) {
-    if (token.role == UserRole::kMember && !token.hosts && !token.is_limited() &&
+    if (token.role == UserRole::kMember && !token.cap && !token.hosts && !token.is_limited() &&
         !has_expired(token, store.base().stamp))
       names.push_back(token.name);
   }

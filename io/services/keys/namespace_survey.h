@@ -31,15 +31,15 @@ struct ApplicationSize {
 // Those that don't evict and have nearly used up their quota.
 [[nodiscard]] std::vector<ApplicationSize> applications_near_quota(const StateView& store);
 
-// The namespaces of Redis and etcd clients that have keys and aren't private, if some user or unlimited token
-// below administrator can read them.
+// The namespaces of Redis and etcd clients that have keys which some user or unlimited token below
+// administrator can read by its role.
 [[nodiscard]] std::vector<std::string> exposed_namespaces(const StateView& store);
 
 // A sentence for each application whose name is that of another one's Redis database, if the token `more`
 // existed too.
 [[nodiscard]] std::set<std::string> overlapping_names(const StateView& store, const ApiToken& more = {});
 
-// The names of tokens with the role member that pass the login of every application.
+// The names of tokens with the role member that name no hosts.
 [[nodiscard]] std::vector<std::string> tokens_without_hosts(const StateView& store);
 
 }  // namespace patronus::api

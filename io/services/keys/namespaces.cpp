@@ -13,6 +13,7 @@
 #include "io/contract/keys/namespaces.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
+#include "io/node/operations/group_names.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
@@ -22,7 +23,7 @@
 namespace patronus::api {
 namespace {
 
-// A grant may name a group before it exists.
+// A grant of a group that doesn't exist is shown, since a new group of that name would get it.
 bool is_known_grantee(const StateView& store, const Grant& grant) {
   return grant.kind == Grantee::kGroup || store.principal(grant.name, grant.kind == Grantee::kToken);
 }
@@ -122,6 +123,9 @@ void add_grant(json::Fields& in, const std::string& place, contract::Grant& give
   const std::string field = place + "." + kind;
   if (const auto fault = grant.kind == Grantee::kGroup ? group_name_fault(grant.name) : std::nullopt)
     return in.error(field, "is not valid: " + *fault);
+  const bool is_new_group = grant.kind == Grantee::kGroup && !has_grantee(present, grant);
+  if (const auto fault = is_new_group ? unknown_group(store, grant.name) : std::nullopt)
+    return in.error(field, "is '" + grant.name + "', which " + *fault);
   if (has_grantee(wanted, grant))
     return in.error(field, "is a duplicate of an earlier grant for '" + grant.name + "'");
   if (is_known_grantee(store, grant)) {
@@ -144,7 +148,6 @@ void check_history_budget(json::Fields& in, const Registry& registry, uint64_t p
 // application's settings is not stored, so that it goes on following them.
 NamespaceSettings own_settings(const json::Fields& in, const Application& owner,
                                const NamespaceSettings& stored, NamespaceSettings& wanted) {
-  if (!in.has("private")) wanted.is_private = true;
   if (!in.has("eviction") && !wanted.quota_bytes) wanted.eviction = owner.eviction;
   if (!wanted.history_bytes) wanted.history_bytes = owner.history_bytes;
   NamespaceSettings own = wanted;
@@ -168,6 +171,9 @@ Step set_namespace(View& node, Call& call, Now) {
   NamespaceSettings own;
   const auto check = [&, &grants = body.wanted.grants](json::Fields& in) {
     const NamespaceSettings& present = store.registry().settings(name);
+    if (in.optional_value("private") == nullptr) settings.is_private = present.is_private;
+    settings.admits_earlier_tokens = settings.is_private && present.admits_earlier_tokens &&
+                                     (!in.has("private") || in.has("earlier_tokens"));
     check_history_budget(in, store.registry(), present.history_bytes.value_or(0),
                          settings.history_bytes.value_or(0));
     for (size_t i = 0; grants && i < grants->size(); ++i)
@@ -237,7 +243,7 @@ const Operation kNamespaceOperations[] = {
      .handler = get_namespace},
     {.route = contract::kPutNamespace,
      .id = "putNamespace",
-     .summary = "Replace a namespace's settings; omitted fields are reset to their defaults",
+     .summary = "Replace a namespace's settings; omitted fields are reset to their defaults, except private",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
@@ -248,7 +254,7 @@ const Operation kNamespaceOperations[] = {
      .handler = set_namespace},
     {.route = contract::kDeleteNamespace,
      .id = "deleteNamespace",
-     .summary = "Delete a namespace's keys and settings",
+     .summary = "Delete a namespace's keys and settings; a private namespace stays private",
      .need = Need::kAdmin,
      .writes = true,
      .headers = {kIfMatch, kIdempotencyKey},

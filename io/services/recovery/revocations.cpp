@@ -72,9 +72,11 @@ class Revoker {
                                later->expires_wall_ms != 0 &&
                                (token.expires_wall_ms == 0 || later->expires_wall_ms < token.expires_wall_ms);
       if (ends_sooner) token.expires_wall_ms = later->expires_wall_ms;
-      if (!keep_common(token.keys, later->keys) && !ends_sooner) continue;
-      rows_.put_key(kApiTokenNamespace, id, encode(token));
-      lines.push_back("API token " + token.name + " or one of its certificates was replaced");
+      const bool was_replaced = keep_common(token.keys, later->keys) || ends_sooner;
+      if (was_replaced)
+        lines.push_back("API token " + token.name + " or one of its certificates was replaced");
+      follow_creator(id, token);
+      if (token != *then_.api_token(id)) rows_.put_key(kApiTokenNamespace, id, encode(token));
     }
   }
 
@@ -164,6 +166,18 @@ class Revoker {
   std::vector<std::string> lines;
 
  private:
+  // The creator returns with no more rights than later, also if somebody has taken the token over since.
+  void follow_creator(const std::string& id, ApiToken& token) {
+    const User* creator = then_.accounts().user(then_.registry().user_behind(id));
+    if (creator == nullptr || token.is_limited() || then_.version() < protocol::kClosedAccess) return;
+    const User* later = later_.accounts().user(creator->id);
+    const bool is_gone = later == nullptr || later->disabled || creator->disabled;
+    if (later != nullptr && later->role_in_effect() == creator->role_in_effect()) return;
+    if (!is_gone && includes(later->role, creator->role)) return;
+    token.follow(is_gone ? std::nullopt : std::optional(later->role));
+    lines.push_back("API token " + token.name + " was limited to the rights of its creator");
+  }
+
   User restricted(User user, const User& later) {
     const std::string who = "user " + user.email;
     if (later.disabled && !std::exchange(user.disabled, true)) lines.push_back(who + " was disabled");
@@ -182,6 +196,8 @@ class Revoker {
     if (has_lost_totp) factors.totp.reset();
     (void)keep_common(factors.recovery_codes, later_factors.recovery_codes);
     if (is_trusted_) factors = later_factors;
+    if (then_.version() >= protocol::kClosedAccess)
+      user.access.credentials.doubted_passkeys = later.access.credentials.doubted_passkeys;
     if (has_lost_factor) lines.push_back("a second factor for " + who + " was removed");
     const bool has_new_password = later.password != user.password;
     if (!has_new_password && (is_trusted_ || !has_lost_factor || user.login.provider)) return user;

@@ -130,8 +130,11 @@ std::optional<std::string> obstacle(const Gateway& gateway, const Session& sessi
     if (version < protocol::kPrevious) return "LOADING " + contract::version_too_old(version);
     return "ERR not every node supports this command yet; finish upgrading all nodes first";
   }
-  if (info.has(kRunsScripts) && !gateway.runs_scripts())
-    return "ERR scripting is disabled by the cluster setting redis_scripts";
+  const ScriptService scripts = info.has(kRunsScripts) ? gateway.script_service() : ScriptService::kOn;
+  if (scripts == ScriptService::kOff) return "ERR scripting is disabled by the cluster setting redis_scripts";
+  if (scripts == ScriptService::kRefused)
+    return "ERR scripting is disabled because node " + gateway.self() +
+           " lacks seccomp; see patronusctl doctor";
   if (!info.has(kReads) && !info.has(kWrites)) return std::nullopt;
   const Permission permission =
       gateway.authorize(session.caller, info.has(kWrites) ? Action::kWrite : Action::kRead,

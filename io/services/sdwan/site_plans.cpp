@@ -6,6 +6,7 @@
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
+#include "core/state/rights/exemptions.h"
 #include "core/state/tables/path_selection.h"
 #include "core/state/tables/policy_routes.h"
 #include "core/state/tables/site_agents.h"
@@ -15,6 +16,7 @@
 #include "io/protocols/auth/hmac.h"
 #include "io/services/sdwan/probes/metering.h"
 #include "io/services/sdwan/probes/probe_key.h"
+#include "io/services/sdwan/unencrypted_pairs.h"
 
 namespace patronus::api {
 namespace {
@@ -97,7 +99,7 @@ contract::PlannedPath planned_path(const Tables& tables, const PairSide& side, c
 
 // It covers only what the journal of links follows, or nodes would disagree. So it has the statuses of the
 // paths and not their order, which changes with every measurement.
-uint64_t digest_of_side(const Tables& tables, const PairSide& side) {
+uint64_t digest_of_side(const Tables& tables, const PairSide& side, Index exempt) {
   const Policy& policy = *side.pair.policy;
   const Site& peer = peer_of_side(side);
   std::string bytes;
@@ -128,11 +130,12 @@ uint64_t digest_of_side(const Tables& tables, const PairSide& side) {
   }
   if (const RouteRecord* record = route_record(tables, side.pair, side.end))
     out.raw(serialized(record->applied));
+  if (sdwan::needs_private_uplink(tables, side.pair, exempt)) out.boolean(true);
   return hash64(bytes);
 }
 
-contract::PlannedPair planned_pair(const Tables& tables, const PairSide& side, auth::Crypto& crypto,
-                                   auth::HmacSha256& hmac) {
+contract::PlannedPair planned_pair(const Tables& tables, const PairSide& side, Index exempt,
+                                   auth::Crypto& crypto, auth::HmacSha256& hmac) {
   const bool is_source = side.end == PairEnd::kSource;
   const Policy& policy = *side.pair.policy;
   const Site& peer = peer_of_side(side);
@@ -153,6 +156,7 @@ contract::PlannedPair planned_pair(const Tables& tables, const PairSide& side, a
     planned.is_second_choice = true;
   }
   planned.peer_agent = peer_agent_of(tables, side);
+  planned.needs_private_uplink = sdwan::needs_private_uplink(tables, side.pair, exempt);
   if (const Site* measurer = measurer_of(tables, *side.pair.source, *side.pair.destination))
     planned.verdicts = contract::PlannedVerdicts{measurer != &peer};
   for (const PathKey* key : fallback_order(tables, side.pair)) {
@@ -189,12 +193,13 @@ contract::PlannedSite planned_site(const Tables& tables, const Site& site, auth:
   return planned;
 }
 
-void SitePlans::Plan::add(const Tables& tables, const Site& site, const std::vector<PolicyPair>& pairs) {
+void SitePlans::Plan::add(const StateView& state, const Site& site, const std::vector<PolicyPair>& pairs) {
+  const Index exempt = exempt_below(state);
   for (const PolicyPair& pair : pairs) {
     if (!pair.policy->fields.enabled) continue;
     const PairSide side{pair, pair.source == &site ? PairEnd::kSource : PairEnd::kDestination};
     const PeerAndPolicy key{peer_of_side(side).id, pair.policy->id};
-    const auto [at, is_new] = digests.emplace(key, digest_of_side(tables, side));
+    const auto [at, is_new] = digests.emplace(key, digest_of_side(state.tables(), side, exempt));
     if (!is_new) continue;
     Part& part = parts[plan_part_of(key)];
     part.sum += at->second;
@@ -262,7 +267,7 @@ const SitePlans::Plan& SitePlans::current_plan(const StateView& state, const Sit
   Plan& plan = plans_[site.id];
   const auto add = [&](const std::vector<PolicyPair>& pairs) {
     state.meter().add(limits::kCopiedRowWork + pairs.size() * kPairDigestWork);
-    plan.add(tables, site, pairs);
+    plan.add(state, site, pairs);
   };
   if (const Index claim = tables.agents().active(site.id)->revision; plan.claim != claim) {
     plan = {claim};
@@ -289,6 +294,7 @@ contract::PlanChanges SitePlans::changes(const StateView& state, auth::Crypto& c
   const auto first = static_cast<ptrdiff_t>(hash64(row_name(state.applied())) % numbers.size());
   std::ranges::rotate(numbers, numbers.begin() + first);
   auth::HmacSha256 hmac;
+  const Index exempt = exempt_below(state);
   size_t items = 0;
   for (const uint32_t number : numbers) {
     changes.more = items >= kPlannedItemsPerResponse;
@@ -300,7 +306,8 @@ contract::PlanChanges SitePlans::changes(const StateView& state, auth::Crypto& c
     for (const auto& [peer, policy] : part->second.pairs) {
       const std::optional<PairSide> side = pair_between(state.tables(), policy, site.id, peer);
       if (!side) continue;
-      items += 1 + sent.pairs.emplace_back(planned_pair(state.tables(), *side, crypto, hmac)).paths.size();
+      items +=
+          1 + sent.pairs.emplace_back(planned_pair(state.tables(), *side, exempt, crypto, hmac)).paths.size();
       state.meter().add(kPlannedPairWork);
     }
   }

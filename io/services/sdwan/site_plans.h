@@ -54,7 +54,7 @@ class SitePlans {
     std::map<uint32_t, Part> parts = {};  // none is empty
     std::set<std::string> touched_peers = {};
 
-    void add(const Tables& tables, const Site& site, const std::vector<PolicyPair>& pairs);
+    void add(const StateView& state, const Site& site, const std::vector<PolicyPair>& pairs);
     void remove(const std::string& peer);
     [[nodiscard]] std::vector<uint32_t> differing_parts(const KnownPlan& known) const;
   };

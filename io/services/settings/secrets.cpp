@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/node/node.h"
+#include "core/state/tables/probe_keys.h"
 #include "io/base/limits.h"
 #include "io/contract/limits.h"
 #include "io/contract/settings/secrets.h"
@@ -19,7 +20,6 @@
 #include "io/protocols/auth/tokens/key_ring.h"
 #include "io/services/backups/archiver.h"
 #include "io/services/cluster/cluster.h"
-#include "io/services/sdwan/probes/probe_key.h"
 #include "io/services/settings/service.h"
 #include "io/services/settings/wrapped_secrets.h"
 
@@ -44,7 +44,7 @@ std::vector<std::string> probe_inputs_of(const StateView& store) {
   std::vector<std::string> inputs;
   store.meter().add(store.tables().sites().size() * limits::kRedisFindWork);
   for (const auto& [id, site] : store.tables().sites())
-    inputs.push_back(sdwan::probe_key_input(id, site.fields.key_generation));
+    inputs.push_back(probe_key_input(id, site.fields.key_generation));
   return inputs;
 }
 
@@ -74,6 +74,9 @@ Step write_record(SettingsService& node, const Call& call, const SecretRecord& r
       [&node](const WriteResult& result, Now now) -> Step {
         if (result.outcome == Outcome::kCompareFailed)
           return Problem::conflict("changed_meanwhile", "a concurrent request switched or retired a secret");
+        if (result.outcome == Outcome::kRefused)
+          return Problem::conflict("sites_changed", "a site got a new key during the switch; try again")
+              .with_retry();
         if (result.outcome != Outcome::kOk) return write_problem(result);
         return secret_status(node, now);
       });

@@ -95,8 +95,11 @@ std::string namespace_among(const std::vector<std::string>& wanted, const std::s
 void describe(const Command& command, const std::vector<std::string>& wanted, const NoteChange& note) {
   if (const auto* redis = std::get_if<RedisOp>(&command.op)) return describe_redis(*redis, wanted, note);
   if (const auto* op = std::get_if<ApplicationOp>(&command.op)) {
-    const std::string name = std::visit([](const auto& one) { return one.name; }, *op);
-    return note(namespace_among(wanted, name), operation_name(command));
+    const auto namespace_changed_by = [&](const auto& one) {
+      if constexpr (requires { one.name; }) return namespace_among(wanted, one.name);
+      return std::string(kApiTokenNamespace);
+    };
+    return note(std::visit(namespace_changed_by, *op), operation_name(command));
   }
   const std::string* ns = namespace_of(command.op);
   note(ns != nullptr ? *ns : "", operation_name(command));

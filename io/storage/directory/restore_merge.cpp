@@ -57,16 +57,16 @@ bool is_settings_row(std::string_view key) {
   return is_access_row(key) && key_name(key).ns == kSettingsNamespace;
 }
 
-// For each namespace of the applications in these rows: the key of its settings' row, and the application's
-// key.
+// For each namespace of the applications and closures in these rows: the key of its settings' row, and the
+// key that closes it.
 std::map<std::string, KeyView> owned_namespaces(const StateRows& rows) {
   std::map<std::string, KeyView> owned;
   std::string settings_key;
   for (const auto& [key, value] : rows) {
-    const bool is_application = is_access_row(key) && key_name(key).ns == kApplicationNamespace;
-    const std::optional<KeyView> row = is_application ? decode_key_row(key, value) : std::nullopt;
+    const bool closes = is_access_row(key) && closes_namespaces(key_name(key).ns);
+    const std::optional<KeyView> row = closes ? decode_key_row(key, value) : std::nullopt;
     if (!row) continue;
-    for (const std::string& ns : namespaces_of_application(row->key, row->value)) {
+    for (const std::string& ns : namespaces_closed_by(key_name(key).ns, row->key, row->value)) {
       name_row(kSettingsNamespace, ns, settings_key);
       owned.emplace(settings_key, *row);
     }

@@ -82,28 +82,29 @@ Result<> RestoreSource::add_settings(std::string_view key, std::string_view valu
   constexpr const char* kFault = "it contains invalid namespace settings";
   const std::optional<KeyView> row = decode_key_row(key, value);
   if (!row) return Error::corrupt(kFault);
-  if (!is_whole()) {
-    if (!selected_keys_.contains(row->key)) return {};
-    std::optional<NamespaceSettings> settings = deserialized<NamespaceSettings>(row->value);
-    if (!settings) return Error::corrupt(kFault);
-    selected_settings_.insert_or_assign(std::string(row->key), std::move(*settings));
-  }
-  return put({kSettingsNamespace, row->key, {}, row->value});
+  if (!is_whole() && !selected_keys_.contains(row->key)) return {};
+  std::optional<NamespaceSettings> settings = deserialized<NamespaceSettings>(row->value);
+  if (!settings) return Error::corrupt(kFault);
+  // The snapshot's tokens are not restored.
+  settings->admits_earlier_tokens = false;
+  if (!is_whole()) selected_settings_.insert_or_assign(std::string(row->key), *settings);
+  return put({kSettingsNamespace, row->key, {}, serialized(*settings)});
 }
 
-// It only tells that the application's namespaces were private.
-Result<> RestoreSource::add_application(std::string_view key, std::string_view value) {
+// An application or a closure only tells that its namespaces were private.
+Result<> RestoreSource::add_closing(std::string_view key, std::string_view value) {
+  const std::string_view kind = key_name(key).ns;
   const std::optional<KeyView> row = decode_key_row(key, value);
   const std::vector<std::string> namespaces =
-      row ? namespaces_of_application(row->key, row->value) : std::vector<std::string>();
-  if (namespaces.empty()) return Error::corrupt("it contains an invalid application record");
+      row ? namespaces_closed_by(kind, row->key, row->value) : std::vector<std::string>();
+  if (namespaces.empty()) return Error::corrupt("it contains an invalid record in " + std::string(kind));
   bool is_needed = is_whole();
   for (const std::string& ns : namespaces) {
     if (!selected_keys_.contains(ns)) continue;
     selected_settings_.emplace(ns, NamespaceSettings{.is_private = true});
     is_needed = true;
   }
-  return is_needed ? put({kApplicationNamespace, row->key, {}, row->value}) : Result<>();
+  return is_needed ? put({kind, row->key, {}, row->value}) : Result<>();
 }
 
 Result<> RestoreSource::add_key(std::string_view key, std::string_view value) {
@@ -113,7 +114,9 @@ Result<> RestoreSource::add_key(std::string_view key, std::string_view value) {
       registry_.note(name.ns, row->key, row->value);
   }
   if (name.ns == kSettingsNamespace) return add_settings(key, value);
-  if (name.ns == kApplicationNamespace) return add_application(key, value);
+  if (name.ns == kClosureNamespace && target_.version < protocol::kClosedAccess)
+    return Error::unsupported("it is from a later release; finish the upgrade first");
+  if (closes_namespaces(name.ns)) return add_closing(key, value);
   if (name.ns == kConfigNamespace) {
     const std::optional<KeyView> row = decode_key_row(key, value);
     if (row && row->key == kClusterSettingsKey)

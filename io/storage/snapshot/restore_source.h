@@ -52,7 +52,7 @@ class RestoreSource {
   Result<> add(std::string_view key, std::string_view value);
   Result<> add_key(std::string_view key, std::string_view value);
   Result<> add_settings(std::string_view key, std::string_view value);
-  Result<> add_application(std::string_view key, std::string_view value);
+  Result<> add_closing(std::string_view key, std::string_view value);
   size_t own_quota() const;
   bool is_whole() const { return target_.selection.empty(); }
   // The count that the key belongs to if it is left out; null if it is restored.

@@ -10,7 +10,7 @@ namespace patronus::sim {
 
 namespace {
 
-constexpr const char* kCheckPath = "/api/v1/auth/check";
+constexpr const char* kCheckPath = "/api/v1/auth/check?client=192.0.2.1";
 const std::string kApplication = "https://" + std::string(kSimApplication);
 
 class ApplicationTrials final : public PeopleTrials {

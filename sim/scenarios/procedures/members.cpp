@@ -106,7 +106,8 @@ void MemberTrials::who_is_removed_serves_on() {
 
 // Load balancers need this time to notice.
 void MemberTrials::remove(Host& one) {
-  const std::string path = kMembersPath + ("/" + one.name()) + (is_forced() ? "?force=1" : "");
+  const std::string path =
+      kMembersPath + ("/" + one.name()) + (is_forced() ? "?allow_rejoin=1&force=1" : "?allow_rejoin=1");
   const Instant asked = events_.now();
   (void)insist(ask_as_admin(any(), "DELETE", path), 200, "removing " + one.name());
   const Duration grace = is_forced() ? Duration{0} : profile_.leave_grace;
@@ -224,7 +225,7 @@ void MemberTrials::only_invited_machines_come_in() {
     guest.wipe_disk();
     guest.start();
     expect_outside(guest);
-    (void)insist(ask_as_admin(any(), "DELETE", kMembersPath + ("/" + guest.name())), 200,
+    (void)insist(ask_as_admin(any(), "DELETE", kMembersPath + ("/" + guest.name() + "?allow_rejoin=1")), 200,
                  "removing a lost disk");
   }
   nodes_.push_back(&guest);
@@ -321,8 +322,9 @@ void MemberTrials::a_dry_run_says_what_happens() {
   try_without_doing("nobody", down);
   if (down == kNone) return;
   // What a dry run allows can be done.
-  (void)insist(ask_as_admin(leader()->id(), "DELETE", kMembersPath + ("/" + host(down).name())), 200,
-               "removing a node that is down");
+  (void)insist(
+      ask_as_admin(leader()->id(), "DELETE", kMembersPath + ("/" + host(down).name() + "?allow_rejoin=1")),
+      200, "removing a node that is down");
   replace_disk(host(down));
   world().wait_until_ready();
 }

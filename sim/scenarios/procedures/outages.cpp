@@ -260,7 +260,8 @@ void OutageTrials::remove_again_and_again(Host& one) {
   const Term term = first->node().raft().term();
   const auto remove = [&] {
     const HttpAnswer removed =
-        ask({first->id(), "DELETE", "/api/v1/cluster/nodes/" + one.name(), admin_.token, "", ""});
+        ask({first->id(), "DELETE", "/api/v1/cluster/nodes/" + one.name() + "?allow_rejoin=1", admin_.token,
+             "", ""});
     if (removed.status == 409 || removed.status == 503) throw GiveUp{};  // another change is under way
     if (removed.status != 200 && removed.status != 202) fail("removing a node is answered " + removed.body);
     return events_.now();

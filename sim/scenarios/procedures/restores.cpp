@@ -77,6 +77,7 @@ class RestoreTrials final : public ApartTrials {
     HostId node = 0;
     std::string id;
     SavedItems content;
+    size_t closures = 0;  // which are sent along, so that their namespaces stay private
   };
   struct Counts {
     uint64_t put = 0;
@@ -207,7 +208,8 @@ void RestoreTrials::change_plan() {
 RestoreTrials::Saved RestoreTrials::save(HostId node) {
   expect_one_state();
   const HttpAnswer made = insist(ask_as_admin(node, "POST", "/api/v1/snapshots"), 201, "taking a snapshot");
-  return {node, json::text_of(read(made), "id"), items_to_restore(host(node))};
+  return {node, json::text_of(read(made), "id"), items_to_restore(host(node)),
+          host(node).node().store().kv().count(kClosureNamespace)};
 }
 
 void RestoreTrials::refuse_mistakes(HostId node, const Saved& saved) {
@@ -334,8 +336,8 @@ void RestoreTrials::restore(HostId node, const Saved& saved) {
   for (const auto& [member, number] : {std::pair{"keys_put", counts.put},
                                        {"keys_deleted", counts.deleted},
                                        {"keys_unchanged", counts.unchanged},
-                                       {"rows_done", uint64_t{wanted.size()}},
-                                       {"rows_total", uint64_t{wanted.size()}},
+                                       {"rows_done", uint64_t{wanted.size() + saved.closures}},
+                                       {"rows_total", uint64_t{wanted.size() + saved.closures}},
                                        {"sessions_ended", uint64_t{keeps ? 0 : sessions - 1}}}) {
     if (json::text_of(told, member) != std::to_string(number))
       fail("after a restore " + std::string(member) + " should be " + std::to_string(number) + ": " +

@@ -43,13 +43,14 @@ size_t count_keys(const Backup& backup) {
   return count;
 }
 
-// The row of each namespace's application.
+// The row of each namespace's application or closure.
 std::map<std::string, KeyView, std::less<>> owners_in(const Backup& backup) {
   std::map<std::string, KeyView, std::less<>> owners;
   for (const auto& [key, value] : backup.rows) {
-    if (!is_access_row(key) || key_name(key).ns != kApplicationNamespace) continue;
+    if (!is_access_row(key) || !closes_namespaces(key_name(key).ns)) continue;
     const KeyView row = decode_key_row(key, value).value();
-    for (const std::string& ns : namespaces_of_application(row.key, row.value)) owners.emplace(ns, row);
+    for (const std::string& ns : namespaces_closed_by(key_name(key).ns, row.key, row.value))
+      owners.emplace(ns, row);
   }
   return owners;
 }

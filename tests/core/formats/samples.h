@@ -22,6 +22,9 @@
 #if __has_include("core/node/memory/budget.h")
 #define HAS_VERSION_4
 #endif
+#if __has_include("core/state/rights/closures.h")
+#define HAS_VERSION_5
+#endif
 
 namespace patronus::formats {
 
@@ -192,6 +195,23 @@ inline Named<WriteOp> access_operations() {
 }
 #endif
 
+#ifdef HAS_VERSION_5
+inline Named<WriteOp> closed_access_operations() {
+  ApiToken token = api_token();
+  token.cap = {UserRole::kAdmin, UserRole::kOperator};
+  token.is_kept = true;
+  const Application widened{.hosts = {{"wide", {}, {{.path = "/path", .is_widened = true}}}}};
+  UpdateUserOp update;
+  update.id = "u5";
+  update.keeps_tokens = true;
+  return {{"PutApplicationOp",
+           ApplicationOp{PutApplicationOp{"wide", widened, Index{}, NamedToken{"capped", token}}}},
+          {"ConfirmTokenOp", ApplicationOp{ConfirmTokenOp{"capped", "u5"}}},
+          {"UpdateUserOp", AccountOp{update}},
+          {"DeleteUserOp", AccountOp{DeleteUserOp{"u7", {}, false, true}}}};
+}
+#endif
+
 inline Named<WriteOp> operations([[maybe_unused]] int version) {
   const Compare compare{"ckey", CompareTarget::kModRevision, CompareRelation::kGreater, 33, Blob("cvalue"),
                         "cend"};
@@ -246,6 +266,9 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
   if (version >= 4)
     all.emplace_back("ImportEtcdOp", ImportEtcdOp{"imported", 100'000, {{LeaseId{220}, 221'000}}});
   if (version >= 4) std::ranges::move(access_operations(), std::back_inserter(all));
+#endif
+#ifdef HAS_VERSION_5
+  if (version >= 5) std::ranges::move(closed_access_operations(), std::back_inserter(all));
 #endif
   return all;
 }

@@ -22,6 +22,20 @@ class LoneNode {
   explicit LoneNode(std::vector<Entry> entries = {}, protocol::Version protocol = protocol::kNewest,
                     bool has_database = false)
       : LoneNode(boot(std::move(entries), protocol, has_database)) {}
+  // The entries of a cluster whose upgrade from the previous release is held.
+  static std::vector<Entry> held_at_previous() {
+    std::vector<WriteOp> ops{RaiseVersionOp{protocol::kPrevious}, hold_version(true)};
+    std::vector<Entry> entries;
+    for (const WriteOp& op : ops) {
+      const uint64_t number = entries.size() + 1;
+      entries.push_back({{},
+                         {},
+                         EntryKind::kCommand,
+                         {},
+                         Blob(encode_command({{Incarnation{7}, number, number}, {}, op, {}}))});
+    }
+    return entries;
+  }
   // With a checkpoint store that is written at once, and a log that is compacted down to `tail_entries`.
   static Boot with_checkpoint(size_t tail_entries) {
     Boot one = boot({}, protocol::kNewest, false);

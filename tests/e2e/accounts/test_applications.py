@@ -29,7 +29,7 @@ NGINX = ROOT / "deploy" / "nginx" / "patronus.conf"
 CADDY = ROOT / "deploy" / "caddy" / "Caddyfile"
 USER = {"email": "member@example.org", "name": "Ada Übermut", "role": "member", "password": "nine slow green herons"}
 PAGE = "/reports/2024?sort=name&to=%2Fhome&q=a+b"
-CHECK = "/api/v1/auth/check"
+CHECK = "/api/v1/auth/check?client=127.0.0.1"
 APP_COOKIE, ATTEMPT_COOKIE = "__Host-patronus_app", "__Host-patronus_login"
 
 

@@ -53,6 +53,7 @@ class Gitea(WebApplicationsCase):
                         {"HOME": str(home), "USER": getpass.getuser()}, home / "output", home)
         self.addCleanup(gitea.kill)
         wait_for("Gitea", lambda: self.assertTrue(gitea.alive(), gitea.tail()) or Client(port).ask("GET", "/api/healthz").status == 200)
+        self.ctl("group add staff")
         self.ctl(f"app add git --host {url.removeprefix('https://')} --group staff --upstream 127.0.0.1:{port}")
         return gitea
 

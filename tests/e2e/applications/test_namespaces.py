@@ -72,6 +72,8 @@ class Namespaces(SharedClusterCase):
         member, operator = self.user("member"), self.user("operator")
         path = state_path("redis", "session")
         self.assert_status(self.ask(member, "GET", path), 403)
+        self.assert_status(self.ask(operator, "GET", path), 403)
+        self.ctl("namespace set redis --public")
         self.assert_status(self.ask(operator, "GET", path), 200)
         findings = json.loads(run_at(self.cluster.nodes, self.home, "doctor", "-o", "json").stdout)["findings"]
         [command] = [one["command"] for one in findings if one["code"] == "keys_exposed"]
@@ -183,11 +185,14 @@ class Namespaces(SharedClusterCase):
         self.assertEqual(self.ctl("namespace clear large --dry-run"), "would delete 12000 keys from namespace large")
         self.assertEqual(self.shown("namespace clear large --yes")["deleted"], 12_000)
         self.assertEqual((client.dbsize(), self.shown("namespace show large")["private"]), (0, True))
+        self.ctl("namespace set large --quota 1MiB")
         self.ctl("namespace remove large --yes")
         self.assertIn("neither keys nor settings", self.ctl("namespace remove large --yes", ERROR))
         self.saw("12,000 keys")
 
     def test_changes_at_the_same_time_all_count(self) -> None:
+        for number in range(4):
+            self.ctl(f"group add g{number}")
         lines = [f"namespace grant team --group g{number}" for number in range(4)] + ["namespace set team --quota 1GiB"]
         with ThreadPoolExecutor(len(lines)) as pool:
             list(pool.map(self.ctl, lines))

@@ -19,6 +19,8 @@ class WebApplications(WebApplicationsCase):
     def test_one_command_adds_an_application(self) -> None:
         with self.cluster.start() as cluster:
             self.user_id = self.assert_status(cluster.nodes[0].post("/api/v1/users", USER), 201).json()["id"]
+            for group in ("staff", "a", "b"):
+                self.ctl(f"group add {group}")
             self.ctl(f"app add wiki --host wiki.example.org --group staff --upstream {self.first.address}")
             self.assertEqual(self.open("wiki.example.org").status, 401)
             cookie = self.log_in("wiki.example.org")
@@ -54,7 +56,7 @@ class WebApplications(WebApplicationsCase):
 
     def check_rules(self, cookie: dict[str, str]) -> None:
         self.ctl("app rule add wiki --path static/ --public")
-        self.ctl("app rule add wiki --path /admin --role operator --group a --group b")
+        self.ctl("app rule add wiki --path /admin --role operator --group a --group b --widen")
         self.assertEqual([(rule["path"], rule["public"], rule["role"], rule["groups"])
                           for rule in json.loads(self.ctl("app rule list wiki -o json"))["items"]],
                          [("/", False, "member", ["staff"]), ("/admin", False, "operator", ["a", "b"]), ("/static", True, "member", [])])
@@ -103,7 +105,7 @@ class WebApplications(WebApplicationsCase):
         """A client neither chooses nor learns where its request goes."""
         wish = {"X-Patronus-Upstreams": self.second.address, "X-Patronus-Ask-Upstreams": "1", "X-Forwarded-Host": "other.example.org"}
         self.assertEqual(self.open("wiki.example.org", headers=cookie | wish).json()["port"], self.first.port)
-        asked = self.open("dashboard.example.org", "/api/v1/auth/check",
+        asked = self.open("dashboard.example.org", "/api/v1/auth/check?client=127.0.0.1",
                           {**wish, "X-Forwarded-Host": "wiki.example.org", "X-Forwarded-Uri": "/static"})
         self.assertNotIn("x-patronus-upstreams", self.assert_status(asked, 200).headers)
         self.assertEqual(self.open("wiki.example.org:1", headers=cookie).status, 403)

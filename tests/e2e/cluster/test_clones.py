@@ -107,11 +107,11 @@ class RemovedNodes(Case):
             stays, _, first, second = cluster.nodes
             for node in (first, second):
                 wait_for(f"the certificate of {node} to be known",
-                         lambda: run(cluster, f"patronusctl node remove {node} --revoke --dry-run").returncode == 0)
-            succeed(cluster, f"patronusctl node remove {first} --revoke")
+                         lambda: stays.ask("DELETE", f"/api/v1/cluster/nodes/{node}?dry_run=1").json().get("revoked"))
+            succeed(cluster, f"patronusctl node remove {first}")
             self.assertEqual(first.wait_ended(), 0)
             self.assertIsNone(finding(stays, "certificate_not_revoked"))
-            self.assertIn("--revoke", succeed(cluster, f"patronusctl node remove {second}"))
+            succeed(cluster, f"patronusctl node remove {second} --allow-rejoin")
             self.assertEqual(second.wait_ended(), 0)
             found = wait_for("a finding", lambda: finding(stays, "certificate_not_revoked"))
             self.assertEqual(found["node"], second.name)
@@ -122,12 +122,16 @@ class RemovedNodes(Case):
                 node.wipe()
                 node.start()
                 self.assertEqual(node.wait_ended(), 0)
-                node.wait_logged("was revoked")
+                node.wait_logged("--allow-rejoin")
             self.assertEqual(len(stays.status()["nodes"]), 2)
             cluster.authority.renew(first.name)
             first.start()
             cluster.wait_ready([first])
-        self.saw("revoked at the removal or later, a machine is refused also with an empty disk; a new certificate lets it in")
+            succeed(cluster, f"patronusctl node remove {second} --allow-rejoin")
+            cluster.wait_caught_up()
+            second.start()
+            cluster.wait_ready([second])
+        self.saw("a removed machine is refused also with an empty disk; a new certificate or --allow-rejoin lets it in")
 
 
 if __name__ == "__main__":

@@ -119,9 +119,13 @@ class Membership(Case):
             self.assertEqual(dead.wait_ended(), 0, "however often it is started")
             dead.wipe()
             dead.start()
+            self.assertEqual(dead.wait_ended(), 0, "its machine is locked out")
+            self.assert_status(other.ask("DELETE", f"{NODES}/{dead.name}?allow_rejoin=1"), 200)
+            cluster.wait_caught_up()
+            dead.start()
             wait_for("its empty disk to have a vote", lambda: votes(leader, dead.name))
             cluster.wait_ready()
-            self.saw(f"{refused.problem()['detail']}; {dead} came back with an empty disk only")
+            self.saw(f"{refused.problem()['detail']}; {dead} came back only with an empty disk, once that was allowed")
 
     def test_what_is_wrong_is_said(self) -> None:
         with Cluster(size=1).start() as cluster:

@@ -53,14 +53,16 @@ class ComposeFiles(Case):
         (told,) = {one["environment"].get("PATRONUS_CTL_COMMAND") for one in services.values() if one.get("command") == ["patronusd"]}
         self.assertIn(f"\n{told} status\n", (ROOT / "deploy/docs/guides/run-with-compose.md").read_text())
 
-    def test_nodes_archive_where_litestream_copies(self) -> None:
-        given = {"PATRONUS_BACKUP_TARGETS": "s3://bucket/prefix", "LITESTREAM_SECRET_ACCESS_KEY": "secret"}
-        for settings, expected in (({}, {"PATRONUS_BACKUP_TARGETS": "file:///backup"}), (given, given)):
-            services = self.services(**settings)
+    def test_only_the_encrypted_archive_leaves_the_machine_unless_litestream_is_asked(self) -> None:
+        local, far = "file:///backup", "s3://bucket/prefix"
+        for settings, expected in (({}, (local, local)), ({"PATRONUS_BACKUP_TARGETS": far}, (far, local)),
+                                   ({"PATRONUS_LITESTREAM_TARGETS": far}, (local, far))):
+            services = self.services(**settings, LITESTREAM_SECRET_ACCESS_KEY="secret")
             for number in (1, 2, 3):
                 node, copies = services[f"dashboard{number}"], services[f"litestream{number}"]
-                for one in (node, copies):
-                    self.assertLessEqual(expected.items(), one["environment"].items())
+                for one, target in zip((node, copies), expected):
+                    self.assertLessEqual({"PATRONUS_BACKUP_TARGETS": target, "LITESTREAM_SECRET_ACCESS_KEY": "secret"}.items(),
+                                         one["environment"].items())
                     self.assertIn("backup:/backup:rw", one["volumes"])
                 self.assertNotIn("certificates", " ".join(copies["volumes"]), "Litestream must not get the cluster secret")
 

@@ -105,7 +105,7 @@ class LikeEtcd(Case):
     def test_answers_are_the_same(self) -> None:
         with EtcdCluster() as etcd, Cluster() as cluster:
             cluster.start()
-            made = cluster.nodes[0].post("/api/v1/tokens", {"name": "app", "role": "operator"})
+            made = cluster.nodes[0].post("/api/v1/tokens", {"name": "app", "role": "admin"})
             secret = self.assert_status(made, 201).json()["token"]
             token = cluster.nodes[1].post("/v3/auth/authenticate", {"name": "app", "password": secret},
                                           {"Authorization": ""}).json()["token"]

@@ -148,7 +148,7 @@ class LikeEtcd(Case):
         for node, port in zip(cluster.nodes, node_ports):
             node.environment["PATRONUS_ETCD_ADDR"] = f"127.0.0.1:{port}"
         cluster.start()
-        token = cluster.nodes[0].post("/api/v1/tokens", {"name": "app", "role": "operator"}).json()["token"]
+        token = cluster.nodes[0].post("/api/v1/tokens", {"name": "app", "role": "operator", "namespaces": ["etcd"]}).json()["token"]
         setting = json.dumps({"etcd_max_txn_ops": str(TXN_OPS)}).encode(), {"Content-Type": "application/json"}
         wait_for("the setting", lambda: cluster.nodes[0].ask("PATCH", "/api/v1/cluster/config", *setting).status == 200)
         for node in cluster.nodes:

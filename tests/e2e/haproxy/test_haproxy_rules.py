@@ -12,6 +12,7 @@ from case import main
 from client import Answer, Client
 from haproxy import CONFIGURATION, SERVER_COOKIE, HAProxy
 from played import NAMES, PlayedCase
+from waiting import wait_for
 
 
 class Configuration(PlayedCase):
@@ -25,6 +26,16 @@ class Configuration(PlayedCase):
                 del front.environment[name]
         self.assertEqual(front.check(), clean)
         self.saw("valid without a warning, as on one machine and as in production")
+
+    def test_the_log_has_neither_keys_nor_queries(self) -> None:
+        front = self.play({"FRONT_LOG": "info"})
+        for path in ("/api/v1/state/sessions/a%2Fsecret/x?ttl_seconds=1", "/api/v1/locks/jobs/secret",
+                     "/api/v1/state/sessions?prefix=secret", "/_patronus/login?code=secret", "/api/v1/ws/events?ticket=secret",
+                     "/api/v1/last"):
+            front.client().ask("GET", path)
+        wait_for("the last request to be logged", lambda: "/api/v1/last" in front.log.read_text())
+        self.assertIn("GET /api/v1/state/sessions/... ", front.log.read_text())
+        self.assertNotIn("secret", front.log.read_text())
 
 
 class Repeating(PlayedCase):

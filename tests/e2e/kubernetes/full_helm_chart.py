@@ -163,6 +163,15 @@ class Chart(Case):
         for policy in (one["spec"] for one in manifests if one["kind"] == "NetworkPolicy"):
             self.assertEqual(policy["policyTypes"], ["Ingress"], "nodes must reach the targets of backups and notifications")
 
+    def test_neither_metrics_nor_redis_are_public_unless_asked(self) -> None:
+        for values, names in (((), ["https"]), (("redis.public=true",), ["https", "redis"])):
+            text = self.helm.run("template", *of_release("dashboard", "redis.enabled=true", "etcd.enabled=true", *values))
+            manifests = list(yaml.safe_load_all(text))
+            self.assertEqual([port["targetPort"] for port in find(manifests, "Service")["spec"]["ports"]], names)
+        (node,) = find(manifests, "StatefulSet")["spec"]["template"]["spec"]["containers"]
+        port = next(one["containerPort"] for one in node["ports"] if one["name"] == "https")
+        self.assertEqual(variables(manifests)["PATRONUS_PUBLIC_ADDR"], f"0.0.0.0:{port}")
+
     def test_prometheus_finds_each_pod_once_and_may_reach_it(self) -> None:
         manifests = self.helm.template("dashboard", *EVERYTHING)
         monitor = find(manifests, "ServiceMonitor")

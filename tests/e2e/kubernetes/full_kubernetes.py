@@ -143,7 +143,7 @@ class Placement(KubernetesCase):
 
     def _shrink(self) -> None:
         """One node is removed first, as the manual says. The other one is forgotten, and removed when its pod has gone."""
-        self.exec("dashboard-0", "patronusctl", "--yes", "node", "remove", "dashboard-4")
+        self.exec("dashboard-0", "patronusctl", "--yes", "node", "remove", "dashboard-4", "--allow-rejoin")
         removed = self.kubelets.pods()["dashboard-4"].containers[0]
         self.wait_for("the removed node to end each time it is started", lambda: len(removed.exit_codes) >= 2)
         self.assertEqual(set(removed.exit_codes), {0})
@@ -153,7 +153,7 @@ class Placement(KubernetesCase):
         self.plane.kubectl("wait", "--for=delete", "pod/dashboard-3", "pod/dashboard-4", "--timeout=2m")
         self._wait_for_tolerance(0)  # three of four voters are left
         self._try_to_update_without_a_spare_node()
-        self.exec("dashboard-0", "patronusctl", "--yes", "node", "remove", "dashboard-3")
+        self.exec("dashboard-0", "patronusctl", "--yes", "node", "remove", "dashboard-3", "--allow-rejoin")
         self._wait_for_tolerance(1)
         self.plane.kubectl("delete", "pvc", "data-dashboard-3", "data-dashboard-4")
 

@@ -60,7 +60,7 @@ class Manifests(Case):
         for name in ("dashboard", "dashboard-nodes"):
             service = find(manifests, "Service", name)["spec"]
             self.assertLessEqual(service["selector"].items(), labels.items())
-            self.assertLessEqual({port["targetPort"] for port in service["ports"]}, ports)
+            self.assertLessEqual({port["targetPort"] for port in service["ports"]}, ports | {8443})
         self.assertEqual(find(manifests, "PodDisruptionBudget")["spec"]["selector"]["matchLabels"], labels)
         for name, data in secrets(manifests).items():
             self.assertNotIn(b"".join((self.directory / "authority/ca.key").read_bytes().split()),

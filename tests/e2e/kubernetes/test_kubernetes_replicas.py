@@ -69,7 +69,9 @@ class Replicas(Case):
     def test_they_serve_redis_and_etcd_clients_like_voters(self) -> None:
         rendered = self.render("ingress", "redis", "etcd")
         for name, number in (("redis", 6379), ("etcd", 2379)):
-            self.assertIn({"name": name, "port": number, "targetPort": name}, find(rendered.manifests, "Service")["spec"]["ports"])
+            service = find(rendered.manifests, "Service", f"dashboard-{name}")["spec"]
+            self.assertEqual((service["ports"], service.get("type")), ([{"name": name, "port": number, "targetPort": name}], None))
+            self.assertEqual([port["name"] for port in find(rendered.manifests, "Service")["spec"]["ports"]], ["https"])
             for kind, pod in (("voter", rendered.voter), ("replica", rendered.replica)):
                 (container,) = pod["spec"]["containers"]
                 self.assertIn({"name": name, "containerPort": number}, container["ports"])

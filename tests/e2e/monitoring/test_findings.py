@@ -121,6 +121,8 @@ class Findings(Ctl):
                              (0, ["stops", "no_spare", "stops"]))
             seen.solve("silent", second)
             self.assertIn("add a node", seen.wait("even_voters")["remedy"])
+            self.ok(seen.me.run("node", "remove", second.name, "--allow-rejoin"))
+            cluster.wait_caught_up()
             second.wipe()
             second.start()
             seen.wait_well()

@@ -68,13 +68,12 @@ class Slips(SharedClusterCase):
         self.assert_asks("site set a --remove-uplink 127.0.0.1:2", "voice")
 
     def test_access_that_widens_or_stays(self) -> None:
-        self.said("namespace set team-2 --private", "namespace grant team-2 --group ops --access write")
-        self.assertIn("has write access to namespace team-2", self.said("group add ops"))
+        self.said("namespace set team-2 --private", "group add ops", "namespace grant team-2 --group ops --access write")
         made = self.said("token add app --role operator --redis team")
         self.assertIn("team-2 already exists", made)
         self.assertIn("token app", self.said("namespace show team-2"))
         self.assertIn("keeps the permissions of its operator role", self.said("namespace grant team-2 --token app"))
-        self.assert_asks("namespace remove team-2", "readable by all viewers")
+        self.assert_asks("namespace remove team-2", "all settings and grants")
         revoked = self.run_at_terminal("token revoke -- " + made.split()[-1])
         self.assertEqual(revoked.returncode, OK, revoked.stdout)
         self.assertIn("warning: this will revoke token app", revoked.stderr)

@@ -288,7 +288,7 @@ class ComparingCase(Case):
         with cluster.start():
             start_reference(self, "redis", redis_port, cluster.directory)
             start_reference(self, "valkey", valkey_port, cluster.directory)
-            made = cluster.nodes[0].post("/api/v1/tokens", {"name": "app", "role": "operator"})
+            made = cluster.nodes[0].post("/api/v1/tokens", {"name": "app", "role": "operator", "redis_namespace": "redis"})
             pair = Pair(Wire(our_port), References(Wire(redis_port), Wire(valkey_port)))
             self.addCleanup(pair.ours.close)
             self.addCleanup(pair.theirs.close)

@@ -91,7 +91,8 @@ class Tracking(UsesCase):
         for node, port in self.port_of.items():
             node.environment["PATRONUS_REDIS_ADDR"] = f"127.0.0.1:{port}"
         self.cluster = self.stack.enter_context(cluster.start())
-        self.token = cluster.nodes[0].post("/api/v1/tokens", {"name": "app", "role": "operator"}).json()["token"]
+        made = cluster.nodes[0].post("/api/v1/tokens", {"name": "app", "role": "operator", "redis_namespace": "redis"})
+        self.token = made.json()["token"]
 
     def connect(self, node, *commands):
         wire = self.stack.enter_context(closing(Wire(self.port_of[node])))

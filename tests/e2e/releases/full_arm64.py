@@ -55,7 +55,7 @@ class Arm64(Case):
                 node.program = program
                 node.environment["PATRONUS_REDIS_ADDR"] = f"127.0.0.1:{redis[node]}"
             cluster.start()
-            token = cluster.nodes[0].post("/api/v1/tokens", {"name": "app", "role": "operator"}).json()["token"]
+            token = cluster.nodes[0].post("/api/v1/tokens", {"name": "app", "role": "operator", "redis_namespace": "redis"}).json()["token"]
             cluster.wait_caught_up()
             grammar = Grammar(1)
             for node in cluster.nodes:

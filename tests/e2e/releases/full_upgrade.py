@@ -32,7 +32,7 @@ class Load(threading.Thread):
     def __init__(self, nodes: list[Node], act: Callable[[Node, int], bool]) -> None:
         super().__init__(daemon=True)
         self.nodes, self.act = nodes, act
-        self.done = 0
+        self.done = self.failed = 0
         self.stopping = threading.Event()
         self.start()
 
@@ -41,9 +41,11 @@ class Load(threading.Thread):
             if self.stopping.wait(0.02):
                 return
             try:
-                self.done += self.act(node, self.done)
+                has_succeeded = self.act(node, self.done)
             except (Unreachable, redis.RedisError):
-                pass
+                has_succeeded = False
+            self.done += has_succeeded
+            self.failed += not has_succeeded
 
     def wait_for_more(self) -> None:
         wanted = self.done + 5
@@ -56,6 +58,7 @@ class Clients:
 
     def __init__(self, cluster: Cluster) -> None:
         self.token = cluster.nodes[0].post("/api/v1/tokens", {"name": "load", "role": "operator"}).json()["token"]
+        self.as_program = {"Authorization": f"Bearer {self.token}"}
         self.fencing_token = 0
         self.loads = [Load(cluster.nodes, act) for act in (self.redis_set, self.etcd_put, self.lock)]
 
@@ -67,14 +70,14 @@ class Clients:
         with self.redis(node) as client:
             return bool(client.set(f"key{number}", number, ex=3_600) and client.incr("count") and client.set("brief", 1, px=50))
 
-    @staticmethod
-    def etcd_put(node: Node, number: int) -> bool:
-        lease = node.post("/v3/lease/grant", {"TTL": 3_600})
+    def etcd_put(self, node: Node, number: int) -> bool:
+        lease = node.post("/v3/lease/grant", {"TTL": 3_600}, self.as_program)
         key = base64.b64encode(f"key{number}".encode()).decode()
-        return lease.status == 200 and node.post("/v3/kv/put", {"key": key, "value": key, "lease": lease.json()["ID"]}).status == 200
+        return lease.status == 200 and node.post(
+            "/v3/kv/put", {"key": key, "value": key, "lease": lease.json()["ID"]}, self.as_program).status == 200
 
     def lock(self, node: Node, _number: int) -> bool:
-        held = node.post("/api/v1/locks/jobs/load", {"ttl_seconds": 2})
+        held = node.post("/api/v1/locks/jobs/load", {"ttl_seconds": 2}, self.as_program)
         if held.status != 200:
             return False
         assert held.json()["fencing_token"] > self.fencing_token
@@ -220,8 +223,13 @@ class FromLatestRelease(Ctl):
             for node, kills in ((first, True), (second, False), (third, True)):
                 self.replace(node, None, kills)
             wait_for("all to be upgraded", lambda: self.upgrade("status") == held)
+            failures = [load.failed for load in self.clients.loads]
             self.assertEqual(self.upgrade("finish"), (new_version, "done"))
             self.wait_compared()
+            for load in self.clients.loads:
+                load.wait_for_more()
+            self.assertEqual([load.failed for load in self.clients.loads], failures, "the new rules refuse a running program")
+            self.assertTrue(first.ask("GET", "/api/v1/namespaces/redis").json()["private"])
             self.old_ctl("user", "list")
 
             self.assert_too_late_to_go_back(third)

@@ -11,6 +11,7 @@ import test_own_tunnels
 class EarlierAgent(test_own_tunnels.OwnTunnels):
     def test_reports_are_true(self) -> None:
         self.programs[self.oslo] = programs_of(LATEST) / "patronusctl"
+        self.declare_uplinks_private()
         self.join(self.bern, self.invitation, "--route", "10.0.0.0/8", "--wireguard")
         self.join(self.oslo, self.invitation, "--route", "10.0.0.0/8")
         self.return_to_fibre()

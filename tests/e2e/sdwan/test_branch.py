@@ -9,6 +9,7 @@ import json
 import os
 import re
 import socket
+import subprocess
 import time
 
 from case import main
@@ -22,6 +23,7 @@ from waiting import wait_for
 GUIDE = (ROOT / "deploy/docs/guides/route-site-traffic.md").read_text()
 SERVICE = "10.100.0.2"  # behind both hubs
 APPLIED = "applied: routing over the selected path"
+NETWORKD = "/lib/systemd/systemd-networkd"
 IDLE_SECONDS = int(os.environ.get("IDLE_SECONDS", "0"))
 
 
@@ -189,6 +191,30 @@ class Branch(SitesCase):
             node.start()
         self.cluster.wait_ready()
 
+    def check_networkd(self) -> None:
+        """While the agent is stopped, systemd-networkd gets a new modem, restarts, and gets another one."""
+        router = self.oslo.router
+        self.stop_agent(self.oslo)
+        listing = "ip rule; ip -6 rule; ip route show table all | grep 'metric 157'"
+        before = router.sh(listing)
+        router.sh("""mkdir -p /run/systemd; mount -t tmpfs none /run/systemd; mkdir /run/systemd/network
+            mount -t tmpfs none /etc/systemd; mount -t sysfs -o ro none /sys
+            printf '[Match]\\nName=modem*\\n[Network]\\nAddress=192.168.9.2/24\\n' >/run/systemd/network/modem.network""")
+        for run in (1, 2):
+            router.sh("ip rule add priority 51 table 50 protocol 157; rm -f /run/systemd/netif/state")
+            with subprocess.Popen([*router.enter, NETWORKD], env={"DBUS_SYSTEM_BUS_ADDRESS": "unix:path=/run/systemd/no-bus"}) as networkd:
+                try:
+                    wait_for("networkd to run", lambda: "state" in router.sh("ls /run/systemd/netif || true"))
+                    router.sh(f"ip link add name modem{run} type veth peer name antenna{run}; ip link set antenna{run} up")
+                    wait_for("networkd to delete foreign rules", lambda: "lookup 50" not in router.sh("ip rule"))
+                    wait_for("networkd to configure the modem", lambda: "192.168.9.2" in router.sh(f"ip address show modem{run}"))
+                finally:
+                    networkd.terminate()
+            self.assertEqual(router.sh(listing), before)
+        self.echoes.wait_replies("Bern")
+        self.assertEqual(self.capture.leaks, [])
+        self.start_agent(self.oslo)
+
     def check_revocation(self) -> None:
         self.ok(self.ctl("site", "revoke", "Oslo", "--yes"))
         wait_for("the hub to drop the branch's key", lambda: self.bern.router.sh("wg show all peers") == "")
@@ -196,7 +222,8 @@ class Branch(SitesCase):
         self.assertEqual(self.agents[self.oslo].wait(60), 5)
         self.assertEqual(self.capture.leaks, [])
         self.ok(self.run_at(self.oslo, "leave"))
-        self.assertNotRegex(self.oslo.router.sh("ip link; ip rule; ip -6 rule; ip route show table all"), "patronus|proto 157")
+        left = self.oslo.router.sh("ip link; ip rule; ip -6 rule; ip route show table all")
+        self.assertNotRegex(left, "patronus|metric 157|lookup (7700|177)")
 
     def test_a_download_survives(self) -> None:
         self.follow_guide()
@@ -213,6 +240,7 @@ class Branch(SitesCase):
             self.check_idle_line()
         self.check_new_lease()
         self.check_second_choices()
+        self.check_networkd()
         self.check_without_cluster()
         self.check_revocation()
         self.has_passed = True

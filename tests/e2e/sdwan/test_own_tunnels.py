@@ -110,6 +110,22 @@ class OwnTunnels(SitesCase):
             self.change(f"sites/{self.ids[self.oslo]}", endpoints=self.lines(self.oslo, gateway=""))
             self.wait_said(APPLIED)
 
+    def declare_uplinks_private(self) -> None:
+        for site in (self.bern, self.oslo):
+            self.change(f"sites/{self.ids[site]}",
+                        endpoints=[line | {"interface_type": f"private-{line['interface_type']}"} for line in self.lines(site)])
+
+    def test_a_peer_without_wireguard_gets_traffic_only_on_private_uplinks(self) -> None:
+        self.join(self.bern, self.invitation, "--route", "10.0.0.0/8", "--wireguard")
+        self.join(self.oslo, self.invitation, "--route", "10.0.0.0/8")
+        self.wait_said("", "traffic is blocked")
+        for site, peer in ((self.oslo, self.bern), (self.bern, self.oslo)):
+            wait_for("the block", lambda: "No route to host" in site.router.sh(f"ip route get {peer.host_address} 2>&1 || true"))
+        self.declare_uplinks_private()
+        self.return_to_fibre()
+        self.start_traffic()
+        self.has_passed = True
+
     def test_reports_are_true(self) -> None:
         for site in (self.bern, self.oslo):
             self.join(site, self.invitation, "--route", "10.0.0.0/8,fd00::/8")

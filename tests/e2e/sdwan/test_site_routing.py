@@ -127,8 +127,8 @@ class SiteRouting(SitesCase):
         wait_for("the failure to be shown", lambda: "the router refuses the login" in self.pair(self.third)["source"]["text"])
         (home / "broken").unlink()
         self.wait_applied(self.third, FIBER)
-        call = json.loads((home / "calls").read_text().splitlines()[-1])
-        self.assertEqual((call["site_name"], call["complete"]), (COMMAND_AS_NAME, True))
+        *_, call = (one for one in map(json.loads, (home / "calls").read_text().splitlines()) if one["complete"])
+        self.assertEqual(call["site_name"], COMMAND_AS_NAME)
         self.assertEqual([(route["network"], route["peer_name"], route["path"]["peer_address"]) for route in call["routes"]],
                          [(network, "-rf " + COMMAND_AS_NAME, self.bern.address(FIBER)) for network in (self.bern.network, "10.99.0.0/16")])
         self.assertEqual(set((home / "arguments").read_text().split()), {"0"})

@@ -134,7 +134,7 @@ def remove_a_node(cluster: Cluster) -> peer.Identity:
     with connect(node.peer_port) as connection:
         identity = peer.meet(connection, peer.Identity("n5", 1, (0, 0)))
     assert identity is not None and identity.name == node.name, identity
-    assert cluster.nodes[0].ask("DELETE", f"/api/v1/cluster/nodes/{node.name}").status == 200
+    assert cluster.nodes[0].ask("DELETE", f"/api/v1/cluster/nodes/{node.name}?allow_rejoin=1").status == 200
     node.wait_ended()
     return identity
 

@@ -114,8 +114,13 @@ class Applications(Case):
         SCREENSHOTS.mkdir(parents=True, exist_ok=True)
         self.page.call("screenshot", {"path": str(SCREENSHOTS / f"{name}-{width}-{theme}.png"), "fullPage": True})
 
+    def add_groups(self, *names: str) -> None:
+        for name in names:
+            self.assert_status(self.cluster.nodes[0].post("/api/v1/groups", {"name": name, "users": []}), 201, 409)
+
     def test_who_misbehaves_and_why(self) -> None:
         page = self.page
+        self.add_groups("staff", "sales")
         rules = [{"path": "/", "groups": ["staff", "sales"]}, {"path": "/health", "public": True}]
         shop = self.add("shop", quota_bytes=64 << 20, hosts=[{"host": "shop.example.org", "rules": rules}])
         pages = self.add("pages", quota_bytes=32 << 20, eviction="oldest", history_bytes=0)
@@ -173,6 +178,7 @@ class Applications(Case):
 
     def test_add_connect_change_rotate_and_remove(self) -> None:
         page = self.page
+        self.add_groups("staff", "support")
         go(page, "applications", "Add application")
         page.click("main button:text-is('Add application')")
         page.fill({"name": "twin", "quota_bytes": "8 MiB", "host": "twin.example.org", "group": "staff", "upstream": "127.0.0.1:3000"})
@@ -206,6 +212,8 @@ class Applications(Case):
         page.click("dialog button:text-is('Add rule')")
         page.fill({"groups_0": "staff, support", "path_1": "/health"})
         page.call("selectOption", "[name=who_1]", "public")
+        page.click("dialog button.main")
+        page.call("check", "[name=widen]")
         self.assertEqual(accessibility_findings(page), [])
         save(page)
         page.wait_text("/health\teveryone (no login)")
@@ -234,14 +242,16 @@ class Applications(Case):
     def test_access_is_granted_reviewed_and_revoked(self) -> None:
         page, node = self.page, self.cluster.nodes[0]
         rules = [{"path": "/", "groups": ["authors"]}, {"path": "/admin", "role": "admin", "networks": ["10.0.0.0/8"]}]
-        self.add("docs", hosts=[{"host": "docs.example.org", "rules": rules}])
         ada = {"name": "Ada", "email": "ada@example.org", "role": "admin", "password": PASSWORD}
         user = self.assert_status(node.post("/api/v1/users", ada), 201).json()["id"]
         self.assert_status(node.post("/api/v1/groups", {"name": "authors", "users": [user]}), 201)
+        self.add("docs", hosts=[{"host": "docs.example.org", "rules": rules}])
         session = node.post("/api/v1/auth/login", {"email": ada["email"], "password": PASSWORD}).json()["access_token"]
         self.assert_status(node.post("/api/v1/tokens", {"name": "nightly", "role": "viewer"}, {"Authorization": f"Bearer {session}"}), 201)
+        program = {"name": "job", "role": "operator", "namespaces": ["jobs"]}
+        self.assert_status(node.post("/api/v1/tokens", program, {"Authorization": f"Bearer {session}"}), 201)
 
-        go(page, "applications/docs?show=settings", "administrators from 10.0.0.0/8")
+        go(page, "applications/docs?show=settings", "from 10.0.0.0/8")
         page.click("main button:text-is('Add host')")
         page.fill({"host": "manual.example.org"})
         self.look_at("application-rules", 1440, "light")
@@ -252,6 +262,19 @@ class Applications(Case):
         page.click("[aria-label='Remove rule 2']")
         save(page)
         page.wait_text("docs.example.org restricts /admin, but manual.example.org does not")
+
+        page.click("[aria-label='Edit docs.example.org']")
+        page.click("dialog button:text-is('Add rule')")
+        page.fill({"path_2": "/billing", "networks_2": "10.0.0.0/8"})
+        save(page)
+        self.assertEqual(self.get("applications/docs")["hosts"][0]["rules"][2]["groups"], ["authors"])
+        page.wait_text("/billing")
+        page.click("[aria-label='Edit docs.example.org']")
+        page.fill({"networks_2": ""})
+        page.click("dialog button.main")
+        page.call("check", "[name=widen]")
+        save(page)
+        self.assertEqual(self.get("applications/docs")["hosts"][0]["rules"][2]["networks"], [])
 
         own = log_in(self.browser.open(self.cluster.balancer.url + "/#/access"), ada["email"])
         self.addCleanup(own.call, "close")
@@ -269,9 +292,11 @@ class Applications(Case):
 
         go(page, "access", "ada@example.org")
         page.click("[aria-label='Delete Ada']")
-        page.wait_text("created by this user: nightly", selector="dialog")
-        page.call("check", "[name=revokes]")
+        page.wait_text("nightly", selector="dialog")
         confirm(page, ada["email"])
+        page.click("[aria-label='Confirm job']")
+        save(page)
+        self.assertEqual([token.get("unconfirmed") for token in self.get("tokens")["items"] if token["name"] == "job"], [None])
         go(page, "history?show=actions", "deleted user ada@example.org", "revoked the API tokens nightly",
            "ada@example.org created a personal token")
 
@@ -283,7 +308,7 @@ class Applications(Case):
         for namespace in ("old-3", "old-30"):
             self.assert_status(self.cluster.nodes[0].put(namespace, "key", b"value"), 201)
         go(page, "state", "old-30\t–\t", "old-3 private\told\t")
-        self.assertEqual([name for name in page.run(NAMES) if name.startswith("old")], ["old", "old-3", "old-30"])
+        self.assertEqual([name for name in page.run(NAMES) if name.startswith("old")], ["old-3", "old-30"])
         go(page, "applications/old?show=connect", "not adopted", "redis://legacy:TOKEN@")
         page.click("main button:text-is('Adopt')")
         save(page)

@@ -121,6 +121,7 @@ class Data(OneNodeCase):
 
     def test_settings_and_grants_of_a_namespace(self) -> None:
         page = self.page
+        self.assert_status(self.node.post("/api/v1/groups", {"name": "team", "users": []}), 201)
         go(page, "state/shop", "0 keys")
         page.click("text=Settings and grants")
         page.click("main button:text-is('Change')")

@@ -34,18 +34,17 @@ class Forms(PagesCase):
         self.addCleanup(lambda: node.kill() if node.alive() else None)
         client = self.cluster.balancer.client()
         wait_for("its certificate to be known", lambda: node.is_ready() and client.ask(
-            "DELETE", "/api/v1/cluster/nodes/extra?revoke=1&dry_run=1").status == 200)
+            "DELETE", "/api/v1/cluster/nodes/extra?dry_run=1").json().get("revoked"))
         page = self.open()
         self.go(page, "nodes/extra")
         page.click("main >> text=Remove")
-        page.click("dialog >> text=Revoke the node's certificate")
         page.fill({"confirm": "extra"})
         page.click("dialog button.danger")
         page.wait_text("extra is leaving the cluster")
         self.assertEqual(node.wait_ended(), 0)
         node.wipe()
         node.start()
-        node.wait_logged("was revoked")
+        node.wait_logged("--allow-rejoin")
 
     def test_a_key_keeps_what_ends_it_and_its_bytes(self) -> None:
         client = self.cluster.balancer.client()

@@ -64,8 +64,9 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
   const std::string kSnapshot = snapshot_id({Index{7}, 1, 0});
 
   explicit ApiNode(api::ServiceOptions options = {}, bool has_admin = true,
-                   protocol::Version version = protocol::kNewest, const ClientLimits& clients = {})
-      : node({}, version),
+                   protocol::Version version = protocol::kNewest, const ClientLimits& clients = {},
+                   std::vector<Entry> entries = {})
+      : node(std::move(entries), version),
         services_(named(std::move(options)), *node, gateway_, crypto, ports_, *this, metrics_),
         table_(clients, ports_, metrics_) {
     table_.trust(services_.settings.values().trusted_proxies);

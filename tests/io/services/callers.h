@@ -41,6 +41,8 @@ struct TestCaller {
 class Callers {
  public:
   using Rank = sim::model::Rank;
+  // In a new cluster.
+  static inline const std::set<std::string> kPrivate{"etcd", "redis", "redis-1"};
   static constexpr const char* kPassword = "correct horse battery";
 
   // `scopes`: the sets of namespaces that tokens are limited to.
@@ -59,6 +61,7 @@ class Callers {
         add_invalid("with a wrong character", {right.name, {}, secret, right.is_cookie});
     }
     add_ended();
+    for (TestCaller& one : all) one.rights.private_spaces = kPrivate;
   }
 
   // The access token claims the highest role: only the state may decide.

@@ -204,7 +204,7 @@ void Contract::check_application_objects() {
       R"({"etcd":true,"quota_bytes":9000,"history_bytes":0,"eviction":"oldest","connections_max":5,"work_percent":50,)"
       R"("script_seconds":9,)"
       R"("hosts":[{"host":"job.example.org","upstreams":["192.0.2.1:80"],)"
-      R"("rules":[{"path":"/","public":false,"role":"viewer","groups":["staff"]},)"
+      R"("rules":[{"path":"/","public":false,"role":"viewer","groups":["other"]},)"
       R"({"path":"/a","methods":["GET"],"networks":["10.0.0.0/8"],"second_factor":true}]}]})");
   ASSERT_EQ(api_.ask("PUT /api/v1/state/job/k", "v").status, 201);
   check("namespace", "GET /api/v1/namespaces/job", 200);
@@ -231,6 +231,7 @@ void Contract::check_application_objects() {
 void Contract::check_namespaces() {
   check("createGroup", "POST /api/v1/groups", 201, R"({"name":"team","users":["u"]})");
   check("putGroup", "PUT /api/v1/groups/team", 200, R"({"users":["u","viewer"]})");
+  check("putGroup", "PUT /api/v1/groups/other", 201, R"({"users":["u"]})");
   check("groups", "GET /api/v1/groups", 200);
   check("group", "GET /api/v1/groups/team", 200);
   check("putNamespace", "PUT /api/v1/namespaces/app", 201,
@@ -323,6 +324,7 @@ void Contract::check_users() {
   const std::string program = last_.text("id");
   check("addTokenCertificate", "POST /api/v1/tokens/" + program + "/certificates", 204,
         R"({"key":")" + std::string(64, 'a') + "\"}");
+  check("confirmToken", "POST /api/v1/tokens/" + program + "/confirm", 204);
   check("tokens", "GET /api/v1/tokens", 200);
   check("revokeToken", "DELETE /api/v1/tokens/" + program, 204);
   check("rotateKeys", "POST /api/v1/keys/rotate", 204);

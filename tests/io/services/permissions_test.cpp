@@ -239,6 +239,10 @@ void call_as_everybody(Stage& stage, const Request& request) {
     if (caller.is_cookie && request.route == "GET /api/v1/auth/check") caller.rights = {};
     // The check knows a personal token, and the tests of applications cover that.
     if (caller.secret.starts_with("patronus_pat_") && request.route == "GET /api/v1/auth/check") continue;
+    // A member's token must name the application's host.
+    if (caller.rights.is_token && caller.rights.rank == Rank::kMember &&
+        request.route == "GET /api/v1/auth/check")
+      caller.rights.is_invalid = true;
     const auto is_permitted = [&](const std::string& space) { return permits(caller.rights, space); };
     stage.api.remote.ip = "192.0.2." + std::to_string(++addresses);  // wrong secrets are limited by address
     if (request.route == "POST /_patronus/recheck") stage.api.remote.ip = "127.0.0.1";  // a trusted proxy

@@ -80,7 +80,7 @@ only ever refuses: no manifest depends on it.
   {{- end }}
   {{- range $status.conditions }}
     {{- if and (eq .type "Ready") (eq .status "True") }}
-      {{- $commands = printf "%s\n  %s exec %s-0 -- patronusctl --yes node remove %s" $commands (include "patronus.kubectl" $top) $name $pod }}
+      {{- $commands = printf "%s\n  %s exec %s-0 -- patronusctl --yes node remove %s --allow-rejoin" $commands (include "patronus.kubectl" $top) $name $pod }}
     {{- end }}
   {{- end }}
 {{- end }}

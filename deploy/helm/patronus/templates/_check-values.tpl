@@ -71,7 +71,7 @@
 {{- end }}
 
 {{- /* A second value for one of these would cut a node off from its data, its keys or the others. */}}
-{{- $fixed := splitList " " "NODE_ID ROLE ZONE NODE_ADDR ADVERTISE_ADDR PEER_ADDR PEERS FOUNDING_NODES DATA_DIR DB_PATH TLS_CERT TLS_KEY TLS_CRL CA PEER_CA CLUSTER_SECRET CLUSTER_SECRET_FILE CTL_COMMAND" }}
+{{- $fixed := splitList " " "NODE_ID ROLE ZONE NODE_ADDR PUBLIC_ADDR ADVERTISE_ADDR PEER_ADDR PEERS FOUNDING_NODES DATA_DIR DB_PATH TLS_CERT TLS_KEY TLS_CRL CA PEER_CA CLUSTER_SECRET CLUSTER_SECRET_FILE CTL_COMMAND" }}
 {{- $byValue := dict "DRAIN_GRACE" "drainSeconds" "BACKUP_TARGETS" "backup.targets" "LITESTREAM" "backup.litestream"
       "RESTORE" "backup.restore" "RESTORE_FROM" "backup.restore" "RESTORE_NODE" "backup.restore"
       "REDIS_LISTENER" "redis.enabled" "REDIS_ADDR" "redis.enabled" "REDIS_URL" "redis.url"

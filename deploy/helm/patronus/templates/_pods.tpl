@@ -67,6 +67,8 @@ securityContext:
 {{- end }}
 
 {{- define "patronus.commonEnv" -}}
+- name: PATRONUS_PUBLIC_ADDR
+  value: 0.0.0.0:8444
 - name: PATRONUS_CLUSTER_SECRET_FILE
   value: /tls/cluster-secret
 - name: PATRONUS_PEER_CA
@@ -114,20 +116,33 @@ securityContext:
 {{- end }}
 {{- end }}
 
-{{/* The ports for Redis and etcd that are on, as a list in YAML. */}}
+{{/*
+The ports for Redis and etcd that are on, as a list in YAML. Each has a service of its own. It is also `shared`, as a port of the service for
+HTTPS, if the values say so. By default it is if that service isn't public, or has the port already.
+*/}}
 {{- define "patronus.listeners" -}}
-{{- $host := printf "%s.%s.svc" (include "patronus.name" .) .Release.Namespace }}
-{{- if .Values.redis.enabled }}
-- {name: redis, port: 6379, url: {{ .Values.redis.url | default (printf "rediss://%s:6379" $host) | quote }}}
+{{- $name := include "patronus.name" . }}
+{{- $present := dict }}
+{{- range ((lookup "v1" "Service" .Release.Namespace $name).spec).ports }}
+  {{- $_ := set $present .name true }}
 {{- end }}
-{{- if .Values.etcd.enabled }}
-- {name: etcd, port: 2379, url: {{ .Values.etcd.url | default (printf "https://%s:2379" $host) | quote }}}
+{{- range list (list "redis" "rediss" 6379) (list "etcd" "https" 2379) }}
+{{- $values := get $.Values (first .) }}
+{{- if $values.enabled }}
+{{- $byDefault := or (hasKey $present (first .)) (eq (include "patronus.serviceType" $) "ClusterIP") }}
+{{- $isShared := ternary $values.public $byDefault (kindIs "bool" $values.public) }}
+{{- $url := printf "%s://%s.%s.svc:%d" (index . 1) (ternary $name (print $name "-" (first .)) $isShared) $.Release.Namespace (last .) }}
+- {name: {{ first . }}, port: {{ last . }}, shared: {{ $isShared }}, url: {{ $values.url | default $url | quote }}}
+{{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "patronus.ports" -}}
 ports:
+  # Without /metrics. Nodes, Prometheus and patronusctl use the next one.
   - name: https
+    containerPort: 8444
+  - name: direct
     containerPort: 8443
   - name: peers
     containerPort: 7443

@@ -27,7 +27,7 @@ spec:
         !has(oldObject.status.readyReplicas) || object.spec.replicas >= oldObject.status.readyReplicas
       message: >-
         Scaling down would stop nodes that still count towards quorum. Remove them from the cluster first, starting with the highest number:
-        {{ include "patronus.kubectl" . }} exec {{ include "patronus.name" . }}-0 -- patronusctl --yes node remove {{ include "patronus.name" . }}-NUMBER
+        {{ include "patronus.kubectl" . }} exec {{ include "patronus.name" . }}-0 -- patronusctl --yes node remove {{ include "patronus.name" . }}-NUMBER --allow-rejoin
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,6 +1,21 @@
 {{- range include "patronus.listeners" . | fromYamlArray }}
 ---
-# Like the port for HTTPS, this one is open to all, and every client needs a token.
+# For clients within Kubernetes.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "patronus.name" $ }}-{{ .name }}
+  labels:
+    {{- include "patronus.voterLabels" $ | nindent 4 }}
+spec:
+  selector:
+    {{- include "patronus.labels" $ | nindent 4 }}
+  ports:
+    - name: {{ .name }}
+      port: {{ .port }}
+      targetPort: {{ .name }}
+---
+# This port is open to all pods, and every client needs a token.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

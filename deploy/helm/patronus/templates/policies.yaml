@@ -27,6 +27,8 @@ spec:
     - ports:
         - port: https
           protocol: TCP
+        - port: direct
+          protocol: TCP
       {{- if .Values.ingress.enabled }}
       from:
         # Any other pod could claim to be any client, which counts for wrong passwords. So only the namespace of the Ingress's

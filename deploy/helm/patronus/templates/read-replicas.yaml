@@ -129,7 +129,7 @@ spec:
   ports:
     - name: https
       port: 8443
-      targetPort: https
+      targetPort: 8443
 ---
 # A replica dials the voters, and they dial it back. The policy `{{ $name }}` allows the latter.
 apiVersion: networking.k8s.io/v1

@@ -15,7 +15,7 @@ spec:
       targetPort: peers
     - name: https
       port: 8443
-      targetPort: https
+      targetPort: 8443
 ---
 # Where clients go: pods that are ready.
 apiVersion: v1
@@ -56,7 +56,9 @@ spec:
       targetPort: https
       appProtocol: https
     {{- range include "patronus.listeners" . | fromYamlArray }}
+    {{- if .shared }}
     - name: {{ .name }}
       port: {{ .port }}
       targetPort: {{ .name }}
+    {{- end }}
     {{- end }}

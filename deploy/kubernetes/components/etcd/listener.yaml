@@ -13,7 +13,7 @@ spec:
               value: "on"
             # What patronusctl app add prints. For applications outside Kubernetes, use a public name that the certificates have.
             - name: PATRONUS_ETCD_URL
-              value: https://dashboard.patronus.svc:2379
+              value: https://dashboard-etcd.patronus.svc:2379
           ports:
             - name: etcd
               containerPort: 2379

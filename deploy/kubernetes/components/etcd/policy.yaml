@@ -1,5 +1,5 @@
 # `make manifests` writes this file from the chart in deploy/helm/patronus.
-# Like the port for HTTPS, this one is open to all, and every client needs a token.
+# This port is open to all pods, and every client needs a token.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

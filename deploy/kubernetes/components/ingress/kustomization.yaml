@@ -3,7 +3,6 @@ apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
   - ingress.yaml
-  - metrics.yaml
 patches:
   - path: service.yaml
   - path: trust.yaml

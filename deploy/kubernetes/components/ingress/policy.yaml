@@ -8,6 +8,8 @@ spec:
     - ports:
         - port: https
           protocol: TCP
+        - port: direct
+          protocol: TCP
       from:
         # Any other pod could claim to be any client, which counts for wrong passwords. So only the namespace of the Ingress's
         # controller is named here, and that of Prometheus if it runs in this cluster.

@@ -13,7 +13,7 @@ spec:
               value: "on"
             # What patronusctl app add prints. For applications outside Kubernetes, use a public name that the certificates have.
             - name: PATRONUS_REDIS_URL
-              value: rediss://dashboard.patronus.svc:6379
+              value: rediss://dashboard-redis.patronus.svc:6379
           ports:
             - name: redis
               containerPort: 6379

@@ -58,6 +58,8 @@ spec:
               value: /tls/replicas.crt
             - name: PATRONUS_TLS_KEY
               value: /tls/replicas.key
+            - name: PATRONUS_PUBLIC_ADDR
+              value: 0.0.0.0:8444
             - name: PATRONUS_CLUSTER_SECRET_FILE
               value: /tls/cluster-secret
             - name: PATRONUS_PEER_CA
@@ -78,7 +80,10 @@ spec:
             - name: PATRONUS_CTL_COMMAND
               value: kubectl -n $(POD_NAMESPACE) exec -it dashboard-0 -- patronusctl
           ports:
+            # Without /metrics. Nodes, Prometheus and patronusctl use the next one.
             - name: https
+              containerPort: 8444
+            - name: direct
               containerPort: 8443
             - name: peers
               containerPort: 7443

@@ -13,4 +13,4 @@ spec:
   ports:
     - name: https
       port: 8443
-      targetPort: https
+      targetPort: 8443

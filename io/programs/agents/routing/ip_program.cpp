@@ -20,6 +20,7 @@ bool is_plain_device_name(std::string_view name) {
 }
 
 bool is_same_hop(const NextHop& present, const NextHop& wanted) {
+  if (present.is_exposed) return false;
   return present.is_block == wanted.is_block && present.gateway == wanted.gateway &&
          (present.device == wanted.device || (wanted.device.empty() && !wanted.gateway.empty()));
 }
@@ -48,7 +49,10 @@ std::vector<ListedRoute> routes_in(const std::string& listing, bool is_v6) {
     const bool is_next_hop = items.front() == "nexthop";
     const auto network = items.front() == "default" ? Network{.is_v6 = is_v6} : Network::parse(items.front());
     if (!is_next_hop && (!network || network->is_v6 != is_v6)) continue;
-    ListedRoute route = is_next_hop ? above : ListedRoute{*network, {.is_block = is_block}};
+    const bool is_exposed =
+        std::ranges::count(items, "proto") > 0 && std::ranges::count(items, kOwnProtocol) == 0;
+    ListedRoute route =
+        is_next_hop ? above : ListedRoute{*network, {.is_block = is_block, .is_exposed = is_exposed}};
     for (size_t i = 1; i + 1 < items.size(); ++i) {
       if (items[i] == "table") route.table = exact_number(items[i + 1]).value_or(0);
       if (items[i] == "metric") route.metric = exact_number(items[i + 1]).value_or(0);
@@ -61,6 +65,30 @@ std::vector<ListedRoute> routes_in(const std::string& listing, bool is_v6) {
       routes.push_back(std::move(route));
   }
   return routes;
+}
+
+// Lines such as "29999: from all fwmark 0x1b0211 lookup 1770001 proto 2". Until the machine restarts, it also
+// has the rules of release 0.4.0, whose protocol was 157.
+std::vector<ListedRule> rules_in(const std::string& listing) {
+  std::vector<ListedRule> rules;
+  std::istringstream lines(listing);
+  for (std::string line; std::getline(lines, line);) {
+    const std::vector<std::string> items = list_items(line);
+    const auto lookup = std::ranges::find(items, "lookup");
+    if (items.end() - lookup < 4 || items.end()[-2] != "proto" ||
+        (items.back() != "2" && items.back() != "157"))
+      continue;
+    rules.push_back({exact_number(line.substr(0, line.find(':'))).value_or(0),
+                     exact_number(lookup[1]).value_or(0),
+                     items.back() == "2" ? std::string(kOwnProtocol) : items.back(),
+                     lookup[2] == "suppress_prefixlength"});
+  }
+  return rules;
+}
+
+std::string ListedRule::deletion() const {
+  return "rule delete priority " + std::to_string(priority) + " table " + std::to_string(table) +
+         " protocol " + protocol;
 }
 
 ProgramResult IpProgram::list(const std::string& arguments, bool is_v6) const {

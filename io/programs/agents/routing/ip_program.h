@@ -14,16 +14,18 @@
 
 namespace patronus::ctl::routing {
 
-// No routing daemon has this protocol number. It is the metric too: Linux replaces a route of the same metric
-// whatever its protocol is.
-inline constexpr std::string_view kOwnProtocol = "157";
+// systemd-networkd deletes all routes and rules that it hasn't made itself, except those with the kernel's
+// protocol. So the agent's have that one, and are known by their table and metric.
+inline constexpr std::string_view kOwnProtocol = "kernel";
+inline constexpr int64_t kOwnMetric = 157;
 
 // A route without its network. One without gateway and device is an exception, which Linux calls throw.
 struct NextHop {
   std::string gateway = {};
   std::string device = {};
-  bool is_onlink = false;  // the gateway needn't be in a network of the device
-  bool is_block = false;   // Linux refuses the packets as unreachable
+  bool is_onlink = false;   // the gateway needn't be in a network of the device
+  bool is_block = false;    // Linux refuses the packets as unreachable
+  bool is_exposed = false;  // it is listed with another protocol than kOwnProtocol
 };
 
 struct ListedRoute {
@@ -33,12 +35,26 @@ struct ListedRoute {
   int64_t metric = 0;
 };
 
+// One that the agent may have made.
+struct ListedRule {
+  int64_t priority = 0;
+  int64_t table = 0;
+  std::string protocol = {};
+  bool skips_default = false;  // suppress_prefixlength 0
+
+  [[nodiscard]] bool is_exposed() const { return protocol != kOwnProtocol; }
+  [[nodiscard]] std::string deletion() const;
+};
+
 [[nodiscard]] bool is_plain_device_name(std::string_view name);
 // Linux finds the device of a gateway itself.
 [[nodiscard]] bool is_same_hop(const NextHop& present, const NextHop& wanted);
 [[nodiscard]] std::string route_arguments(const Network& network, const NextHop& hop);
 // A route with several next hops is there once for each.
 [[nodiscard]] std::vector<ListedRoute> routes_in(const std::string& listing, bool is_v6);
+// The arguments for a listing that this reads.
+inline constexpr std::string_view kListRules = "-Numeric -details rule show";
+[[nodiscard]] std::vector<ListedRule> rules_in(const std::string& listing);
 
 class IpProgram {
  public:

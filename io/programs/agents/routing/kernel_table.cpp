@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 #include <set>
-#include <sstream>
 #include <string_view>
 
 #include "core/state/tables/table_ops.h"
@@ -13,6 +12,7 @@ namespace patronus::ctl::routing {
 
 Result<NextHop> next_hop_of(const Network& network, const PathInUse& path,
                             const std::vector<Interface>& interfaces) {
+  if (path.is_blocked) return NextHop{.is_block = true};
   if (!path.tunnel.empty()) return NextHop{"", path.tunnel};
   const std::string line = "uplink " + path.line;
   if (!is_plain_device_name(path.interface))
@@ -42,26 +42,19 @@ Result<NextHop> next_hop_of(const Network& network, const PathInUse& path,
   return NextHop{peer->address_text(), path.interface, true};
 }
 
-std::string KernelTable::in_own_table() const {
-  return " table " + std::to_string(options_.table_number) + " protocol " + std::string(kOwnProtocol);
-}
+std::string KernelTable::in_own_table() const { return " table " + std::to_string(options_.table_number); }
 
 std::string KernelTable::read_family(bool is_v6) {
-  const auto list = [&](const std::string& kind) { return ip_.list(kind + " show" + in_own_table(), is_v6); };
-  const ProgramResult routes = list("route");
+  const ProgramResult routes = ip_.list("route show" + in_own_table(), is_v6);
   if (!routes.error.empty()) return failure_of(routes);
-  const ProgramResult rules = list("-Numeric rule");
+  const ProgramResult rules = ip_.list(std::string(kListRules) + in_own_table(), is_v6);
   if (!rules.error.empty()) return failure_of(rules);
 
   std::erase_if(present_, [&](const auto& route) { return route.first.is_v6 == is_v6; });
-  for (const ListedRoute& route : routes_in(routes.output, is_v6)) present_.emplace(route.network, route.hop);
-  rules_[is_v6].clear();
-  std::istringstream rule_lines(rules.output);
-  for (std::string line; std::getline(rule_lines, line);) {
-    // Such as "30000: from all lookup 7700 proto 157". ip also lists rules that have no protocol.
-    if (trimmed(line).ends_with(" proto " + std::string(kOwnProtocol)))
-      rules_[is_v6].push_back(line.substr(0, line.find(':')));
+  for (const ListedRoute& route : routes_in(routes.output, is_v6)) {
+    if (route.metric == kOwnMetric) present_.emplace(route.network, route.hop);
   }
+  rules_[is_v6] = rules_in(rules.output);
   return "";
 }
 
@@ -84,7 +77,7 @@ void KernelTable::replace_routes(const Hops& routes, BatchResult& result) {
     if (present != present_.end() && is_same_hop(present->second, route.second)) continue;
     changed.push_back(&route);
     commands.push_back("route replace " + route_arguments(route.first, route.second) + in_own_table() +
-                       " metric " + std::string(kOwnProtocol));
+                       " protocol " + std::string(kOwnProtocol) + " metric " + std::to_string(kOwnMetric));
   }
   const auto errors = run_commands(commands, false, result);
   for (size_t i = 0; i < changed.size(); ++i) {
@@ -102,11 +95,13 @@ void KernelTable::remove_others(const RouteBatch& batch, BatchResult& result) {
   std::vector<std::string> commands;
   // A wide route comes before the exceptions within it, so they are never uncovered.
   std::erase_if(present_, [&](const auto& route) {
-    const bool is_address_exception = route.second.device.empty() && route.second.gateway.empty() &&
+    const bool is_address_exception = !route.second.is_block && route.second.device.empty() &&
+                                      route.second.gateway.empty() &&
                                       route.first.length == route.first.full_length();
     if (wanted.contains(route.first) || (batch.keeps_address_exceptions && is_address_exception))
       return false;
-    commands.push_back("route delete " + route.first.text() + in_own_table());
+    commands.push_back("route delete " + route.first.text() + in_own_table() + " metric " +
+                       std::to_string(kOwnMetric));
     return true;
   });
   for (const auto& [index, error] : run_commands(commands, false, result)) {
@@ -119,17 +114,21 @@ std::string KernelTable::set_rule(bool is_v6, BatchResult& result) {
   // IPv4 networks come first.
   const bool is_needed =
       !present_.empty() && (is_v6 ? present_.rbegin()->first.is_v6 : !present_.begin()->first.is_v6);
-  const std::string priority = std::to_string(options_.rule_priority);
-  std::vector<std::string>& rules = rules_[is_v6];
+  const ListedRule wanted{options_.rule_priority, options_.table_number, std::string(kOwnProtocol)};
+  const auto is_wanted = [&](const ListedRule& rule) {
+    return is_needed && rule.priority == wanted.priority && !rule.is_exposed();
+  };
+  std::vector<ListedRule>& rules = rules_[is_v6];
   std::vector<std::string> commands;
-  if (is_needed && std::find(rules.begin(), rules.end(), priority) == rules.end())
-    commands.push_back("rule add priority " + priority + in_own_table());
-  for (const std::string& other : rules) {
-    if (!is_needed || other != priority) commands.push_back("rule delete priority " + other + in_own_table());
+  if (is_needed && std::ranges::none_of(rules, is_wanted))
+    commands.push_back("rule add priority " + std::to_string(wanted.priority) + in_own_table() +
+                       " protocol " + wanted.protocol);
+  for (const ListedRule& other : rules) {
+    if (!is_wanted(other)) commands.push_back(other.deletion());
   }
   const auto errors = run_commands(commands, is_v6, result);
   if (!errors.empty()) return "can't change the routing rule: " + errors.begin()->second;
-  rules.assign(is_needed ? 1 : 0, priority);
+  rules.assign(is_needed ? 1 : 0, wanted);
   return "";
 }
 

@@ -49,7 +49,7 @@ class KernelTable final : public RouteTarget {
   const IpProgram ip_;
   // What the kernel has; in a dry run, what it would have.
   Hops present_;
-  std::map<bool, std::vector<std::string>> rules_;  // their priorities, by is_v6
+  std::map<bool, std::vector<ListedRule>> rules_;  // by is_v6
   bool has_read_ = false;
 };
 

@@ -1,12 +1,9 @@
 #include "io/programs/agents/routing/side_tables.h"
 
 #include <algorithm>
-#include <sstream>
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/base/number_text.h"
-#include "io/base/text.h"
 #include "io/programs/agents/routing/kernel_table.h"
 
 namespace patronus::ctl::routing {
@@ -14,7 +11,7 @@ namespace {
 
 constexpr uint32_t kSideTables = 100;
 constexpr uint32_t kLinuxMainTable = 254;
-constexpr int64_t kHopMetric = 157;
+constexpr int64_t kHopMetric = kOwnMetric;
 constexpr int64_t kBlockMetric = 1'570;
 const NextHop kBlock{.is_block = true};
 
@@ -148,7 +145,7 @@ std::string SideTables::set_routes(const SideRoutes& wanted, bool is_v6, bool ke
       present[{static_cast<uint32_t>(route.table), route.network, route.metric}] = route.hop;
   }
   const auto ending = [](const SideRoute& route) {
-    return in_table(route.table) + " metric " + std::to_string(route.metric);
+    return " table " + std::to_string(route.table) + " metric " + std::to_string(route.metric);
   };
   std::vector<std::string> commands;
   size_t essential = 0;
@@ -159,7 +156,8 @@ std::string SideTables::set_routes(const SideRoutes& wanted, bool is_v6, bool ke
       if (route.network.is_v6 != is_v6 || turn != (is_exception(hop) ? 0 : hop.is_block ? 1 : 2)) continue;
       const auto known = present.find(route);
       if (known == present.end() || !is_same_hop(known->second, hop))
-        commands.push_back("route replace " + route_arguments(route.network, hop) + ending(route));
+        commands.push_back("route replace " + route_arguments(route.network, hop) + ending(route) +
+                           " protocol " + std::string(kOwnProtocol));
     }
   }
   for (const auto& [route, hop] : present) {
@@ -175,7 +173,7 @@ std::string SideTables::set_routes(const SideRoutes& wanted, bool is_v6, bool ke
 // Marked packets have their rules before that of the agent's table. After it come Linux's main table without
 // its default route, and then the guard.
 std::string SideTables::set_rules(const std::set<uint32_t>& tables, bool is_v6) {
-  const ProgramResult listed = ip_.list("-Numeric rule show", is_v6);
+  const ProgramResult listed = ip_.list(std::string(kListRules), is_v6);
   if (!listed.error.empty()) return failure_of(listed);
   using Rule = std::pair<int64_t, uint32_t>;  // its priority and table
   std::set<Rule> missing;
@@ -185,24 +183,22 @@ std::string SideTables::set_rules(const std::set<uint32_t>& tables, bool is_v6) 
                     table);
     if (table == guard_table(options_)) missing.emplace(priority + 1, kLinuxMainTable);
   }
-  std::vector<std::string> commands;
-  std::istringstream lines(listed.output);
-  for (std::string line; std::getline(lines, line);) {
-    // Such as "29999: from all fwmark 0x1b0211 lookup 1770001 proto 157".
-    const std::vector<std::string> items = list_items(line);
-    const auto lookup = std::ranges::find(items, "lookup");
-    if (items.end() - lookup < 4 || items.back() != kOwnProtocol) continue;
-    const int64_t table = exact_number(lookup[1]).value_or(0);
-    const Rule rule{exact_number(line.substr(0, line.find(':'))).value_or(0), static_cast<uint32_t>(table)};
-    if ((is_own(table) || rule.second == kLinuxMainTable) && missing.erase(rule) == 0)
-      commands.push_back("rule delete priority " + std::to_string(rule.first) + in_table(rule.second));
+  std::vector<std::string> deletions;
+  for (const ListedRule& rule : rules_in(listed.output)) {
+    const bool is_ours = is_own(rule.table) || (rule.table == kLinuxMainTable && rule.skips_default);
+    if (is_ours &&
+        (rule.is_exposed() || missing.erase({rule.priority, static_cast<uint32_t>(rule.table)}) == 0))
+      deletions.push_back(rule.deletion());
   }
+  std::vector<std::string> commands;
   for (const auto& [priority, table] : missing) {
     std::string command = "rule add priority " + std::to_string(priority) + in_table(table);
     if (table == kLinuxMainTable) command += " suppress_prefixlength 0";
     if (is_own(table) && table != guard_table(options_)) command += " fwmark " + std::to_string(table);
     commands.push_back(std::move(command));
   }
+  // Last, so that nothing leaks while a rule is replaced.
+  commands.insert(commands.end(), deletions.begin(), deletions.end());
   std::string error;
   const std::map<size_t, std::string> errors = ip_.run_batch(commands, is_v6, error);
   return errors.empty() ? "" : "can't change a routing rule: " + errors.begin()->second;

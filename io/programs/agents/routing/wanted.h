@@ -30,6 +30,7 @@ struct PathInUse {
   std::string peer_line = {};     // the peer's endpoint, as host:port
   std::string peer_address = {};  // its IP address, without a port; empty while its name isn't resolved
   std::string tunnel = {};        // a device of the agent's own, which then is the whole next hop
+  bool is_blocked = false;        // it would carry the traffic unencrypted
 
   friend bool operator==(const PathInUse&, const PathInUse&) = default;
 };

@@ -8,6 +8,7 @@
 #include "core/state/tables/table_ops.h"
 #include "io/programs/agents/routing/layout.h"
 #include "io/programs/agents/routing/tunnels.h"
+#include "io/services/sdwan/probes/metering.h"
 #include "io/services/sdwan/probes/udp_address.h"
 
 namespace patronus::ctl::agent {
@@ -97,12 +98,20 @@ std::string Carriers::peer_ip(const contract::PlannedPath& path) {
   return learned && routing::is_public(*learned) ? learned->address_text() : "";
 }
 
+bool Carriers::is_blocked(const contract::PlannedPair& pair, const contract::PlannedPath& path) const {
+  if (!pair.needs_private_uplink || !options_.uses_kernel() || tunnel_of(pair) != nullptr) return false;
+  const size_t number = line_number(path);
+  const std::vector<contract::PlannedLine>& lines = plan_.site().lines;
+  return number >= lines.size() || !sdwan::is_private_uplink(lines[number].interface_type);
+}
+
 routing::PathInUse Carriers::in_use(const contract::PlannedPair& pair, const contract::PlannedPath& path) {
   const size_t number = line_number(path);
   const std::vector<contract::PlannedLine>& lines = plan_.site().lines;
   const contract::PlannedLine line = number < lines.size() ? lines[number] : contract::PlannedLine{};
   routing::PathInUse used{path.id,        path.line,      line.interface_type, line.gateway,
                           line.interface, path.peer_line, peer_ip(path)};
+  used.is_blocked = is_blocked(pair, path);
   if (const TunnelPlan::Peer* tunnel = tunnel_of(pair)) {
     used.tunnel = routing::tunnel_device(number, path.peer_line_number, tunnel->slot);
   } else if (is_automatic(path.line) && !options_.wireguard && line.gateway.empty() &&

@@ -36,6 +36,8 @@ class Carriers {
   [[nodiscard]] const TunnelPlan::Peer* tunnel_of(const contract::PlannedPair& pair) const;
   // The peer's addresses that can be probed over the pair's routes, if it has no such tunnel.
   [[nodiscard]] std::vector<Network> inside_of(const contract::PlannedPair& pair) const;
+  // True if the pair's traffic would leave unencrypted through an uplink that isn't private.
+  [[nodiscard]] bool is_blocked(const contract::PlannedPair& pair, const contract::PlannedPath& path) const;
   [[nodiscard]] size_t line_number(const contract::PlannedPath& path) const;
   // Empty if it isn't known.
   [[nodiscard]] std::string peer_ip(const contract::PlannedPath& path);

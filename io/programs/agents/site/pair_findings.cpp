@@ -124,6 +124,12 @@ Proof Pairs::proof_of(size_t index, Instant now) {
     const std::string& problem = machine.forwarding[network.find(':') == std::string::npos ? 0 : 1];
     if (!problem.empty()) return {Proof::State::kMissing, problem};
   }
+  const auto path = std::ranges::find(pair.paths, entry.path, &contract::PlannedPath::id);
+  if (path != pair.paths.end() && carriers_.is_blocked(pair, *path)) {
+    return {Proof::State::kMissing,
+            "traffic is blocked because " + (self_.routing.wireguard ? pair.peer_name : "this site") +
+                " joined without --wireguard, and uplink " + path->line + " is not declared private"};
+  }
   Proof proof = proof_by_probes(index, now);
   const auto remark = [&](const std::string& text) {
     if (!text.empty()) proof.text = text + (proof.text.empty() ? "" : "; ") + proof.text;

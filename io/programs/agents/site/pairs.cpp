@@ -20,7 +20,7 @@ constexpr std::string_view kAsSelected = "as selected by the cluster";
 bool has_same_routes(const contract::PlannedPair& a, const contract::PlannedPair& b) {
   const auto lasting = [](const contract::PlannedPair& pair) {
     return std::tie(pair.policy_name, pair.peer_name, pair.peer_key, pair.priority, pair.networks,
-                    pair.peer_agent);
+                    pair.peer_agent, pair.needs_private_uplink);
   };
   const auto measures = [](const contract::PlannedPair& pair) {
     return pair.verdicts && pair.verdicts->is_own;
@@ -66,7 +66,7 @@ bool Pairs::follow_one(const contract::PlannedPair& planned) {
   liveness_.update(index, watched(entries_[index]), monotonic_now());
   if (take_path(index, kAsSelected))
     router_.switch_path({planned.policy, planned.peer},
-                        carriers_.in_use(planned, planned.paths[*liveness_.in_use(index)]));
+                        carriers_.in_use(planned, planned.paths[*path_in_use(index)]));
   survey(index, monotonic_now());
   return true;
 }
@@ -101,7 +101,7 @@ void Pairs::follow_all() {
   detours_.clear();
   const bool is_quiet = !std::exchange(has_begun_, true) && entries_.size() > kPairsLoggedAtStart;
   for (size_t index = 0; index < entries_.size(); ++index) {
-    const std::optional<size_t> path = liveness_.in_use(index);
+    const std::optional<size_t> path = path_in_use(index);
     const bool is_selected = path && all[index].paths[*path].id == all[index].selected;
     take_path(index, is_quiet ? "" : is_selected ? kAsSelected : "as before the restart");
     (void)judge(index, now);
@@ -128,7 +128,7 @@ void Pairs::route_all() {
   });
   for (size_t index = 0; index < entries_.size(); ++index) {
     const contract::PlannedPair& planned = entries_[index].planned;
-    const std::optional<size_t> path = liveness_.in_use(index);
+    const std::optional<size_t> path = path_in_use(index);
     wanted.pairs.push_back(
         {{planned.policy, planned.peer},
          planned.policy_name,
@@ -137,7 +137,7 @@ void Pairs::route_all() {
          planned_networks(planned.networks),
          path ? std::optional(carriers_.in_use(planned, planned.paths[*path])) : std::nullopt,
          has_priorities_ ? entries_[index].trouble : routing::Trouble::kNone,
-         uses_tunnels});
+         uses_tunnels || planned.needs_private_uplink});
   }
   router_.follow(std::move(wanted));
 }
@@ -164,11 +164,23 @@ WatchedPair Pairs::watched(const Entry& entry) const {
   return pair;
 }
 
+std::optional<size_t> Pairs::path_in_use(size_t index) const {
+  if (const std::optional<size_t> usable = liveness_.in_use(index)) return usable;
+  const contract::PlannedPair& pair = entries_[index].planned;
+  for (size_t position = 0; position < pair.paths.size(); ++position) {
+    if (carriers_.is_blocked(pair, pair.paths[position])) return position;
+  }
+  return std::nullopt;
+}
+
 bool Pairs::take_path(size_t index, std::string_view why) {
   Entry& entry = entries_[index];
   const contract::PlannedPair& planned = entry.planned;
-  const std::optional<size_t> position = liveness_.in_use(index);
-  if (!position) return false;
+  const std::optional<size_t> position = path_in_use(index);
+  if (!position) {
+    entry.path.clear();
+    return false;
+  }
   const contract::PlannedPath& path = planned.paths[*position];
   if (path.id == planned.selected_path)
     detours_.erase(entry.name());
@@ -180,8 +192,10 @@ bool Pairs::take_path(size_t index, std::string_view why) {
   reports_.expect(entry.id(), path.id);
   reports_.take(entry.id(), proof_of(index, entry.taken_at));
   if (!why.empty())
-    log_line("policy " + planned.policy_name + " to " + planned.peer_name + " uses " + path.line + " > " +
-             path.peer_line + ", " + std::string(why));
+    log_line(
+        "policy " + planned.policy_name + " to " + planned.peer_name + " uses " + path.line + " > " +
+        path.peer_line + ", " +
+        std::string(carriers_.is_blocked(planned, path) ? "but blocks it, since it is not encrypted" : why));
   return true;
 }
 
@@ -202,6 +216,8 @@ void Pairs::send_probe(Liveness::Place place, Instant now) {
   const PeerProbes::Target target{entry.planned, entry.planned.paths[place.path], entry.key,
                                   liveness_.token_of(place)};
   survey_.sent(target.token, now);
+  // So the path counts as down, and a private one is used.
+  if (carriers_.is_blocked(target.pair, target.path)) return;
   if (entry.ways_inside > 0) probes_.send(target, ProbeWay::kInside, now);
   if (entry.ways_inside > 1 && target.path.id == entry.path)
     probes_.send(target, ProbeWay::kInsideSecond, now);

@@ -71,6 +71,8 @@ class Pairs {
   void follow_all();
   // Returns false if more than its paths' order, selection and verdicts has changed.
   bool follow_one(const contract::PlannedPair& planned);
+  // Without a usable path it is a blocked one, if there is any, so that no traffic follows another route.
+  [[nodiscard]] std::optional<size_t> path_in_use(size_t index) const;
   void route_all();
   WatchedPair watched(const Entry& entry) const;
   // Notes and logs the path that liveness_ has for this pair. Returns whether it is another one.

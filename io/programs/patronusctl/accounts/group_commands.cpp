@@ -74,10 +74,9 @@ int delete_group(Cluster& cluster, const GroupGiven& given) {
   if (given.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kUsage;
   call(cluster, to(contract::kDeleteGroup, given.name).once());
-  return print_done(
-      cluster, "deleted",
-      "deleted group " + given.name +
-          "; grants that refer to it remain and will apply to any new group with the same name");
+  return print_done(cluster, "deleted",
+                    "deleted group " + given.name +
+                        " and its grants; login rules that named no other group now admit nobody");
 }
 
 }  // namespace
@@ -93,8 +92,8 @@ void add_group_commands(const Verb& top) {
   group.add("add", "Add users to a group, creating it if necessary.", {add_to_group, given},
             {name, users.required(false)});
   group.add("remove", "Remove users from a group.", {remove_from_group, given}, {name, users});
-  group.add("delete", "Delete a group without deleting its users.", {delete_group, given},
-            {name, {"--dry-run", given.dry_run, "show what would be deleted"}});
+  group.add("delete", "Delete a group and its grants, and remove it from login rules. Its users are kept.",
+            {delete_group, given}, {name, {"--dry-run", given.dry_run, "show what would be deleted"}});
 }
 
 }  // namespace patronus::ctl

@@ -60,7 +60,7 @@ constexpr SsoOption kSsoOptions[] = {
     {"--accept-unverified-email", &SsoChange::accept_unverified_email,
      "accept email addresses that the provider reports as unverified"},
     {"--max-age", &SsoChange::max_age_seconds,
-     "maximum session age before reauthenticating with the provider [12h]"},
+     "how long sessions and personal tokens work after a login at the provider [12h]"},
     {"--name", &SsoChange::name, "provider name shown on the login page [the issuer's host]"},
     {"--scopes", &SsoChange::scopes,
      "scopes to request [openid email profile, and groups if needed and offered]"},
@@ -268,8 +268,7 @@ int remove_sso(Cluster& cluster) {
   if (!may_go_on(cluster, "remove the provider and prevent its users from logging in again")) return kUsage;
   call(cluster, to(contract::kRemoveSso).repeatable());
   return print_done(cluster, "deleted",
-                    "removed the provider; its users are kept, and their sessions remain valid until they "
-                    "reach the maximum age");
+                    "removed the provider, and revoked the sessions and personal tokens of its users");
 }
 
 }  // namespace

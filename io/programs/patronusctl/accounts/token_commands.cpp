@@ -1,4 +1,4 @@
-// The verbs for tokens of programs: token add, list, revoke, certificate.
+// The verbs for tokens of programs: token add, list, revoke, confirm, certificate.
 #include "io/programs/patronusctl/client/commands.h"
 
 #include <algorithm>
@@ -11,6 +11,7 @@
 #include "io/base/values/duration.h"
 #include "io/contract/accounts/tokens.h"
 #include "io/contract/keys/namespaces.h"
+#include "io/programs/patronusctl/accounts/accounts.h"
 #include "io/programs/patronusctl/accounts/token_certificate.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/client/verbs.h"
@@ -35,9 +36,16 @@ void make_private(Cluster& cluster, const contract::NewToken& token, const std::
   for (int64_t number = 0; !token.redis_namespace.empty() && number < limits::kRedisDatabases; ++number)
     names.push_back(redis_database(token.redis_namespace, number));
   if (!token.etcd_namespace.empty()) names.push_back(token.etcd_namespace);
-  const auto change = [](contract::Namespace& space) { space.settings.is_private = true; };
+  const auto change = [](contract::Namespace& space) {
+    space.settings.is_private = true;
+    space.settings.admits_earlier_tokens = false;
+  };
   try {
-    for (const std::string& name : names) update(cluster, to(contract::kPutNamespace, name), change);
+    for (const std::string& name : names) {
+      const auto space = call(cluster, to(contract::kGetNamespace, name));
+      if (!space->settings.is_private || space->settings.admits_earlier_tokens)
+        update(cluster, to(contract::kPutNamespace, name), change);
+    }
   } catch (const Stop& stop) {
     const bool is_revoked = attempt(cluster, to(contract::kRevokeToken, id).repeatable()).status == 204;
     throw Stop{stop.code, "could not make all namespaces private, so the token is not shown; " +
@@ -51,7 +59,7 @@ void warn_of_used_databases(Cluster& cluster, const std::string& name, const Lis
   for (int64_t number = 1; number < limits::kRedisDatabases; ++number) {
     const std::string ns = redis_database(name, number);
     const auto space = attempt(cluster, to(contract::kGetNamespace, ns));
-    if (space->settings.is_private || space->usage.keys != 0)
+    if (space->mod_revision || space->usage.keys != 0)
       print_warning("namespace " + ns + " already exists and will be used as this token's Redis database " +
                     std::to_string(number));
   }
@@ -90,11 +98,17 @@ std::string scope_text(const contract::Token& token) {
   return scope + (token.hosts && !token.hosts->empty() ? "; hosts: " + shown(token.hosts) : "");
 }
 
+std::string role_of_token(const contract::ListedToken& token) {
+  if (token.suspended) return "suspended";
+  return token.role + (token.capped_from.empty() ? "" : " (capped from " + token.capped_from + ")") +
+         (token.unconfirmed.empty() ? "" : " (unconfirmed)");
+}
+
 int list_tokens(Cluster& cluster) {
   return print_list(cluster, to(contract::kListTokens), [](const contract::ListedToken& token) {
     return Rows{{"TOKEN", token.id},
                 {"NAME", token.name},
-                {"ROLE", token.role},
+                {"ROLE", role_of_token(token)},
                 {"NAMESPACES", scope_text(token)},
                 {"CREATED", shown(token.created_at)},
                 {"EXPIRES", shown(token.expires_at)},
@@ -129,6 +143,12 @@ int revoke_token(Cluster& cluster, const TokenGiven& given) {
   return print_done(cluster, "revoked", "revoked token " + given.id);
 }
 
+int confirm_token(Cluster& cluster, const TokenGiven& given) {
+  call(cluster, to(contract::kConfirmToken, token_id(cluster, given.id)).repeatable());
+  return print_done(cluster, "confirmed",
+                    "confirmed token " + given.id + "; it now counts as created by you");
+}
+
 int certify_token(Cluster& cluster, const TokenGiven& given) {
   return make_token_certificate(cluster, given.id, given.out);
 }
@@ -150,14 +170,16 @@ void add_token_commands(const Verb& top) {
              "allow access to the web application at this host; may be repeated [none for the member role, "
              "otherwise all hosts]"),
       Option("--redis", wanted.redis_namespace,
-             "give the token its own 16 Redis databases: namespaces NAME and NAME-1 to NAME-15. The token is "
+             "give the token its own 16 Redis databases: namespaces NAME and NAME-1 to NAME-15, which become "
+             "private. The token is "
              "restricted to these and any given with --namespace")
           .type_name("NAME"),
       Option("--etcd", wanted.etcd_namespace,
-             "use this namespace for the etcd API instead of the shared one. The token is restricted to the "
+             "use this namespace for the etcd API instead of the shared one, and make it private. The token "
+             "is restricted to the "
              "specified namespaces")
           .type_name("NAME"),
-      {"--private", given.is_private, "make all these namespaces private"},
+      {"--private", given.is_private, "make these namespaces private even if others already use them"},
       {"--expires", wanted.expires_at,
        "a date or time such as 2030-01-31 or 2030-01-31T12:00:00Z, or a duration such as 90d [never]"}};
   const Verb token = top.group("token", "Manage API tokens (administrators only).");
@@ -165,6 +187,8 @@ void add_token_commands(const Verb& top) {
   token.add("add", "Create a token and print it.", {add_token, given}, new_token);
   token.add("revoke", "Revoke a token on every node.", {revoke_token, given},
             {{"ID", given.id, "token ID, from token list"}});
+  token.add("confirm", "Confirm that a token is still needed, and take it over from its creator.",
+            {confirm_token, given}, {{"NAME", given.id, "token name or ID"}});
   token.add("certificate",
             "Create a client certificate that etcd gRPC clients can use instead of the token. It is valid "
             "only as long as the token is. The private key never leaves this machine.",

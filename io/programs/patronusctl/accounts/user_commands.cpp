@@ -1,6 +1,7 @@
 // patronusctl user: manages the users who may log in.
 #include "io/programs/patronusctl/client/commands.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,7 @@ struct UserGiven {
   std::string expires = "7d";
   std::string username;
   bool revokes_tokens = false;
+  bool keeps_tokens = false;
 
   [[nodiscard]] const std::string& name_or_email() const { return name.empty() ? user : name; }
 };
@@ -62,12 +64,11 @@ int add_user(Cluster& cluster, const UserGiven& given) {
                   (user->username.empty() ? "" : " and username " + user->username));
 }
 
-// A new password doesn't lock out somebody who has added a passkey.
 void warn_of_factors(const contract::User& user) {
   if (user.factors.empty()) return;
   flush_output();
-  print_warning("the user's second factors remain active: " + shown(user.factors) +
-                "; if the account may have been compromised, also run user reset-factors");
+  print_warning("the new password works only together with one of the user's second factors: " +
+                shown(user.factors) + "; if an intruder may have added one, also run user reset-factors");
 }
 
 int64_t seconds_of_link(const std::string& expires) {
@@ -106,16 +107,58 @@ int invite_user(Cluster& cluster, const UserGiven& given) {
 
 int reset_user(Cluster& cluster, const UserGiven& given) {
   auto request = to(contract::kInviteAgain, user_id(cluster, given.user));
-  if (!may_go_on(cluster, "invalidate the password and revoke all sessions for " + given.user)) return kUsage;
+  if (!may_go_on(cluster,
+                 "invalidate the password and revoke all sessions and personal tokens for " + given.user))
+    return kUsage;
   return print_link(cluster, attempt(cluster, request.with({seconds_of_link(given.expires)})));
+}
+
+using CreatedTokens = std::vector<contract::ListedToken>;
+
+CreatedTokens tokens_created_by(Cluster& cluster, const std::string& id) {
+  return call(cluster, to(contract::kGetUserAccess, id).query("limit", "1"))->created_tokens;
+}
+
+void tell_tokens(const std::string& before, const CreatedTokens& tokens, const auto& is_wanted) {
+  std::vector<std::string> names;
+  for (const contract::ListedToken& one : tokens) {
+    if (is_wanted(one)) names.push_back(one.name + " (" + one.id + ")");
+  }
+  flush_output();
+  if (!names.empty()) print_error(before + shown(names));
+}
+
+// Says what has become of the tokens that a user had `before` a change.
+void tell_fate_of_tokens(Cluster& cluster, const CreatedTokens& before) {
+  if (before.empty()) return;
+  CreatedTokens after = items_of(cluster, to(contract::kListTokens), OnFailure::kSilence);
+  // The caller's own token may have been one of them.
+  if (after.empty()) return;
+  const auto is_among = [](const CreatedTokens& all, const contract::Token& one) {
+    return std::ranges::count(all, one.id, &contract::Token::id) > 0;
+  };
+  std::erase_if(after, [&](const auto& one) { return !is_among(before, one); });
+  tell_tokens("revoked the user's API tokens: ", before,
+              [&](const auto& one) { return !is_among(after, one); });
+  tell_tokens("suspended the user's API tokens: ", after, [](const auto& one) { return one.suspended; });
+  tell_tokens("capped the user's API tokens at the new role: ", after,
+              [](const auto& one) { return !one.suspended && !one.capped_from.empty(); });
+  tell_tokens("the user may know these API tokens, which still work; replace them, or run token confirm: ",
+              after, [](const auto& one) { return !one.unconfirmed.empty(); });
 }
 
 // Sends a change of a user, and says what it means.
 int change_user(Cluster& cluster, const UserGiven& given, const contract::UserChange& change,
                 const std::string& meaning) {
-  const auto user =
-      call(cluster, to(contract::kChangeUser, user_id(cluster, given.user)).with(change).repeatable());
+  const std::string id = user_id(cluster, given.user);
+  const CreatedTokens tokens =
+      change.role || change.disabled ? tokens_created_by(cluster, id) : CreatedTokens();
+  const auto user = call(cluster, to(contract::kChangeUser, id)
+                                      .with(change)
+                                      .query("keep_tokens", given.keeps_tokens ? "1" : "")
+                                      .repeatable());
   tell(cluster, user, "user " + user->email + " " + meaning);
+  tell_fate_of_tokens(cluster, tokens);
   if (change.password) warn_of_factors(*user);
   return kOk;
 }
@@ -159,27 +202,25 @@ struct RemovedUser {
 
 int remove_user(Cluster& cluster, const UserGiven& given) {
   const std::string id = user_id(cluster, given.user);
-  const auto access = call(cluster, to(contract::kGetUserAccess, id).query("limit", "1"));
-  const RemovedUser removed{.created_tokens = access->created_tokens, .tokens_revoked = given.revokes_tokens};
-  std::vector<std::string> tokens;
-  tokens.reserve(removed.created_tokens.size());
-  for (const contract::ListedToken& one : removed.created_tokens)
-    tokens.push_back(one.name + " (" + one.id + ")");
-  const bool revokes = given.revokes_tokens && !tokens.empty();
+  const RemovedUser removed{.created_tokens = tokens_created_by(cluster, id),
+                            .tokens_revoked = given.revokes_tokens};
+  std::vector<std::string> ending;
+  for (const contract::ListedToken& one : removed.created_tokens) {
+    const bool is_programs =
+        !one.namespaces.empty() || !one.redis_namespace.empty() || !one.etcd_namespace.empty();
+    if (!given.keeps_tokens && (given.revokes_tokens || !is_programs))
+      ending.push_back(one.name + " (" + one.id + ")");
+  }
   if (!may_go_on(cluster, "delete user " + given.user +
-                              (revokes ? " and revoke the API tokens " + shown(tokens) : "")))
+                              (ending.empty() ? "" : " and revoke the API tokens " + shown(ending))))
     return kUsage;
-  HttpReply reply = call(
-      cluster,
-      to(contract::kDeleteUser, id).query("revoke_tokens", given.revokes_tokens ? "1" : "").repeatable());
+  HttpReply reply = call(cluster, to(contract::kDeleteUser, id)
+                                      .query("revoke_tokens", given.revokes_tokens ? "1" : "")
+                                      .query("keep_tokens", given.keeps_tokens ? "1" : "")
+                                      .repeatable());
   reply.body = contract::to_json(removed);
   tell(cluster, reply, "deleted user " + given.user + " and revoked all their sessions");
-  flush_output();
-  if (revokes) print_error("revoked the API tokens created by this user: " + shown(tokens));
-  if (!revokes && !tokens.empty()) {
-    print_warning("the API tokens created by this user are still valid: " + shown(tokens) +
-                  "; if the user may know a token's secret, replace it with app rotate or token revoke");
-  }
+  tell_fate_of_tokens(cluster, removed.created_tokens);
   return kOk;
 }
 
@@ -205,6 +246,8 @@ void add_user_commands(const Verb& top) {
       role("--role").with_default()};
   const Option who("USER", given.user, "email address, or ID from user list");
   const Option expires = Option("--expires", given.expires, "link lifetime").with_default();
+  const Option keep("--keep-tokens", given.keeps_tokens,
+                    "take over the API tokens that the user created, with their full rights");
   const Verb user = top.group("user", "Manage user accounts (administrators only).");
   user.add("list", "List all users.", list_users);
   user.add("add", "Create a user. Prompts for the password unless PATRONUS_PASSWORD is set.",
@@ -213,7 +256,8 @@ void add_user_commands(const Verb& top) {
            {invite_user, given}, new_user)
       .with({expires});
   user.add("reset",
-           "Replace a user's password or invitation link with a new link, and revoke their sessions.",
+           "Replace a user's password or invitation link with a new link, and revoke their sessions and "
+           "personal tokens. Their passkeys no longer log in alone.",
            {reset_user, given}, {who, expires});
   user.add("reset-factors",
            "Remove a user's passkeys, authenticator app and recovery codes, and revoke their sessions.",
@@ -222,23 +266,28 @@ void add_user_commands(const Verb& top) {
            "Set a user's password and revoke their sessions. Prompts for the password unless "
            "PATRONUS_PASSWORD is set.",
            {set_password, given}, {who});
-  user.add("role", "Change a user's role. Takes effect immediately in all sessions.", {set_role, given},
-           {who, role("ROLE")});
+  user.add("role",
+           "Change a user's role. Takes effect immediately in all sessions, and caps the API tokens that the "
+           "user created.",
+           {set_role, given}, {who, role("ROLE"), keep});
   user.add("username",
            "Change the username passed to applications. The old username cannot be assigned to another user.",
            {set_username, given}, {who, {"USERNAME", given.username}});
   user.add("access", "Show a user's permissions, the roles or groups that grant them, and the user's tokens.",
            {show_access, given}, {who});
-  user.add("disable", "Block a user from logging in, and revoke their sessions and personal tokens.",
-           {disable_user, given}, {who});
+  user.add("disable",
+           "Block a user from logging in, revoke their sessions and personal tokens, and suspend the API "
+           "tokens they created.",
+           {disable_user, given}, {who, keep});
   user.add("enable", "Re-enable a disabled user.", {enable_user, given}, {who});
   user.add("remove",
-           "Delete a user and revoke their sessions, personal tokens and invitations. Lists the API tokens "
-           "they created.",
+           "Delete a user and revoke their sessions, personal tokens and invitations, and the API tokens "
+           "they created. Tokens of applications and namespaces keep working.",
            {remove_user, given},
-           {who,
-            {"--revoke-tokens", given.revokes_tokens,
-             "also revoke those API tokens, including tokens for applications the user added"}});
+           {who, keep,
+            Option("--revoke-tokens", given.revokes_tokens,
+                   "also revoke the tokens of applications and namespaces")
+                .excludes("--keep-tokens")});
 }
 
 }  // namespace patronus::ctl

@@ -9,7 +9,6 @@
 #include "io/base/limits.h"
 #include "io/base/text.h"
 #include "io/base/values/duration.h"
-#include "io/contract/accounts/users.h"
 #include "io/contract/applications/host_text.h"
 #include "io/programs/patronusctl/applications/credentials.h"
 #include "io/programs/patronusctl/applications/rule_commands.h"
@@ -31,6 +30,7 @@ struct AppGiven {
   std::vector<std::string> hosts;
   std::vector<std::string> groups;
   std::vector<std::string> upstreams;
+  bool widens = false;
   bool takes_over = false;
   std::string out;
   std::string overlap = "24h";
@@ -57,13 +57,14 @@ void take_hosts(const std::vector<std::string>& names, std::vector<contract::Log
 }
 
 // Of several rules for "/", public ones stay as they are: they have conditions.
-void take_groups(const std::vector<std::string>& groups, std::vector<contract::LoginRule>& rules) {
+void take_groups(const AppGiven& given, std::vector<contract::LoginRule>& rules) {
   const auto count = std::ranges::count(rules, "/", &contract::LoginRule::path);
   if (count == 0) rules.insert(rules.begin(), {"/"});
   for (contract::LoginRule& rule : rules) {
     if (rule.path != "/" || (count > 1 && rule.is_public)) continue;
-    rule.groups = unless_none(groups);
-    if (!rule.groups.empty()) rule.is_public = false;
+    rule.groups = unless_none(given.groups);
+    rule.widen = given.widens || rule.groups->empty();
+    if (!rule.groups->empty()) rule.is_public = false;
   }
 }
 
@@ -85,15 +86,7 @@ void take_options(const AppGiven& given, contract::ApplicationSettings& settings
     throw Stop{kUsage, "--group and --upstream apply only to web applications; add --host"};
   for (contract::LoginHost& one : settings.hosts) {
     if (!given.upstreams.empty()) one.upstreams = unless_none(given.upstreams);
-    if (!given.groups.empty()) take_groups(given.groups, one.rules);
-  }
-}
-
-void warn_of_missing_groups(Cluster& cluster, const AppGiven& given) {
-  for (const std::string& group : unless_none(given.groups)) {
-    if (cluster.ask(to(contract::kGetGroup, group)).status == 404)
-      print_warning("group " + group + " does not exist yet; create it with patronusctl group add " + group +
-                    " USER");
+    if (!given.groups.empty()) take_groups(given, one.rules ? *one.rules : one.rules.emplace());
   }
 }
 
@@ -117,7 +110,6 @@ int add_application(Cluster& cluster, const AppGiven& given) {
   const auto token = call(cluster, to(contract::kAddApplication).with(wanted));
   const int code = print_credentials(cluster, wanted, *token, files);
   if (!wanted.hosts.empty()) prepare_login_page(cluster);
-  warn_of_missing_groups(cluster, given);
   warn_of_large_quota(cluster, wanted.quota_bytes);
   return code;
 }
@@ -169,7 +161,6 @@ int set_application(Cluster& cluster, const AppGiven& given) {
         "the current token does not allow the new protocol; create a new token with patronusctl app rotate " +
         given.name);
   if (!given.hosts.empty()) prepare_login_page(cluster);
-  warn_of_missing_groups(cluster, given);
   if (given.fields.given().contains("quota_bytes")) warn_of_large_quota(cluster, application->quota_bytes);
   return kOk;
 }
@@ -281,11 +272,13 @@ void add_app_commands(const Verb& top) {
   add_app_activity_commands(app);
   auto& given = top.keep<AppGiven>();
   const Option name("NAME", given.name);
-  add_setting_options(app.add("set",
-                              "Update the specified settings and leave the rest unchanged. Use the value "
-                              "none to clear a setting.",
-                              {set_application, given}, {name}),
-                      given);
+  add_setting_options(
+      app.add("set",
+              "Update the specified settings and leave the rest unchanged. Use the value "
+              "none to clear a setting.",
+              {set_application, given},
+              {name, {"--widen", given.widens, "let --group admit users who are refused so far"}}),
+      given);
   add_rule_commands(app);
   app.add("rotate", "Create a new token. The old token remains valid for the --overlap period.",
           {rotate_application, given},

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "io/contract/accounts/sessions.h"
-#include "io/contract/accounts/users.h"
 #include "io/contract/applications/applications.h"
 #include "io/contract/applications/host_text.h"
 #include "io/contract/applications/rule_path.h"
@@ -24,6 +23,9 @@ struct RuleGiven {
   std::string name;
   std::string host;
   contract::LoginRule rule;
+  std::string role;
+  std::vector<std::string> groups;
+  std::vector<std::string> dropped;  // kinds of conditions
   std::vector<std::string> methods;
   std::vector<std::string> networks;
   bool needs_factor = false;
@@ -63,6 +65,7 @@ std::vector<contract::LoginHost*> chosen_hosts(contract::Application& applicatio
   std::vector<contract::LoginHost*> chosen;
   std::string all;
   for (contract::LoginHost& one : application.hosts) {
+    if (!one.rules) one.rules.emplace();
     if (wanted.empty() || one.host == wanted) chosen.push_back(&one);
     all += (all.empty() ? "" : ", ") + one.host;
   }
@@ -75,9 +78,9 @@ int print_rules(const Cluster& cluster, contract::Application application, const
   HostRules rules;
   Table rows;
   for (const contract::LoginHost* host : chosen_hosts(application, given)) {
-    if (std::ranges::count(host->rules, "/", &contract::LoginRule::path) == 0)
+    if (std::ranges::count(*host->rules, "/", &contract::LoginRule::path) == 0)
       rows.push_back({host->host, "/", api::who_may_open({}) + " (no rule)"});
-    for (const contract::LoginRule& rule : host->rules) {
+    for (const contract::LoginRule& rule : *host->rules) {
       rules.items.push_back({rule, host->host});
       rows.push_back({host->host, rule.path, api::who_may_open(rule)});
     }
@@ -98,23 +101,23 @@ int list_rules(Cluster& cluster, const RuleGiven& given) {
 int add_rule(Cluster& cluster, const RuleGiven& given) {
   contract::LoginRule rule = given.rule;
   rule.path = stored_path(given);
-  // Also if they are blank: without these fields, the nodes keep the present conditions.
-  rule.methods = given.methods;
-  rule.networks = given.networks;
-  rule.second_factor = given.needs_factor;
+  // The nodes fill in what is left out.
+  const auto is_given = [&](bool has_value, std::string_view kind) {
+    return has_value || rule.is_public || std::ranges::count(given.dropped, kind) > 0;
+  };
+  if (!given.role.empty()) rule.role = given.role;
+  if (is_given(!given.groups.empty(), "group")) rule.groups = given.groups;
+  if (is_given(!given.methods.empty(), "method")) rule.methods = given.methods;
+  if (is_given(!given.networks.empty(), "network")) rule.networks = given.networks;
+  if (is_given(given.needs_factor, "second-factor")) rule.second_factor = given.needs_factor;
   const auto change = [&](contract::Application& application) {
     for (contract::LoginHost* host : chosen_hosts(application, given)) {
       const auto has_path = [&](const contract::LoginRule& one) { return one.path == rule.path; };
-      if (!given.keeps_others) std::erase_if(host->rules, has_path);
-      host->rules.push_back(rule);
+      if (!given.keeps_others) std::erase_if(*host->rules, has_path);
+      host->rules->push_back(rule);
     }
   };
   const auto changed = update(cluster, to(contract::kPutApplication, given.name), change);
-  for (const std::string& group : rule.groups) {
-    if (attempt(cluster, to(contract::kGetGroup, group)).status == 404)
-      print_warning("group " + group + " does not exist yet; create it with patronusctl group add " + group +
-                    " USER");
-  }
   const int code = print_rules(cluster, *changed, given);
   print_warnings_of(*changed);
   return code;
@@ -125,7 +128,8 @@ int remove_rule(Cluster& cluster, const RuleGiven& given) {
   const auto change = [&](contract::Application& application) {
     size_t removed = 0;
     for (contract::LoginHost* host : chosen_hosts(application, given))
-      removed += std::erase_if(host->rules, [&](const contract::LoginRule& one) { return one.path == path; });
+      removed +=
+          std::erase_if(*host->rules, [&](const contract::LoginRule& one) { return one.path == path; });
     if (removed == 0) throw Stop{kError, "no rule found for " + path + "; see app rule list " + given.name};
   };
   if (!given.dry_run)
@@ -164,16 +168,16 @@ void add_rule_commands(const Verb& app) {
            {list_rules, given}, {name, host});
   rule.add(
       "add",
-      "Add a rule, replacing any rules for the same path. It takes effect immediately and overrides rules "
-      "for shorter paths.",
+      "Add a rule for a path, or change the path's rule. What you don't specify is taken from the rule that "
+      "applies so far. It takes effect immediately.",
       {add_rule, given},
       {name,
        host,
        path,
-       Option("--role", given.rule.role, "minimum role required for access")
+       Option("--role", given.role, "minimum role required for access")
            .one_of("member viewer operator admin")
            .in_any_case(),
-       Option("--group", given.rule.groups, "require membership of one of these groups; may be repeated")
+       Option("--group", given.groups, "require membership of one of these groups; may be repeated")
            .repeated()
            .with_commas(),
        Option("--public", given.rule.is_public, "allow access to the path without logging in")
@@ -187,6 +191,11 @@ void add_rule_commands(const Verb& app) {
            .with_commas(),
        Option("--second-factor", given.needs_factor, "require login with a second factor")
            .excludes("--public"),
+       Option("--without", given.dropped, "don't take over this condition; may be repeated")
+           .one_of("group method network second-factor")
+           .repeated()
+           .with_commas(),
+       {"--widen", given.rule.widen, "allow the rule to admit users who are refused so far"},
        {"--also", given.keeps_others, "keep the path's other rules; a request must satisfy one of them"}});
   rule.add("remove", "Remove the rules for a path. The rules for the next shorter path then apply.",
            {remove_rule, given},

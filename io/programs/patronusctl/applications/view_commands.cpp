@@ -82,14 +82,8 @@ void add_login_rows(const contract::Application& application, Rows& rows) {
   for (const contract::LoginHost& one : application.hosts) {
     rows.emplace_back("host",
                       one.host + (one.upstreams.empty() ? "" : ", served by " + shown(one.upstreams)));
-    for (const contract::LoginRule& rule : one.rules) {
-      const std::string conditions = api::conditions_text(rule);
-      const std::string who = rule.is_public ? "public"
-                              : rule.groups.empty()
-                                  ? "role " + rule.role
-                                  : "role " + rule.role + ", and one of the groups " + shown(rule.groups);
-      rows.emplace_back("  rule", rule.path + ": " + who + (conditions.empty() ? "" : ", " + conditions));
-    }
+    for (const contract::LoginRule& rule : one.rules.value_or(std::vector<contract::LoginRule>()))
+      rows.emplace_back("  rule", rule.path + ": " + api::who_may_open(rule));
   }
 }
 

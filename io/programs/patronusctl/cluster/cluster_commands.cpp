@@ -21,6 +21,7 @@ struct ClusterGiven {
   std::string address;
   bool force = false;
   bool revoke = false;
+  bool allows_rejoin = false;
   bool dry_run = false;
   bool watch = false;
 };
@@ -186,29 +187,31 @@ int add_node(Cluster& cluster, const ClusterGiven& given) {
 int remove_node(Cluster& cluster, const ClusterGiven& given) {
   const std::string& id = given.node;
   const HttpReply found = cluster.ask(to(contract::kGetNode, id));
-  const bool only_revokes = given.revoke && found.status == 404;
-  if (found.status != 200 && !only_revokes) return explain(found);
-  if (!only_revokes) print_stake(cluster, "before");
-  const std::string step = only_revokes ? "revoke the certificates of node " + id : "remove node " + id;
-  if (!given.dry_run && !may_go_on(cluster, step + " permanently")) return kUsage;
-  const auto reply = call(cluster, to(contract::kRemoveNode, id)
-                                       .query("force", given.force ? "1" : "0")
-                                       .query("revoke", given.revoke ? "1" : "")
-                                       .query("dry_run", given.dry_run ? "1" : ""));
-  if (given.dry_run)
-    return print_plan(cluster, step + (given.force ? " immediately" : "") +
-                                   (given.revoke && !only_revokes ? " and revoke its certificates" : ""));
+  const bool is_member = found.status == 200;
+  if (!is_member && found.status != 404) return explain(found);
+  auto request = to(contract::kRemoveNode, id)
+                     .query("force", given.force ? "1" : "0")
+                     .query(given.allows_rejoin ? "allow_rejoin" : "revoke", "1");
+  if (!is_member) call(cluster, decltype(request)(request).query("dry_run", "1"));
+  if (is_member) print_stake(cluster, "before");
+  const std::string machine = given.allows_rejoin ? "allow its machine to rejoin" : "lock out its machine";
+  const std::string step = is_member
+                               ? "remove node " + id + (given.force ? " immediately" : "") + " and " + machine
+                               : "leave node " + id + " removed and " + machine;
+  if (!given.dry_run && !may_go_on(cluster, step)) return kUsage;
+  const auto reply = call(cluster, request.query("dry_run", given.dry_run ? "1" : ""));
+  if (given.dry_run) return print_plan(cluster, step);
   if (cluster.format() == Format::kJson) return tell(cluster, reply, "");
-  if (given.revoke)
-    print_line("revoked the certificates of node " + id + "; the nodes no longer accept them");
-  if (only_revokes) return kOk;
-  print_line("removed node " + id +
-             "; it shuts down once the other nodes have committed the removal, and its data directory can "
-             "then be deleted");
+  if (is_member)
+    print_line("removed node " + id +
+               "; it shuts down once the other nodes have committed the removal, and its data directory can "
+               "then be deleted");
+  print_line(given.allows_rejoin ? "the machine of node " + id + " can rejoin with an empty data directory"
+             : reply->revoked
+                 ? "revoked the certificates of node " + id + "; the nodes no longer accept them"
+                 : "node " + id + " can rejoin only after node add, or node remove with --allow-rejoin");
+  if (!is_member) return kOk;
   await_status(cluster, [&](const contract::ClusterStatus& status) { return status.node(id) == nullptr; });
-  if (!given.revoke && std::ranges::count(status_of(cluster)->removed_with_certificate, id) > 0)
-    print_line("its certificate is still valid; to lock the machine out, run patronusctl node remove " + id +
-               " --revoke");
   print_stake(cluster, "after");
   return kOk;
 }
@@ -273,12 +276,14 @@ void add_cluster_commands(const Verb& top) {
       {id,
        Option("--address", given.address, "host:port at which the other nodes reach the new node").required(),
        dry});
-  node.add("remove", "Remove a node permanently. Its data directory cannot be reused in this cluster.",
-           {remove_node, given},
+  node.add("remove", "Remove a node permanently, and lock out its machine.", {remove_node, given},
            {id,
             {"--force", given.force, "don't wait for the node to drain or for other removals to finish"},
-            {"--revoke", given.revoke,
-             "also revoke the node's certificates; this works for previously removed nodes as well"},
+            Option("--allow-rejoin", given.allows_rejoin,
+                   "keep the node's certificates valid, as scaling down in Compose or Kubernetes requires; "
+                   "this works for previously removed nodes as well"),
+            Option("--revoke", given.revoke, "revoke the node's certificates, which is the default")
+                .excludes("--allow-rejoin"),
             dry});
   node.add("reinit",
            "Rebuild a node. It moves its data aside, starts empty and fetches the full state from the other "

@@ -71,15 +71,17 @@ void add_grant_rows(Cluster& cluster, const std::vector<contract::Grant>& grants
 int show_namespace(Cluster& cluster, const NamespaceGiven& given) {
   const auto space = call(cluster, to(contract::kGetNamespace, given.name));
   if (cluster.format() == Format::kJson) return tell(cluster, space, "");
-  Rows rows{{"namespace", space->name},
-            {"private", shown(space->settings.is_private)},
-            {"keys", shown(space->usage.keys)},
-            {"size", shown_size(space->usage.bytes)},
-            {"quota", quota_text(*space)},
-            {"eviction", std::string(eviction_text(space->settings.eviction))},
-            {"history", shown_size(space->usage.history_bytes) + " of " +
-                            shown_size(space->settings.history_bytes, "a shared budget")},
-            {"oldest revision", shown(space->usage.oldest_revision)}};
+  Rows rows{
+      {"namespace", space->name},
+      {"private", space->settings.admits_earlier_tokens ? "yes, except for API tokens from before the upgrade"
+                                                        : shown(space->settings.is_private)},
+      {"keys", shown(space->usage.keys)},
+      {"size", shown_size(space->usage.bytes)},
+      {"quota", quota_text(*space)},
+      {"eviction", std::string(eviction_text(space->settings.eviction))},
+      {"history", shown_size(space->usage.history_bytes) + " of " +
+                      shown_size(space->settings.history_bytes, "a shared budget")},
+      {"oldest revision", shown(space->usage.oldest_revision)}};
   if (!space->application.empty()) rows.emplace_back("application", space->application);
   add_field_rows(rows, contract::table_of<contract::Namespace>(), json_of(space));
   if (space->grants) add_grant_rows(cluster, *space->grants, rows);
@@ -101,6 +103,7 @@ int set_namespaces(Cluster& cluster, const NamespaceGiven& given) {
       space.settings.is_private = true;
     }
     if (given.is_public) space.settings.is_private = false;
+    if (fields.contains("private") || !given.preset.empty()) space.settings.admits_earlier_tokens = false;
     take_fields(picojson::value(fields), contract::table_of<contract::Namespace>(), &space);
     if (!may_take_steps(cluster, losses_of_namespace(cluster, before, space))) throw Stop{kUsage};
   };
@@ -153,9 +156,6 @@ int update_grant(Cluster& cluster, const NamespaceGiven& given) {
   flush_output();
   if (!space->settings.is_private)
     print_warning("the namespace is not private, so all viewers and operators can also read it");
-  if (!grant.access.empty() && !grant.group.empty() &&
-      cluster.ask(to(contract::kGetGroup, typed)).status == 404)
-    print_warning("the group does not exist yet; create it with patronusctl group add " + typed + " USER");
   return kOk;
 }
 
@@ -168,10 +168,9 @@ int revoke_access(Cluster& cluster, const NamespaceGiven& given) {
 // Says what would be deleted, and asks. Ends the verb if nothing must be deleted.
 void confirm_deletion(Cluster& cluster, const NamespaceGiven& given, bool with_settings) {
   const auto space = call(cluster, to(contract::kGetNamespace, given.name));
-  std::string step = "delete " + keys_text(space->usage.keys) +
-                     (with_settings ? " and all settings and grants" : "") + " from namespace " + given.name;
-  if (with_settings && space->settings.is_private && space->application.empty())
-    step += ", making any keys written there later readable by all viewers";
+  const std::string step = "delete " + keys_text(space->usage.keys) +
+                           (with_settings ? " and all settings and grants" : "") + " from namespace " +
+                           given.name;
   if (given.dry_run) throw Stop{print_plan(cluster, step)};
   if (!may_go_on(cluster, step)) throw Stop{kUsage};
 }

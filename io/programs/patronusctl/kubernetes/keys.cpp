@@ -111,8 +111,13 @@ ProvisionOptions wanted_certificates(const Api& api, const Release& release, con
     std::erase(options.names, node);
     break;
   }
-  std::vector<std::string> wanted{release.name, release.name + domain,
-                                  "*." + release.name + "-nodes" + domain, "localhost", "127.0.0.1"};
+  std::vector<std::string> wanted{release.name,
+                                  release.name + domain,
+                                  release.name + "-redis" + domain,
+                                  release.name + "-etcd" + domain,
+                                  "*." + release.name + "-nodes" + domain,
+                                  "localhost",
+                                  "127.0.0.1"};
   for (const std::string& name : release.names) wanted.push_back(ascii_lower(name));
   for (const std::string& name : wanted) {
     if (std::ranges::count(options.names, name) > 0) continue;

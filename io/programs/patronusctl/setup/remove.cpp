@@ -87,13 +87,7 @@ void check_last_node(Cluster& cluster, const RemovalWish& wish) {
 // The node must run until the others have committed its removal, for which they may need its vote.
 void leave_as_node(Cluster& cluster, const NodeId& id, const contract::ClusterStatus& status) {
   const bool is_leaving = status.node(id) != nullptr && status.node(id)->state == "leaving";
-  if (!is_leaving) {
-    const HttpReply removal = cluster.ask(to(contract::kRemoveNode, id).query("revoke", "1").once());
-    if (problem_of(removal).code == "unknown_certificate")
-      call(cluster, to(contract::kRemoveNode, id));
-    else
-      successful(removal);
-  }
+  if (!is_leaving) call(cluster, to(contract::kRemoveNode, id).query("revoke", "1").once());
   wait_until("the other nodes have removed node " + id, "patronusd", kLeavingWait, [&] {
     return std::ranges::any_of(status.nodes, [&](const contract::NodeView& other) {
       if (other.id == id || !other.healthy || other.is_replica()) return false;
@@ -195,7 +189,7 @@ RemovalSteps plan_removal(Cluster& cluster, const RemovalWish& wish, std::option
     print_warning(
         "the cluster will not be notified. If it remains in use, run this on another node: patronusctl node "
         "remove " +
-        id + " --revoke");
+        id);
   return steps;
 }
 

@@ -58,6 +58,7 @@ Result<> TcpStreams::listen(ListenPort listen_port, const Address& address, bool
   listening->resume.data = listening;
   listening->owner = this;
   listening->listen_port = listen_port;
+  listening->port = address.port;
   listening->secure = secure;
   listening_.push_back(listening);
   sockaddr_storage where{};
@@ -101,7 +102,8 @@ void TcpStreams::accept(Listening* at) {
       uv_accept(reinterpret_cast<uv_stream_t*>(&at->tcp), reinterpret_cast<uv_stream_t*>(&stream->tcp));
   if (code != 0 || (at->listen_port != ListenPort::kPeer && !has_room_for_clients())) return release(stream);
   tune(&stream->tcp, at->listen_port);
-  const Remote remote = remote_of(&stream->tcp, at->secure);
+  Remote remote = remote_of(&stream->tcp, at->secure);
+  remote.local_port = at->port;
   stream->conn = listener_.on_accepted(at->listen_port, remote);
   if (stream->conn == 0) return release(stream);
   if (at->listen_port == ListenPort::kRedis || at->listen_port == ListenPort::kEtcd)

@@ -60,6 +60,7 @@ struct TcpStreams::Listening {
   int handles = 2;
   TcpStreams* owner = nullptr;
   ListenPort listen_port = ListenPort::kPeer;
+  uint16_t port = 0;
   bool secure = false;
 };
 

@@ -162,7 +162,8 @@ void TlsStreams::pass_on_plain(ConnId conn, std::string_view bytes) {
   const ListenPort listen_port = find(conn)->listen_port;
   const Remote remote{.ip = find(conn)->remote.ip,
                       .lacks_tls = listen_port == ListenPort::kHttp || etcd_needs_tls_,
-                      .port = find(conn)->remote.port};
+                      .port = find(conn)->remote.port,
+                      .local_port = find(conn)->remote.local_port};
   forget(conn);
   const ConnId given = listener_.on_accepted(listen_port, remote);
   if (given == 0) return tcp_.close(conn);

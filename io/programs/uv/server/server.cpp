@@ -428,7 +428,9 @@ void Server::flush_if_needed() {
 
 ConnId Server::on_accepted(ListenPort listen_port, const Remote& remote) {
   needs_flush_ = true;
-  return driver_->accepted(listen_port, remote);
+  Remote client = remote;
+  client.is_at_public_port = config_.listen_public && remote.local_port == config_.listen_public->port;
+  return driver_->accepted(listen_port, client);
 }
 void Server::on_dialled(ConnId conn) {
   needs_flush_ = true;

@@ -29,6 +29,8 @@ bool Server::listen() {
   };
   if (config_.listen_https)
     open(ListenPort::kHttp, *config_.listen_https, true, "PATRONUS_NODE_ADDR", "HTTPS");
+  if (config_.listen_public)
+    open(ListenPort::kHttp, *config_.listen_public, true, "PATRONUS_PUBLIC_ADDR", "public HTTPS");
   if (config_.listen_plain)
     open(ListenPort::kHttp, *config_.listen_plain, false, "PATRONUS_LISTEN_PLAIN", "HTTP");
   if (config_.listen_redis) {

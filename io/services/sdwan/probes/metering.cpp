@@ -89,14 +89,22 @@ class ProbeBytes {
   std::map<std::string, double> per_second_;  // by the line's address
 };
 
-}  // namespace
-
-bool is_metered(std::string_view interface_type) {
+std::vector<std::string> words_of_uplink_type(std::string_view interface_type) {
   std::string words = ascii_lower(interface_type);
   std::ranges::replace_if(words, [](char c) { return c == '-' || c == '_' || c == '.'; }, ' ');
+  return list_items(words);
+}
+
+}  // namespace
+
+bool is_private_uplink(std::string_view interface_type) {
+  return std::ranges::count(words_of_uplink_type(interface_type), "private") > 0;
+}
+
+bool is_metered(std::string_view interface_type) {
   static const std::set<std::string> kWords{"lte",    "3g",   "4g",        "5g",     "cellular",
                                             "mobile", "wwan", "satellite", "metered"};
-  return std::ranges::any_of(list_items(words),
+  return std::ranges::any_of(words_of_uplink_type(interface_type),
                              [](const std::string& word) { return kWords.contains(word); });
 }
 

@@ -13,6 +13,9 @@
 
 namespace patronus::sdwan {
 
+// Whether the type has the word "private", as in "private-mpls".
+[[nodiscard]] bool is_private_uplink(std::string_view interface_type);
+
 // By a word of the line's type, such as lte or 4G-backup.
 [[nodiscard]] bool is_metered(std::string_view interface_type);
 

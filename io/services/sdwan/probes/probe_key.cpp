@@ -1,6 +1,6 @@
 #include "io/services/sdwan/probes/probe_key.h"
 
-#include "core/base/bytes.h"
+#include "core/state/tables/probe_keys.h"
 #include "io/base/json/base64.h"
 #include "io/contract/codec.h"
 #include "io/contract/sdwan/sites.h"
@@ -16,14 +16,6 @@ std::optional<std::string> key_of(std::string_view text) {
 }
 
 }  // namespace
-
-std::string probe_key_input(std::string_view site, uint32_t generation) {
-  std::string of;
-  Writer out(of);
-  out.bytes(site);
-  out.u32(generation);
-  return of;
-}
 
 std::string probe_key(std::string_view site, uint32_t generation, auth::Crypto& crypto) {
   return crypto.mac(auth::kProbeLabel, probe_key_input(site, generation)).substr(0, probe::kKeyBytes);

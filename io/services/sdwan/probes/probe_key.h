@@ -13,9 +13,6 @@
 
 namespace patronus::sdwan {
 
-// What the key is derived from, besides the secret.
-[[nodiscard]] std::string probe_key_input(std::string_view site, uint32_t generation);
-
 // 32 bytes. Wipe it after use if it isn't kept.
 [[nodiscard]] std::string probe_key(std::string_view site, uint32_t generation, auth::Crypto& crypto);
 

@@ -441,7 +441,7 @@ TEST(Findings, AdviseOnWhatApplicationsShare) {
   one.report.scripts_unconfined = true;
   EXPECT_TRUE(finds(find({one}), Severity::kOk, "a-1 is also", "a different name"));
   EXPECT_TRUE(finds(find({one}), Severity::kOk, "token bot can access every", "--host"));
-  EXPECT_TRUE(finds(find({one}), Severity::kOk, "seccomp", "redis_scripts off"));
+  EXPECT_TRUE(finds(find({one}), Severity::kWarning, "seccomp", "redis_scripts unconfined"));
 }
 
 }  // namespace

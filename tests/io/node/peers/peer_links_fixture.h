@@ -44,8 +44,8 @@ class Links : private IdlePorts, private PeerLinks::Listener {
   PeerIdentity latest_caller;
   std::vector<NodeId> lost;
   size_t look_ups = 0;
-  std::string key;      // of all certificates
-  std::string revoked;  // a key
+  std::string key;                     // of all certificates
+  std::optional<std::string> revoked;  // a key
   ConnId next_conn = 1;
 
  private:

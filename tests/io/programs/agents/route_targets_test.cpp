@@ -70,9 +70,9 @@ TEST_F(KernelTables, NoTextOfTheClusterBecomesACommand) {
 TEST_F(KernelTables, ExceptionsComeFirstAndTheRuleLast) {
   EXPECT_EQ(table().apply(batch("203.0.113.1")).error, "");
   EXPECT_EQ(sent,
-            "route replace throw 203.0.113.1/32 table 7700 protocol 157 metric 157\n"
-            "route replace 0.0.0.0/0 via 198.51.100.1 table 7700 protocol 157 metric 157\n"
-            "rule add priority 30000 table 7700 protocol 157\n");
+            "route replace throw 203.0.113.1/32 table 7700 protocol kernel metric 157\n"
+            "route replace 0.0.0.0/0 via 198.51.100.1 table 7700 protocol kernel metric 157\n"
+            "rule add priority 30000 table 7700 protocol kernel\n");
 }
 
 TEST_F(KernelTables, NoRouteIsAddedWithoutItsExceptions) {
@@ -86,17 +86,27 @@ TEST_F(KernelTables, OnlyWhatDiffersFromTheKernelIsSent) {
   listed["-4 route"] =
       "default via 198.51.100.1 dev eth1 metric 157 \n10.9.0.0/16 dev tun1 scope link metric 157 \nthrow "
       "203.0.113.1 metric 157 \n";
-  listed["-4 -Numeric"] = "4:\tfrom all lookup 7700\n30000:\tfrom all lookup 7700 proto 157\n";
-  listed["-6 -Numeric"] = "29000:\tfrom all lookup 7700 proto 157\n";
+  listed["-4 -Numeric"] = "4:\tfrom all lookup 7700\n30000:\tfrom all lookup 7700 proto 2\n";
+  listed["-6 -Numeric"] = "29000:\tfrom all lookup 7700 proto 2\n";
   EXPECT_EQ(table().apply(batch("203.0.113.1")).error, "");
   EXPECT_EQ(sent,
-            "route delete 10.9.0.0/16 table 7700 protocol 157\nrule delete priority 29000 table 7700 "
-            "protocol 157\n");
+            "route delete 10.9.0.0/16 table 7700 metric 157\nrule delete priority 29000 table 7700 "
+            "protocol kernel\n");
   pair.path.reset();
   sent.clear();
   EXPECT_EQ(table().apply(batch("203.0.113.1")).error, "");
   EXPECT_EQ(sent.find("0.0.0.0/0"), std::string::npos)
       << "a pair without a path keeps the route of an earlier run";
+}
+
+TEST_F(KernelTables, WhatAnEarlierAgentHasLeftIsReplacedWithoutAGap) {
+  listed["-4 route"] = "default via 198.51.100.1 dev eth1 proto 157 metric 157 \n";
+  listed["-4 -Numeric"] = "30000:\tfrom all lookup 7700 proto 157\n";
+  EXPECT_EQ(table().apply(batch()).error, "");
+  EXPECT_EQ(sent,
+            "route replace 0.0.0.0/0 via 198.51.100.1 table 7700 protocol kernel metric 157\n"
+            "rule add priority 30000 table 7700 protocol kernel\n"
+            "rule delete priority 30000 table 7700 protocol 157\n");
 }
 
 TEST_F(KernelTables, TheClustersExceptionStaysWhileItsNameIsUnresolved) {
@@ -120,7 +130,7 @@ TEST_F(KernelTables, AnErrorBelongsToItsRoute) {
 TEST_F(KernelTables, ADryRunPrintsEachChangeOnceAndSendsNothing) {
   KernelTable dry = table(true);
   EXPECT_EQ(dry.apply(batch()).log.at(0),
-            "dry run: ip route replace 0.0.0.0/0 via 198.51.100.1 table 7700 protocol 157 metric 157");
+            "dry run: ip route replace 0.0.0.0/0 via 198.51.100.1 table 7700 protocol kernel metric 157");
   EXPECT_TRUE(dry.apply(batch()).log.empty());
   EXPECT_EQ(sent, "");
 }

@@ -151,6 +151,20 @@ TEST_F(SecondFactors, APasskeyAnswersAChallengeOnceAndInTime) {
   EXPECT_EQ(api_.ask(kPasskeyLogin, use(counting).serialize()).status, 401);
 }
 
+TEST_F(SecondFactors, AfterAResetAPasskeyLogsInAloneOnlyOnceItWasUsedWithTheNewPassword) {
+  const Authenticator intruders{"b3RoZXI"};
+  for (const Authenticator& key : {key_, intruders}) EXPECT_EQ(add_passkey(key).status, 201);
+  EXPECT_EQ(api_.ask("PUT /api/v1/users/u", R"({"password":"seven grey herons"})").status, 200);
+  api_.token.clear();
+  EXPECT_EQ(api_.ask(kPasskeyLogin, use(key_).serialize()).outcome(), "401 login_failed");
+  EXPECT_EQ(api_.ask(kLogin, credentials({{"password", "seven grey herons"}})).outcome(),
+            "401 second_factor_required");
+  EXPECT_EQ(api_.ask(kLogin, credentials({{"password", "seven grey herons"}, {"passkey", use(key_)}})).status,
+            200);
+  EXPECT_EQ(api_.ask(kPasskeyLogin, use(key_).serialize()).status, 200);
+  EXPECT_EQ(api_.ask(kPasskeyLogin, use(intruders).serialize()).outcome(), "401 login_failed");
+}
+
 TEST_F(SecondFactors, ChangesNeedAFreshLoginAndAreAudited) {
   add_app();
   pass(std::chrono::minutes(8));

@@ -299,6 +299,32 @@ TEST_F(Sso, AUserWhomTheProviderTurnsAwayLosesPersonalTokens) {
   EXPECT_EQ(accounts().user_of_personal_token("id"), nullptr);
 }
 
+TEST_F(Sso, APersonalTokenNeedsARecentLoginAndEndsWithTheProvider) {
+  EXPECT_EQ(set(R"({"max_age_seconds":120})").status, 200);
+  api_.ask("POST /api/v1/applications", R"({"name":"wiki","hosts":[{"host":"wiki.example"}]})");
+  const std::string secret =
+      api_.ask("POST /api/v1/auth/personal-tokens", R"({"name":"git","applications":["wiki"]})",
+               "Authorization: Bearer " + idp_.log_in().text("access_token") + "\r\n")
+          .text("token");
+  const auto check = [&] {
+    return api_
+        .ask("GET /api/v1/auth/check?client=192.0.2.1", "",
+             "X-Forwarded-Host: wiki.example\r\nX-Forwarded-Uri: /\r\nAuthorization: Bearer " + secret +
+                 "\r\n")
+        .status;
+  };
+  EXPECT_EQ(check(), 200);
+  api_.pass(std::chrono::seconds(130));
+  EXPECT_EQ(check(), 401);
+  api_.token = api_.token_of("u", "s", "admin");
+  const std::string session = idp_.log_in().text("session_id");
+  EXPECT_EQ(check(), 200);
+  EXPECT_EQ(api_.ask("DELETE /api/v1/auth/sso").status, 204);
+  EXPECT_FALSE(accounts().session(session));
+  EXPECT_TRUE(accounts().user(ann())->access.tokens.empty());
+  EXPECT_TRUE(accounts().session("s"));
+}
+
 TEST_F(Sso, WhileTheProviderIsDownSessionsLastUntilTheirMaximumAge) {
   EXPECT_EQ(set(R"({"max_age_seconds":900})").status, 200);
   const std::string session = idp_.log_in().text("session_id");

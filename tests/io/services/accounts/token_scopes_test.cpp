@@ -25,7 +25,7 @@ class TokenScopes : public ::testing::Test {
   }
   int check(const std::string& token, const std::string& host) {
     return api_
-        .ask("GET /api/v1/auth/check", "",
+        .ask("GET /api/v1/auth/check?client=192.0.2.1", "",
              "Authorization: Bearer " + token + "\r\nX-Forwarded-Host: " + host + "\r\n")
         .status;
   }
@@ -55,7 +55,7 @@ TEST_F(TokenScopes, AMembersTokenPassesOnlyAtItsHosts) {
   EXPECT_EQ(check(token, "shop.example"), 403);
   EXPECT_EQ(add(R"(,"hosts":["https://wiki.example/"])").status, 422);
   EXPECT_EQ(status_of("tokens_without_hosts"), "null");
-  EXPECT_EQ(check(store(""), "shop.example"), 200);
+  EXPECT_EQ(check(store(""), "shop.example"), 403);
   EXPECT_EQ(status_of("tokens_without_hosts"), R"(["old"])");
 }
 

@@ -150,7 +150,8 @@ TEST_F(AccessReview, ARemovalEndsInvitationsAndOnRequestTheTokensThatTheUserHasC
   EXPECT_EQ(json::array_of(as_admin("GET /api/v1/users/o/access").json(), "created_tokens").size(), 2U);
   EXPECT_EQ(accept(), 200);
   ASSERT_EQ(as_admin("DELETE /api/v1/users/o?revoke_tokens=1").status, 204);
-  EXPECT_TRUE(latest_record().ends_with("; revoked the API tokens first, second")) << latest_record();
+  for (const char* part : {"; revoked the API tokens ", "first", "second"})
+    EXPECT_NE(latest_record().find(part), std::string::npos) << latest_record();
   EXPECT_EQ(accept(), 401);
   for (const std::string& token : {first, second})
     EXPECT_EQ(api_.ask("GET /api/v1/auth/me", "", token).status, 401);

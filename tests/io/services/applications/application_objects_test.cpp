@@ -116,7 +116,7 @@ TEST_F(ApplicationObjects, TokensAppearAsAnApplicationAndAdoptingChangesNoSettin
   for (int i = 0; i < 2; ++i) ASSERT_EQ(api_.ask("POST /api/v1/applications/old/adopt").status, 200);
   ASSERT_EQ(set("old", R"({"quota_bytes":1000,"eviction":"oldest"})").status, 200);
   EXPECT_EQ(api_.ask("GET /api/v1/state/old-1/k", "", old).header("ETag"), revision);
-  EXPECT_EQ(in_effect("old"), "expiring null");
+  EXPECT_EQ(in_effect("old"), "expiring null private");
   EXPECT_EQ(in_effect("old-1"), "oldest null private shared");
   EXPECT_EQ(put_key("old", old, 3'000), 201);
   EXPECT_EQ(put_key("old-2", old, 3'000), 507);
@@ -125,7 +125,7 @@ TEST_F(ApplicationObjects, TokensAppearAsAnApplicationAndAdoptingChangesNoSettin
 
 TEST_F(ApplicationObjects, ANamespaceFollowsItsApplicationInWhatNobodyHasSetForIt) {
   add(R"({"name":"c","redis":true,"quota_bytes":9000,"eviction":"oldest","history_bytes":0})");
-  change_namespace("c", "grants", R"([{"group":"g","access":"read"}])");
+  change_namespace("c", "grants", R"([{"user":"u","access":"read"}])");
   change_namespace("c-1", "eviction", R"("none")");
   change_namespace("c-2", "quota_bytes", "100");
   change_namespace("c-3", "quota_bytes", "100");

@@ -38,7 +38,8 @@ class ApplicationsTest : public ::testing::Test {
   void log_in() { api_.token = api_.token_of("o", sid_, "operator"); }
 
   ApiAnswer check(const Headers& headers, const std::string& query = {}) {
-    return api_.ask("GET /api/v1/auth/check" + query, "", text_of(headers));
+    return api_.ask("GET /api/v1/auth/check" + query + (query.empty() ? "?" : "&") + "client=192.0.2.1", "",
+                    text_of(headers));
   }
   static std::string text_of(const Headers& headers) {
     std::string text;

@@ -67,14 +67,14 @@ TEST_F(HostRulesTest, TheStricterOfQueryAndClusterWins) {
 
 TEST_F(HostRulesTest, AMissingOrRepeatedPathNeedsAllRules) {
   join("staff");
-  EXPECT_EQ(api_.ask("GET /api/v1/auth/check", "", kAtWiki + cookie()).status, 403);
+  EXPECT_EQ(api_.ask("GET /api/v1/auth/check?client=192.0.2.1", "", kAtWiki + cookie()).status, 403);
   EXPECT_EQ(open("/static", "X-Forwarded-Uri: /static\r\n").status, 401);
   EXPECT_EQ(open("/help", cookie() + "X-Forwarded-Uri: /admin\r\n").status, 403);
 }
 
 TEST_F(HostRulesTest, AnotherSpellingOfTheHostDoesNotAvoidTheRules) {
   const auto at = [&](const std::string& host) {
-    return api_.ask("GET /api/v1/auth/check", "",
+    return api_.ask("GET /api/v1/auth/check?client=192.0.2.1", "",
                     admin_ + "X-Forwarded-Uri: /\r\nX-Forwarded-Host: " + host + "\r\n");
   };
   for (const char* host : {"wiki.example.org:1", "wiki.example.org.", "wiki.example.org:0443",
@@ -91,7 +91,8 @@ TEST_F(HostRulesTest, OnlyATrustedProxyLearnsTheUpstreams) {
   for (const ApiAnswer& response : {open("/static"), open("/", kAsksForUpstreams),
                                     open("/static", kAsksForUpstreams + "X-Forwarded-For: 127.0.0.1\r\n")})
     EXPECT_EQ(response.head.find("10.0.0.7"), std::string::npos) << response.head;
-  EXPECT_EQ(api_.ask("GET /api/v1/auth/check", "", admin_ + kAsksForUpstreams).outcome(), "503 no_upstreams");
+  EXPECT_EQ(api_.ask("GET /api/v1/auth/check?client=192.0.2.1", "", admin_ + kAsksForUpstreams).outcome(),
+            "503 no_upstreams");
 }
 
 TEST_F(HostRulesTest, HostsWithUpstreamsAreServed) {
@@ -135,13 +136,13 @@ TEST_F(HostRulesTest, OtherSitesImagesAndPrefetchesEndNoSession) {
 TEST_F(HostRulesTest, HostsAreStoredInOneSpelling) {
   const ApiAnswer added = add("shop", R"({"host":" https://Shop.Example.org.:443/",
     "upstreams":["http://S1.internal/","localhost:3000 ","127.0.0.1:3000","[FD00:0::1]:80","HTTPS://s2/"],
-    "rules":[{"path":"users/*","groups":[" a","a"]},{"path":"//%C3%BCber%20uns/"},{"path":"/*"}]})");
+    "rules":[{"path":"users/*","groups":[" staff","staff"]},{"path":"//%C3%BCber%20uns/"},{"path":"/*"}]})");
   ASSERT_EQ(added.status, 201) << added.body;
   const LoginHost* stored = (*api_.node).store().registry().login_host("shop.example.org");
   ASSERT_NE(stored, nullptr);
   EXPECT_EQ(*stored, (LoginHost{"shop.example.org",
                                 {"s1.internal:80", "127.0.0.1:3000", "[fd00::1]:80", "https://s2:443"},
-                                {{"/"}, {"/users", false, UserRole::kMember, {"a"}}, {"/über uns"}}}));
+                                {{"/"}, {"/users", false, UserRole::kMember, {"staff"}}, {"/über uns"}}}));
 }
 
 TEST_F(HostRulesTest, AMistakeInTheHostsIsNamed) {

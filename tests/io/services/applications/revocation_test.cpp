@@ -54,7 +54,9 @@ TEST_F(PersonalTokens, AreOnlyForTheirApplicationAndNotForItsSuccessor) {
             422);
   const std::string token = bearer(personal_token().text("token"));
   ASSERT_EQ(add("shop", R"({"host":"shop.example.org"})").status, 201);
-  EXPECT_EQ(api_.ask("GET /api/v1/auth/check", "", token + "X-Forwarded-Host: shop.example.org\r\n").status,
+  EXPECT_EQ(api_.ask("GET /api/v1/auth/check?client=192.0.2.1", "",
+                     token + "X-Forwarded-Host: shop.example.org\r\n")
+                .status,
             403);
   ASSERT_EQ(as_admin("DELETE /api/v1/applications/wiki").status, 200);
   api_.pass(std::chrono::seconds(1));

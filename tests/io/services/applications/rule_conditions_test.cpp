@@ -63,9 +63,15 @@ TEST_F(RuleConditions, APersonalTokenHasASecondFactorOnlyIfItsLoginHadOne) {
 
 TEST_F(RuleConditions, AClientThatKnowsNoConditionsKeepsThem) {
   set_rules(R"({"path":"/pay","second_factor":true})");
-  set_rules(R"({"path":"/pay","role":"viewer"})");
+  const auto change = [&](const std::string& fields) {
+    return as_admin("PUT /api/v1/applications/wiki",
+                    R"({"hosts":[{"host":"wiki.example.org","rules":[{"path":"/pay",)" + fields + "}]}]}")
+        .outcome();
+  };
+  EXPECT_EQ(change(R"("role":"viewer")"), "200");
   EXPECT_EQ(open("/pay", cookie()).status, 403);
-  set_rules(R"({"path":"/pay","second_factor":false})");
+  EXPECT_EQ(change(R"("second_factor":false)"), "409 rule_widens");
+  EXPECT_EQ(change(R"("second_factor":false,"widen":true)"), "200");
   EXPECT_EQ(open("/pay", cookie()).status, 200);
 }
 
@@ -76,7 +82,9 @@ TEST_F(RuleConditions, ASecondHostCopiesTheRulesOrGetsAWarning) {
         R"({"hosts":[{"host":"wiki.example.org","rules_from":"wiki.example.org"},{"host":"w.example.org")" +
             rest + "}]}");
   };
-  EXPECT_NE(with_second_host("").body.find("wiki.example.org restricts /, but w.example.org does not"),
+  EXPECT_FALSE(with_second_host("").json().contains("warnings"));
+  EXPECT_NE(with_second_host(R"(,"rules":[])")
+                .body.find("wiki.example.org restricts /, but w.example.org does not"),
             std::string::npos);
   const picojson::value copied = with_second_host(R"(,"rules_from":"wiki.example.org")").json();
   EXPECT_FALSE(copied.contains("warnings"));

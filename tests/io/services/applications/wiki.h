@@ -27,8 +27,11 @@ class HostRulesTest : public ::testing::Test {
     api_.write(CreateUserOp{"o", "o@example.org", "Zoë Übermut", UserRole::kOperator, "stored", false});
     api_.write(OpenSessionOp{sid_, "o", 1, ApiNode::kHourMs, ApiNode::kHourMs, "", ""});
     admin_ = "Authorization: Bearer " + std::exchange(api_.token, "") + "\r\n";
+    for (const std::string group : {"staff", "guests"})
+      EXPECT_EQ(as_admin("PUT /api/v1/groups/" + group, R"({"users":[]})").status, 201);
     const ApiAnswer added = add("wiki", R"({"host":"wiki.example.org","upstreams":["10.0.0.7:3000","w2:3000"],
-      "rules":[{"path":"/","groups":["staff","guests"]},{"path":"/admin","role":"admin"},{"path":"/help"},
+      "rules":[{"path":"/","groups":["staff","guests"]},{"path":"/admin","role":"admin","groups":[],"widen":true},
+               {"path":"/help","groups":[],"widen":true},
                {"path":"/static","public":true}]})");
     EXPECT_EQ(added.status, 201) << added.body;
   }
@@ -38,14 +41,17 @@ class HostRulesTest : public ::testing::Test {
                     admin_);
   }
   void join(const std::string& group) {
-    ASSERT_EQ(api_.ask("PUT /api/v1/groups/" + group, R"({"users":["o"]})", admin_).status, 201);
+    ASSERT_EQ(api_.ask("PUT /api/v1/groups/" + group, R"({"users":["o"]})", admin_).status / 100, 2);
   }
   std::string cookie() {
     return "Cookie: " + std::string(auth::kApplicationCookie) + "=" +
            auth::make_application_cookie(sid_, kWiki, api_.crypto) + "\r\n";
   }
   ApiAnswer open(const std::string& path, const std::string& headers = {}, const std::string& query = {}) {
-    return api_.ask("GET /api/v1/auth/check" + query, "",
+    const std::string client = query.find("client=") != std::string::npos ? ""
+                               : query.empty()                            ? "?client="
+                                                                          : "&client=";
+    return api_.ask("GET /api/v1/auth/check" + query + client, "",
                     kAtWiki + "X-Forwarded-Uri: " + path + "\r\n" + headers);
   }
   ApiAnswer log_out(const std::string& method, const std::string& headers) {
@@ -59,10 +65,13 @@ class HostRulesTest : public ::testing::Test {
     return api_.ask(line, body, bearer(api_.token_of("o", sid_, "operator")));
   }
   static std::string bearer(const std::string& token) { return "Authorization: Bearer " + token + "\r\n"; }
+  // They take nothing from the earlier rules.
   void set_rules(const std::string& rules) {
-    const ApiAnswer set = as_admin("PUT /api/v1/applications/wiki",
-                                   R"({"hosts":[{"host":"wiki.example.org","rules":[)" + rules + "]}]}");
-    ASSERT_EQ(set.status, 200) << set.body;
+    for (const std::string& next : {std::string(), rules}) {
+      const ApiAnswer set = as_admin("PUT /api/v1/applications/wiki",
+                                     R"({"hosts":[{"host":"wiki.example.org","rules":[)" + next + "]}]}");
+      ASSERT_EQ(set.status, 200) << set.body;
+    }
   }
   ApiAnswer personal_token(const std::string& rest = {}) {
     return as_user("POST /api/v1/auth/personal-tokens",

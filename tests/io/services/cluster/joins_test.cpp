@@ -1,5 +1,6 @@
 // Join tokens: who may use one, how often and for how long, and what the machine receives.
 #include "io/services/cluster/joins.h"
+#include "core/state/rights/exemptions.h"
 
 #include <gtest/gtest.h>
 
@@ -193,6 +194,11 @@ TEST_F(JoinsTest, ATokenOfTheEarlierReleaseStillWorks) {
   const std::string key = "token." + auth::join_token_id(secret, api_.crypto);
   node_.write(
       BatchOp{std::string(kJoinNamespace), {}, {{StepKind::kPut, key, Blob(record), ""}}, std::nullopt});
+  const Blob as_by_upgrade(serialized(Exemptions{{}, {"u"}}));
+  node_.write(BatchOp{std::string(kUpgradeNamespace),
+                      {},
+                      {{StepKind::kPut, std::string(kExemptionsKey), as_by_upgrade, ""}},
+                      {}});
   EXPECT_EQ(join(joining(secret, "b")).status, 200);
   EXPECT_EQ(join(joining(secret, "b")).status, 200);
   EXPECT_EQ(join(joining(secret, "c")).status, 401);

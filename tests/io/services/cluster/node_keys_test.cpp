@@ -73,8 +73,18 @@ TEST_F(NodeKeys, ThatSeveralNodesShareAreRefusedOnlyForTheRemovedOne) {
 TEST_F(NodeKeys, AreForgottenWhenTheyHaveExpired) {
   use("c", "old");
   use("b", "later", kExpiry);
-  EXPECT_FALSE(revoke_node_keys(store, "c"));
-  EXPECT_TRUE(revoke_node_keys(store, "b"));
+  EXPECT_FALSE(has_node_keys(store, "c"));
+  EXPECT_TRUE(has_node_keys(store, "b"));
+}
+
+TEST_F(NodeKeys, ANodeWithoutOneIsRefusedUntilItIsAllowed) {
+  write(MemberOp{RemoveNodeOp{"c"}});
+  write(revoke_node_keys(store, "c"));
+  configure({three()[0], three()[1]});
+  EXPECT_TRUE(is_revoked("c", ""));
+  EXPECT_FALSE(is_revoked("b", ""));
+  write(allow_node_keys(store, "c"));
+  EXPECT_FALSE(is_revoked("c", ""));
 }
 
 }  // namespace

@@ -127,7 +127,8 @@ TEST_F(LargeRequests, ATransactionThatReadsHasAnySizeOneRevisionAndNoEntry) {
 }
 
 TEST_F(LargeRequests, TheRightToReadIsEnoughUnlessSomeBranchWrites) {
-  api.token = api.ask("POST /api/v1/tokens", R"({"name":"confd","role":"viewer"})").text("token");
+  api.token = api.ask("POST /api/v1/tokens", R"({"name":"confd","role":"viewer","namespaces":["etcd"]})")
+                  .text("token");
   Peer& peer = connect();
   const std::string read = R"({"success":[{"request_range":{"key":"YQ=="}}])";
   EXPECT_EQ(ask(peer, "/v3/kv/txn", read + "}"), R"({"responses":[{"response_range":{}}],"succeeded":true})");

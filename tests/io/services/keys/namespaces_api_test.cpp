@@ -73,11 +73,12 @@ class NamespacesApi : public ::testing::Test {
 
 TEST_F(NamespacesApi, AResponseCanBeSentBackAndMissingFieldsGetTheirDefaults) {
   put_key("shop");
+  api_.ask("PUT /api/v1/groups/team", R"({"users":[]})");
   const ApiAnswer unset = api_.ask("GET /api/v1/namespaces/shop");
   EXPECT_EQ(unset.header("ETag"), "\"0\"");
   const std::string settings =
       R"({"quota_bytes":9000,"history_bytes":0,"eviction":"expiring","private":true,)"
-      R"("grants":[{"group":"later","access":"write"},{"user":"u","access":"read"}]})";
+      R"("grants":[{"group":"team","access":"write"},{"user":"u","access":"read"}]})";
   const ApiAnswer created = set("shop", settings, "If-Match: \"0\"\r\n");
   ASSERT_EQ(created.status, 201) << created.body;
   const picojson::value sent = parsed_json(settings);
@@ -92,7 +93,7 @@ TEST_F(NamespacesApi, AResponseCanBeSentBackAndMissingFieldsGetTheirDefaults) {
   EXPECT_EQ(late.header("ETag"), read.header("ETag"));
   EXPECT_EQ(set("shop", read.body, "If-Match: " + read.header("ETag") + "\r\n").status, 200);
   EXPECT_EQ(set("shop", "{}").status, 200);
-  EXPECT_EQ((*api_.node).store().registry().settings("shop"), NamespaceSettings{});
+  EXPECT_EQ((*api_.node).store().registry().settings("shop"), NamespaceSettings{.is_private = true});
 }
 
 TEST_F(NamespacesApi, ARepeatedWriteGetsItsFirstResponse) {
@@ -145,13 +146,14 @@ TEST_F(NamespacesApi, ListsWhatTheCallerMayReadAndShowsGrantsOnlyToAdministrator
   const std::string viewer = add_user("bob", UserRole::kViewer);
   for (const char* ns : {"a", "c", "e", "emptied"}) put_key(ns);
   ASSERT_EQ(api_.ask("POST /api/v1/namespaces/emptied/clear").text("deleted"), "1");
+  api_.ask("PUT /api/v1/groups/team", R"({"users":[]})");
   ASSERT_EQ(set("b", "{}").status, 201);
   ASSERT_EQ(set("c", R"({"private":true,"grants":[{"group":"team","access":"read"}]})").status, 201);
   ASSERT_EQ(set("f", "{}").status, 201);
   EXPECT_EQ(names_in("namespaces"), "a b c e f ");
   EXPECT_EQ(names_in("namespaces", viewer), "a b e f ");
   EXPECT_EQ(names_in("namespaces", member), "");
-  ASSERT_EQ(api_.ask("POST /api/v1/groups", R"({"name":"team","users":["ada"]})").status, 201);
+  ASSERT_EQ(api_.ask("PUT /api/v1/groups/team", R"({"users":["ada"]})").status, 200);
   EXPECT_EQ(names_in("namespaces", member), "c ");
   EXPECT_EQ(api_.ask("GET /api/v1/namespaces/c", "", viewer).status, 403);
   const ApiAnswer seen = api_.ask("GET /api/v1/namespaces/c", "", member);
@@ -248,14 +250,17 @@ TEST_F(NamespacesApi, TheStatusNamesTheKeysOfClientsThatOtherAccountsCanRead) {
   EXPECT_EQ(add_token(R"(,"redis_namespace":"_own")").status, 422);
   EXPECT_EQ(add_token(R"(,"redis_namespace":")" + std::string(61, 'a') + "\"").status, 422);
   EXPECT_EQ(add_token(R"(,"redis_namespace":"own")").text("redis_namespace"), "own");
-  for (const char* ns : {"etcd", "own-15", "own-16", "redis", "redis-2", "shop"}) put_key(ns);
+  for (const char* ns : {"etcd", "own-15", "own-16", "redis", "redis-2", "shop"}) {
+    put_key(ns);
+    set(ns, R"({"private":false})");
+  }
   add_user("ada", UserRole::kMember);
   EXPECT_EQ(status_field("exposed_namespaces"), "null");
   const std::string unlimited = add_token("").text("id");
   EXPECT_EQ(status_field("exposed_namespaces"), R"(["etcd","own-15","redis","redis-2"])");
   ASSERT_EQ(api_.ask("DELETE /api/v1/tokens/" + unlimited).status, 204);
   add_user("bob", UserRole::kViewer);
-  ASSERT_EQ(set("redis", R"({"private":true})").status, 201);
+  ASSERT_EQ(set("redis", R"({"private":true})").status, 200);
   EXPECT_EQ(status_field("exposed_namespaces"), R"(["etcd","own-15","redis-2"])");
 }
 

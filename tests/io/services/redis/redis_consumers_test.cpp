@@ -79,7 +79,7 @@ TEST_F(RedisConsumers, TheEndOfTheStreamOrGroupEndsAllWaitsWithOneEntry) {
           << command;
   }
   pass(7s);
-  EXPECT_EQ((*node_).store().system_keys(), 1U) << "only the token is left";
+  EXPECT_EQ((*node_).store().system_keys(), system_keys_at_start_);
 }
 
 TEST_F(RedisConsumers, AnEntryForAClientThatHasLeftStaysPending) {

@@ -43,7 +43,10 @@ class RedisFixture : public ::testing::Test, private Gateway::Core, private test
           std::holds_alternative<Reply>(effect))
         effects_.push_back(effect);
     };
+    for (int64_t database = 0; database < limits::kRedisDatabases; ++database)
+      open(redis_database(kSharedRedisName, database));
     secret_ = make_token("app", UserRole::kOperator);
+    system_keys_at_start_ = (*node_).store().system_keys();
     connect(kConn);
     EXPECT_EQ(say("AUTH app " + secret_), kOk);
   }
@@ -56,6 +59,13 @@ class RedisFixture : public ::testing::Test, private Gateway::Core, private test
     EXPECT_TRUE(node_.write(
         BatchOp{std::string(kApiTokenNamespace), {}, {{StepKind::kPut, key, Blob(encode(token)), ""}}, {}}));
     return secret;
+  }
+  // To all roles.
+  void open(const std::string& ns) {
+    EXPECT_TRUE(node_.write(BatchOp{std::string(kSettingsNamespace),
+                                    {},
+                                    {{StepKind::kPut, ns, Blob(serialized(NamespaceSettings{})), ""}},
+                                    {}}));
   }
   void revoke(const std::string& secret) {
     (void)node_.write(BatchOp{std::string(kApiTokenNamespace),
@@ -147,6 +157,7 @@ class RedisFixture : public ::testing::Test, private Gateway::Core, private test
   activity::Activity activity_{gateway_, node_.now()};
   Server server_{{"1"}, gateway_, *this, table_, activity_, metrics_};
   std::string secret_;
+  size_t system_keys_at_start_ = 0;
   std::map<ConnId, std::string> output_;
   std::vector<ConnId> closed_;
   ConnId stalled_ = 0;  // its client reads nothing

@@ -183,5 +183,18 @@ TEST_F(RedisScripts, NoProcessServesTwoApplications) {
   for (const auto& [process, clients] : served) EXPECT_EQ(clients.size(), 1U);
 }
 
+TEST_F(RedisScripts, ANodeWithoutSeccompRunsThemOnlyIfThatIsAllowed) {
+  gateway_.set_confines_scripts(false);
+  EXPECT_TRUE(say("EVAL \"return 1\" 0").starts_with("-ERR"));
+  EXPECT_EQ(script_messages_, 0U);
+  ClusterSettings settings;
+  settings.values = {{"redis_scripts", "unconfined"}};
+  node_.write(BatchOp{std::string(kConfigNamespace),
+                      {},
+                      {{StepKind::kPut, std::string(kClusterSettingsKey), Blob(serialized(settings)), ""}},
+                      {}});
+  EXPECT_EQ(say("EVAL \"return 1\" 0"), number(1));
+}
+
 }  // namespace
 }  // namespace patronus::redis::redis_scripts_test

@@ -63,7 +63,7 @@ TEST_F(RedisWaits, ElementsGoToThoseThatHaveWaitedLongest) {
   EXPECT_EQ(heard(2), popped("q", "b") + "+PONG\r\n");
   pass(7s);
   EXPECT_EQ(say("LRANGE q 0 -1"), array({text("c")})) << "what was delivered doesn't return";
-  EXPECT_EQ((*node_).store().system_keys(), 1U) << "only the token is left";
+  EXPECT_EQ((*node_).store().system_keys(), system_keys_at_start_);
 }
 
 TEST_F(RedisWaits, AClientOfAnotherNodeComesFirstUnlessItsNodeIsSilent) {

@@ -10,7 +10,7 @@ import { login_help } from "./installation.js";
 import { own_tokens, personal_tokens_card } from "./personal_tokens.js";
 import { expire } from "./poll.js";
 import { user_needs, user_view } from "./reach.js";
-import { expiry, last_use, revoke } from "./tokens.js";
+import { expiry, last_use, role_of, token_actions } from "./tokens.js";
 import { ago, button, card, command, empty, pending, quoted, search, table, time_of, title, under } from "./ui.js";
 
 const ROLES = [
@@ -85,7 +85,7 @@ const edit_user = user =>
         user.id !== session.user?.id &&
         !user.provider && {
           name: "reset",
-          label: "Reset the password, create a reset link and revoke all sessions",
+          label: "Reset the password, create a reset link, and revoke all sessions and personal tokens",
           type: "checkbox",
         },
       user?.factors?.length > 0 &&
@@ -95,25 +95,36 @@ const edit_user = user =>
           type: "checkbox",
         },
       user && !is_last_admin(user) && { name: "disabled", label: "Disabled (can't log in)", type: "checkbox", value: user.disabled },
+      user?.role === "admin" &&
+        user.id !== session.user?.id && {
+          name: "keeps_tokens",
+          label: "Take over this user's API tokens, which a lower role would cap and disabling would suspend",
+          type: "checkbox",
+        },
     ].filter(Boolean),
     command: ({ name, email, role }) =>
       user ? null : `patronusctl user add ${quoted(email || "EMAIL")} --name ${quoted(name || "NAME")} --role ${role}`,
-    run: async ({ password, reset, drops_factors, ...fields }) => {
+    run: async ({ password, reset, drops_factors, keeps_tokens, ...fields }) => {
       if (fields.username === user?.username) delete fields.username;
       if (password && reset) throw invalid("password", "must be empty when creating a reset link");
       const saved = await write(
         user ? "PUT" : "POST",
-        user ? `users/${user.id}` : "users",
+        user ? `users/${user.id}${keeps_tokens ? "?keep_tokens=1" : ""}` : "users",
         password ? { ...fields, password } : fields,
         user ? { headers: { "If-Match": `"${user.mod_revision}"` } } : {},
       );
-      expire("users");
+      expire("users", "tokens");
       user &&= saved; // for another attempt, if the next request fails
       if (drops_factors) user = await write("DELETE", `users/${user.id}/factors`, undefined, { keyed: false });
       if (!reset) return;
       return link_view(await write("POST", `users/${user.id}/invitation`, undefined, { keyed: false }));
     },
   });
+const TOKEN_FATES = [
+  ["", "revoke them, except those of applications and namespaces"],
+  ["?revoke_tokens=1", "revoke all of them"],
+  ["?keep_tokens=1", "keep all of them, and take them over"],
+];
 async function remove_user(user) {
   const report = await read(`users/${user.id}/access?limit=1`).catch(problem => void notify("critical", explain(problem)));
   if (!report) return;
@@ -125,10 +136,10 @@ async function remove_user(user) {
     confirm: user.email,
     text: "This user's sessions, personal tokens and invitations will be revoked immediately.",
     fields: created.length
-      ? [{ name: "revokes", label: `Also revoke the API tokens created by this user: ${created.join(", ")}`, type: "checkbox" }]
+      ? [{ name: "tokens", label: "API tokens created by this user", hint: created.join(", "), options: TOKEN_FATES }]
       : [],
-    run: async ({ revokes }) => {
-      await write("DELETE", `users/${user.id}${revokes ? "?revoke_tokens=1" : ""}`);
+    run: async ({ tokens = "" }) => {
+      await write("DELETE", `users/${user.id}${tokens}`);
       expire("users", "tokens");
     },
   });
@@ -368,10 +379,10 @@ const overview = {
                   value: token => token.name,
                   view: token => [
                     h("span", { title: token.name }, token.name),
-                    under(`${token.role}, ${scope_of(token, "all namespaces")}`),
+                    under(`${role_of(token)}, ${scope_of(token, "all namespaces")}`),
                   ],
                 },
-                { name: "Role", class: "middle", value: token => token.role, width: "16%" },
+                { name: "Role", class: "middle", value: role_of, width: "16%" },
                 { name: "Namespaces", class: "middle", value: token => scope_of(token, "all") },
                 { name: "Last used", class: "middle", value: token => token.last_used_at ?? "", view: last_use },
                 {
@@ -383,12 +394,7 @@ const overview = {
                   name: "Actions",
                   class: "end tight",
                   value: () => "",
-                  view: token =>
-                    button("Revoke", () => revoke(token), {
-                      kind: "plain",
-                      role: "admin",
-                      name: `Revoke ${token.name}`,
-                    }),
+                  view: token_actions,
                 },
               ], undefined, "Name"),
         search("tokens", "tokens"),

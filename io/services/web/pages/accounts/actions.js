@@ -68,6 +68,7 @@ const WORDS = {
   "state.restore": "restored a backup",
   "time.correct": "corrected the cluster time",
   "token.certificate": "issued a certificate for a token",
+  "token.confirm": "confirmed token {}",
   "token.create": "created a token",
   "token.revoke": "revoked token {}",
   "user.create": "added user {}",

@@ -75,7 +75,7 @@ const remove_group = group =>
     danger: true,
     label: "Delete group",
     confirm: group.name,
-    text: "Its members lose the access that they have through this group. Grants and rules that refer to the group are kept.",
+    text: "Its members lose the access that they have through this group. Its grants are deleted, and a login rule that names no other group will admit nobody.",
     command: `patronusctl group delete ${quoted(group.name)}`,
     run: async () => {
       await write("DELETE", group_path(group), undefined, if_unchanged(group));

@@ -3,8 +3,8 @@ import { h } from "./view.js";
 import { app as state } from "./state.js";
 import { may, read, read_all } from "./api.js";
 import { personal_token_table } from "./personal_tokens.js";
-import { expiry, last_use, revoke } from "./tokens.js";
-import { ago, button, card, empty, facts, pending, search, table, title, under } from "./ui.js";
+import { expiry, last_use, role_of, token_actions } from "./tokens.js";
+import { ago, card, empty, facts, pending, search, table, title, under } from "./ui.js";
 
 /**
  * @typedef {Record<string, any>} Item
@@ -45,14 +45,14 @@ const ACCESS_COLUMNS = [
 /** @type {Column[]} */
 const CREATED_COLUMNS = [
   { name: "Name", value: token => token.name },
-  { name: "Role", class: "middle", value: token => token.role },
+  { name: "Role", class: "middle", value: role_of },
   { name: "Last used", class: "middle", value: token => token.last_used_at ?? "", view: last_use },
   { name: "Expires", class: "middle", value: token => token.expires_at ?? "never", view: expiry },
   {
     name: "Action",
     class: "end",
     value: () => "",
-    view: token => button("Revoke", () => revoke(token), /** @type {any} */ ({ role: "admin", kind: "plain", name: `Revoke ${token.name}` })),
+    view: token_actions,
   },
 ];
 

@@ -1,11 +1,14 @@
-// A program's token, as the Access page and an application's page show and revoke it.
+// A program's token, as the Access page and an application's page show, confirm and revoke it.
 import { h } from "./view.js";
 import { contact, write } from "./api.js";
 import { ask } from "./dialog.js";
 import { expire } from "./poll.js";
-import { ago, duration, state, time_of } from "./ui.js";
+import { ago, button, duration, state, time_of } from "./ui.js";
 
-/** @typedef {{id: string, name: string, expires_at?: ?string, last_used_at?: ?string}} Token */
+/**
+ * @typedef {{id: string, name: string, role: string, expires_at?: ?string, last_used_at?: ?string, capped_from?: string,
+ *   suspended?: boolean, unconfirmed?: string}} Token
+ */
 
 const SOON_MS = 7 * 86_400_000;
 
@@ -22,7 +25,23 @@ export function expiry({ expires_at: time }) {
 export const last_use = token => ago(token.last_used_at);
 
 /** @param {Partial<Token>} token */
-export const revoke = token =>
+export const role_of = token => (token.suspended ? "suspended" : `${token.role}${token.capped_from ? ` (capped from ${token.capped_from})` : ""}`);
+
+/** @param {Partial<Token>} token */
+const confirm = token =>
+  ask({
+    title: `Confirm ${token.name}`,
+    label: "Confirm token",
+    text: `This token ${token.unconfirmed}, who may still know its secret. Replace it if you can. If you confirm it, it counts as created by you.`,
+    command: `patronusctl token confirm ${token.id}`,
+    run: async () => {
+      await write("POST", `tokens/${token.id}/confirm`, undefined, { keyed: false });
+      expire("tokens", "application", "reach");
+    },
+  });
+
+/** @param {Partial<Token>} token */
+const revoke = token =>
   ask({
     title: `Revoke ${token.name}`,
     danger: true,
@@ -35,3 +54,9 @@ export const revoke = token =>
       expire("tokens", "application", "reach");
     },
   });
+
+/** @type {(label: string, token: Partial<Token>, act: (token: Partial<Token>) => void) => unknown} */
+const action = (label, token, act) => button(label, () => act(token), /** @type {any} */ ({ role: "admin", kind: "plain", name: `${label} ${token.name}` }));
+
+/** @param {Partial<Token>} token */
+export const token_actions = token => [token.unconfirmed && action("Confirm", token, confirm), action("Revoke", token, revoke)];

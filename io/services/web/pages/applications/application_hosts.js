@@ -26,16 +26,20 @@ const DEFAULT_RULE = { path: "/", public: false, role: "member", groups: [] };
 const audience_of = (/** @type {Rule} */ rule) => (rule.public ? "public" : rule.role);
 const split = (/** @type {string} */ text) => text.split(/[\s,]+/).filter(Boolean);
 
+const AS_ENCLOSING = "as the enclosing rule";
+
 /** @type {(rule: Rule) => string} */
 const conditions_of = ({ methods, networks, second_factor }) =>
   [methods?.length && ` using ${methods.join(" or ")}`, networks?.length && ` from ${networks.join(" or ")}`, second_factor && " with a second factor"]
     .filter(Boolean)
     .join("");
 
-/** A field of a dialog, with a row for each rule. @param {Rule[]} rules */
+/** A field of a dialog, with a row for each rule. The nodes fill in what a new row leaves empty. @param {Rule[]} rules */
 function rule_rows(rules) {
   let rows = rules.map((rule, key) => ({ ...rule, key }));
   let next_key = rows.length;
+  let has_widened = false;
+  const is_new = (/** @type {number} */ key) => key >= rules.length;
   const add = () => {
     rows.push({ ...DEFAULT_RULE, path: "", key: next_key++ });
     update();
@@ -50,22 +54,24 @@ function rule_rows(rules) {
       /** @type {?HTMLElement} */ (document.querySelector(".rules > button"))?.focus();
       update();
     };
-    const mounted = (/** @type {HTMLElement} */ node) => row.key >= rules.length && node.focus();
+    const mounted = (/** @type {HTMLElement} */ node) => is_new(row.key) && node.focus();
+    const inherited = is_new(row.key) ? [["", AS_ENCLOSING]] : [];
+    const blank = (/** @type {string} */ text) => (is_new(row.key) ? AS_ENCLOSING : text);
     return h(
       "div",
       { key: row.key },
       input("path", "Path", { value: row.path, required: true, placeholder: "/admin", mounted }),
-      input("who", "Access", { value: audience_of(row), options: Object.entries(AUDIENCES) }),
-      input("groups", "Groups", { value: row.groups.join(", "), placeholder: "any" }),
+      input("who", "Access", { value: is_new(row.key) ? "" : audience_of(row), options: [...inherited, ...Object.entries(AUDIENCES)] }),
+      input("groups", "Groups", { value: row.groups.join(", "), placeholder: blank("any") }),
       h("button", { type: "button", class: "plain", onclick: remove, "aria-label": `Remove rule ${at + 1}` }, "Remove"),
-      input("methods", "Methods", { value: row.methods?.join(", "), placeholder: "any" }),
-      input("networks", "Networks", { value: row.networks?.join(", "), placeholder: "anywhere" }),
-      input("factor", "Second factor", { value: row.second_factor ? "needed" : "", options: [["", "not required"], ["needed", "required"]] }),
+      input("methods", "Methods", { value: row.methods?.join(", "), placeholder: blank("any") }),
+      input("networks", "Networks", { value: row.networks?.join(", "), placeholder: blank("anywhere") }),
+      input("factor", "Second factor", { value: row.second_factor ? "needed" : "", options: [["", blank("not required")], ["needed", "required"]] }),
     );
   };
   return {
     name: "rules",
-    view: () =>
+    view: (/** @type {?{code?: string}} */ problem) =>
       h(
         "fieldset",
         { class: "endpoints rules", key: "rules" },
@@ -73,14 +79,25 @@ function rule_rows(rules) {
         h("p", { class: "hint" }, "The rules with the longest matching path apply, and a request must satisfy at least one of them. Separate multiple values with commas."),
         rows.map(row_view),
         button("Add rule", add, { role: "" }),
+        (has_widened ||= problem?.code === "rule_widens") &&
+          field(/** @type {any} */ ({ name: "widen", label: "Widen access: admit users who are refused so far", type: "checkbox" })),
       ),
     read: (/** @type {HTMLFormElement} */ form) =>
       rows.map(({ key }) => {
         const who = form[`who_${key}`].value;
         const is_public = who === "public";
-        const list = (/** @type {string} */ name) => split(form[`${name}_${key}`].value);
-        const conditions = { methods: list("methods"), networks: list("networks"), second_factor: form[`factor_${key}`].value !== "" };
-        return { path: form[`path_${key}`].value.trim(), public: is_public, role: is_public ? "member" : who, groups: list("groups"), ...conditions };
+        const is_left_out = (/** @type {string} */ name) => is_new(key) && !is_public && !form[`${name}_${key}`].value.trim();
+        const list = (/** @type {string} */ name) => (is_left_out(name) ? undefined : split(form[`${name}_${key}`].value));
+        return {
+          path: form[`path_${key}`].value.trim(),
+          public: is_public,
+          role: is_public ? "member" : who || undefined,
+          groups: list("groups"),
+          methods: list("methods"),
+          networks: list("networks"),
+          second_factor: is_left_out("factor") ? undefined : form[`factor_${key}`].value !== "",
+          widen: form.widen?.checked || undefined,
+        };
       }),
   };
 }

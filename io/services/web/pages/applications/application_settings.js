@@ -4,8 +4,8 @@ import { may } from "./api.js";
 import { WHEN_FULL } from "./namespaces.js";
 import { host_cards } from "./application_hosts.js";
 import { number } from "./application_list.js";
-import { expiry, last_use, revoke } from "./tokens.js";
-import { ago, button, bytes, card, facts, table, under } from "./ui.js";
+import { expiry, last_use, role_of, token_actions } from "./tokens.js";
+import { ago, bytes, card, facts, table, under } from "./ui.js";
 
 /**
  * @typedef {import("./application_list.js").Values} Values
@@ -68,16 +68,15 @@ const namespace_card = ({ usage, redis, name }) =>
 /** @type {Column[]} */
 const TOKEN_COLUMNS = [
   { name: "Token", value: row => row.name, view: row => [h("bdi", {}, row.name), under(["expires ", expiry(row)])] },
-  { name: "Role", class: "wide", value: row => row.role },
+  { name: "Role", class: "wide", value: role_of },
   { name: "Created", class: "middle", value: row => row.created_at, view: row => ago(row.created_at) },
   { name: "Last used", class: "middle", value: row => row.last_used_at, view: last_use },
   { name: "Expires", class: "middle", value: row => row.expires_at, view: expiry },
   {
     name: "Action",
     class: "end tight",
-    width: "112px",
     value: () => "",
-    view: row => button("Revoke", () => revoke(row), /** @type {any} */ ({ role: "admin", kind: "plain", name: `Revoke ${row.name}` })),
+    view: token_actions,
   },
 ];
 

@@ -30,18 +30,18 @@ function remove(node) {
     danger: true,
     label: "Remove node",
     confirm: node.id,
-    text: "The node will drain, leave the cluster and shut down. Its data directory can't be reused, but the machine can rejoin with an empty one.",
+    text: "The node will drain, leave the cluster and shut down. Its data directory can't be reused, and its machine is locked out.",
     effects: [
       ["Leader", status.leader, node.id === status.leader ? "another node" : "unchanged"],
       ["Voting nodes", voters, left.length],
       ["Quorum", majority(voters), majority(left.length)],
       ["Failure tolerance", status.failure_tolerance, Math.max(0, spare)],
     ],
-    fields: [{ name: "revoke", label: "Revoke the node's certificate to prevent the machine from rejoining", type: "checkbox" }],
-    command: ({ revoke }) => `patronusctl node remove ${node.id}${revoke ? " --revoke" : ""}`,
+    fields: [{ name: "rejoins", label: "Keep the node's certificate valid, so that the machine can rejoin with an empty data directory", type: "checkbox" }],
+    command: ({ rejoins }) => `patronusctl node remove ${node.id}${rejoins ? " --allow-rejoin" : ""}`,
     check: () => request("DELETE", `${path}?dry_run=1`, { keyed: false }),
-    run: async ({ revoke }) => {
-      await write("DELETE", revoke ? `${path}?revoke=1` : path);
+    run: async ({ rejoins }) => {
+      await write("DELETE", `${path}?${rejoins ? "allow_rejoin" : "revoke"}=1`);
       return h("p", {}, `${node.id} is leaving the cluster. It will disappear from the list once it has stopped.`);
     },
   });

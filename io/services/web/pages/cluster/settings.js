@@ -33,7 +33,7 @@ const MEANINGS = {
   public_url: "Public URL of this dashboard",
   quota_bytes: "Total quota for keys, users and tables, such as 2GiB",
   redis_listener: "Listener for Redis clients: on, off or a port",
-  redis_scripts: "Allow Redis clients to run Lua scripts: on or off",
+  redis_scripts: "Allow Redis clients to run Lua scripts: on, off, or unconfined for nodes without seccomp",
   redis_url: "Redis URL advertised to applications",
   session_idle: "Session idle timeout",
   session_life: "Maximum session lifetime",

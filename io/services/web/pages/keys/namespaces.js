@@ -163,6 +163,7 @@ const edit = one =>
       { name: "eviction", label: "When full", value: one.eviction, options: Object.entries(WHEN_FULL) },
       { name: "history_bytes", label: "History size", value: size_text(one.history_bytes), hint: "History retained for watches. Leave empty to use the shared budget, or enter 0 to disable." },
       { name: "private", label: `Private: accessible only to ${PRIVATE}`, type: "checkbox", value: one.private },
+      ...(one.earlier_tokens ? [{ name: "earlier_tokens", label: `Also accessible to ${EARLIER}`, type: "checkbox", value: true }] : []),
     ],
     command: values => {
       const [quota, history] = [values.quota_bytes, values.history_bytes].map(text => quoted(text.replaceAll(" ", "") || "none"));
@@ -175,7 +176,7 @@ const edit = one =>
         losses.push(`block new keys, because ${one.name} already exceeds ${bytes(values.quota_bytes)}`);
       if (one.private && !values.private) losses.push(`make ${one.name} accessible to all viewers and operators`);
       confirm_losses(losses);
-      await send(one, "PUT", values);
+      await send(one, "PUT", { ...values, earlier_tokens: values.earlier_tokens || undefined });
     },
   });
 /** @type {Grant} */
@@ -185,6 +186,7 @@ export const WHEN_FULL = {
   expiring: "evict the keys closest to expiry",
 };
 const PRIVATE = "administrators, grantees and tokens scoped to this namespace";
+const EARLIER = "unrestricted API tokens from before the upgrade";
 
 /** @type {(one: Namespace, is_all: boolean) => void} */
 const remove = (one, is_all) =>
@@ -196,7 +198,7 @@ const remove = (one, is_all) =>
     effects: [
       ["Keys", one.usage.keys, 0],
       ["Settings and grants", one.mod_revision ? "set" : "none", is_all ? "none" : "unchanged"],
-      ...(is_all && one.private ? [["New keys", "private", "visible to all viewers"]] : []),
+      ...(is_all && one.private ? [["New keys", "private", "private"]] : []),
     ],
     command: line(one, is_all ? "remove" : "clear"),
     run: () => (is_all ? send(one, "DELETE") : send(one, "POST", undefined, "/clear")),
@@ -290,7 +292,7 @@ export function namespace_summary() {
               ["Quota", quota_of(one)],
               ["When full", WHEN_FULL[one.eviction]],
               ["History", `${history_of(one)}, from revision ${one.usage.oldest_revision}`],
-              ["Accessible to", one.private ? PRIVATE : "all viewers, operators and grantees"],
+              ["Accessible to", one.private ? `${PRIVATE}${one.earlier_tokens ? `; also ${EARLIER}` : ""}` : "all viewers, operators and grantees"],
             ]),
           ),
           button("Change", () => edit(one), for_admin),

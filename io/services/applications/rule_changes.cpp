@@ -1,0 +1,144 @@
+#include "io/services/applications/rule_changes.h"
+
+#include <algorithm>
+#include <iterator>
+#include <span>
+#include <string_view>
+#include <utility>
+
+#include "io/services/applications/login_rules.h"
+
+namespace patronus::api {
+namespace {
+
+using Alternatives = std::span<const LoginRule>;
+
+Alternatives rules_at(const std::vector<LoginRule>& rules, std::string_view path) {
+  return std::ranges::equal_range(rules, path, {},
+                                  [](const LoginRule& rule) { return std::string_view(rule.path); });
+}
+
+Alternatives rules_around(const std::vector<LoginRule>& rules, std::string_view path) {
+  while (path.size() > 1) {
+    path = path.substr(0, std::max<size_t>(path.rfind('/'), 1));
+    if (const Alternatives found = rules_at(rules, path); !found.empty()) return found;
+  }
+  return {};
+}
+
+// An empty list allows everything.
+bool is_part_of(const auto& some, const auto& all, const auto& covers) {
+  return all.empty() || (!some.empty() && std::ranges::all_of(some, [&](const auto& one) {
+           return std::ranges::any_of(all, [&](const auto& other) { return covers(other, one); });
+         }));
+}
+
+// Whether `wide` admits every request that `rule` admits, whoever joins a group later. `rule` needs a login.
+bool admits_all_of(const LoginRule& wide, const LoginRule& rule) {
+  const LoginConditions& outer = wide.conditions;
+  const LoginConditions& inner = rule.conditions;
+  return includes(rule.role, wide.role) && (inner.needs_factor || !outer.needs_factor) &&
+         is_part_of(
+             rule.groups, wide.groups,
+             [](const std::string& a, const std::string& b) { return a == b || b == kDeletedGroup; }) &&
+         is_part_of(inner.methods, outer.methods,
+                    [](const std::string& a, const std::string& b) {
+                      return a == b || (a == "GET" && b == "HEAD");
+                    }) &&
+         is_part_of(inner.networks, outer.networks,
+                    [](const Network& a, const Network& b) { return a.contains(b); });
+}
+
+const LoginRule* narrower_among(Alternatives others, const LoginRule& rule) {
+  const auto admits = [&](const LoginRule& other) { return admits_all_of(other, rule); };
+  return others.empty() || rule.is_public || std::ranges::any_of(others, admits) ? nullptr : &others.front();
+}
+
+// Rules for other spellings of the path apply too, and a rule for the path itself would end that.
+const LoginRule* narrower_so_far(const std::vector<LoginRule>& present, const LoginRule& rule) {
+  const PathRules applying = rules_for(present, rule.path);
+  for (const LoginRule* one : applying.required) {
+    const LoginRule* narrower =
+        applying.is_public ? nullptr : narrower_among(rules_at(present, one->path), rule);
+    if (narrower != nullptr) return narrower;
+  }
+  return nullptr;
+}
+
+LoginRule completed(const RuleWish& wish, const LoginRule& audience, const LoginConditions& conditions) {
+  return {wish.path,
+          wish.is_public,
+          wish.role.value_or(wish.is_public ? UserRole::kMember : audience.role),
+          wish.groups.value_or(wish.is_public ? std::vector<std::string>() : audience.groups),
+          {wish.methods.value_or(conditions.methods), wish.networks.value_or(conditions.networks),
+           wish.needs_factor.value_or(conditions.needs_factor && !wish.is_public)}};
+}
+
+// A path below a public one is for those who may open the rest of the application.
+LoginRule audience_of(const LoginRule& model, const std::vector<LoginRule>& rules) {
+  const LoginRule* audience = &model;
+  for (Alternatives around(&model, 1); audience->is_public && !around.empty();) {
+    around = rules_around(rules, around.front().path);
+    const auto found = std::ranges::find(around, false, &LoginRule::is_public);
+    if (found != around.end()) audience = &*found;
+  }
+  return *audience;
+}
+
+// The rules that the wish may mean, the likeliest first. `settled` has the rules for shorter paths.
+std::vector<LoginRule> readings_of(const RuleWish& wish, bool is_alone, const std::vector<LoginRule>& present,
+                                   const std::vector<LoginRule>& settled) {
+  const Alternatives own = rules_at(present, wish.path);
+  std::vector<LoginRule> readings;
+  const auto add = [&](const LoginRule& audience, const LoginConditions& conditions) {
+    readings.push_back(completed(wish, audience_of(audience, settled), conditions));
+  };
+  for (const LoginRule& one : own) {
+    LoginRule same = completed(wish, one, one.conditions);
+    same.is_widened = one.is_widened;
+    if (same == one) return {one};
+  }
+  if (is_alone) {
+    for (const LoginRule& one : own) add(one, one.conditions);
+  }
+  // A further rule for a path is another way in for the same people.
+  const auto sibling = std::ranges::find(own, false, &LoginRule::is_public);
+  for (const LoginRule& one : wish.is_public ? Alternatives() : rules_around(settled, wish.path))
+    add(sibling != own.end() ? *sibling : one, one.conditions);
+  if (readings.empty()) add(sibling != own.end() ? *sibling : LoginRule{wish.path}, {});
+  return readings;
+}
+
+}  // namespace
+
+const LoginRule* narrower_enclosing(const std::vector<LoginRule>& rules, const LoginRule& rule) {
+  return narrower_among(rules_around(rules, rule.path), rule);
+}
+
+ChangedRules change_rules(const std::vector<LoginRule>& present, std::vector<RuleWish> wishes) {
+  std::ranges::stable_sort(wishes, {}, &RuleWish::path);
+  ChangedRules changed;
+  std::vector<LoginRule>& rules = changed.rules;
+  for (const RuleWish& wish : wishes) {
+    const Alternatives own = rules_at(present, wish.path);
+    const auto narrower_than = [&](const LoginRule& rule) -> const LoginRule* {
+      if (rule.is_public || std::ranges::count(own, rule) > 0) return nullptr;
+      const LoginRule* so_far = narrower_so_far(present, rule);
+      const bool has_login = std::ranges::count(own, false, &LoginRule::is_public) > 0;
+      return so_far != nullptr || has_login ? so_far : narrower_enclosing(rules, rule);
+    };
+    const bool is_alone = std::ranges::count(wishes, wish.path, &RuleWish::path) == 1;
+    const std::vector<LoginRule> readings = readings_of(wish, is_alone, present, rules);
+    const auto safe = std::ranges::find(readings, nullptr, narrower_than);
+    LoginRule rule = safe != readings.end() ? *safe : readings.front();
+    if (safe == readings.end() && !wish.may_widen && !changed.widening)
+      changed.widening = {rule, *narrower_than(rule)};
+    const bool was_widened = std::ranges::any_of(
+        own, [&](const LoginRule& one) { return one.is_widened && admits_all_of(one, rule); });
+    rule.is_widened = (wish.may_widen || was_widened) && narrower_enclosing(rules, rule) != nullptr;
+    rules.push_back(std::move(rule));
+  }
+  return changed;
+}
+
+}  // namespace patronus::api
