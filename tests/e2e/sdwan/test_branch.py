@@ -228,7 +228,7 @@ class Branch(SitesCase):
     def test_a_download_survives(self) -> None:
         self.follow_guide()
         self.return_to_fibre()
-        self.assertEqual(self.alarms(), [])
+        wait_for("the second hub's paths too", lambda: self.alarms() == [], 90)
         hubs = {"Bern": self.bern.host, "Basel": self.basel.host}
         self.echoes = self.stack.enter_context(contextlib.closing(Echoes(self.oslo, SERVICE, hubs)))
         self.download = self.stack.enter_context(contextlib.closing(Download(self.oslo, self.bern)))
