@@ -54,7 +54,8 @@ std::vector<std::string> exposures_of(const StateView& store, const std::string&
   }
   for (const contract::WiderRule& rule : wider_rules_of(store, name, application)) {
     found.push_back(rule.host + rule.path + " admits users whom the rule for " + rule.enclosing +
-                    " refuses; narrow it with patronusctl app rule add, or confirm it with --widen");
+                    " refuses; narrow it with patronusctl app rule add " + name +
+                    " --path PATH, or confirm it with --widen");
   }
   for (const LoginHost& host : application.hosts) {
     for (const LoginHost& other : application.hosts) {

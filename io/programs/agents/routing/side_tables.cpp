@@ -185,7 +185,8 @@ std::string SideTables::set_rules(const std::set<uint32_t>& tables, bool is_v6) 
   }
   std::vector<std::string> deletions;
   for (const ListedRule& rule : rules_in(listed.output)) {
-    const bool is_ours = is_own(rule.table) || (rule.table == kLinuxMainTable && rule.skips_default);
+    const bool is_ours =
+        is_own(rule.table) || (std::cmp_equal(rule.table, kLinuxMainTable) && rule.skips_default);
     if (is_ours &&
         (rule.is_exposed() || missing.erase({rule.priority, static_cast<uint32_t>(rule.table)}) == 0))
       deletions.push_back(rule.deletion());
