@@ -1,9 +1,12 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(patronus VERSION 0.5.0 LANGUAGES C CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+# There are no modules, and CMake would leave each scanned file out of the unity build.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
@@ -26,6 +29,17 @@ option(PATRONUS_FAST_LINKER "Link with mold or lld, if there is one" OFF)
 set(PATRONUS_ARCHIVES "" CACHE PATH "The prefix of static libraries that the system lacks; adds the programs of make dist")
 set(PATRONUS_PROFILE "" CACHE STRING "RECORD for programs that record a profile, or the profile to optimise by (needs clang)")
 option(PATRONUS_MUTANTS "Compile the hooks that tests and the simulator set; never for production" OFF)
+
+include(CheckCXXSourceCompiles)
+check_cxx_source_compiles([[
+  #include <version>
+  static_assert(_GLIBCXX_RELEASE >= 16);
+  int main() {}]] HAS_STANDARD_LIBRARY)
+if(NOT HAS_STANDARD_LIBRARY OR (CMAKE_CXX_COMPILER_ID MATCHES Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22))
+  unset(HAS_STANDARD_LIBRARY CACHE)
+  message(FATAL_ERROR "Patronus needs g++ 16 or later, or clang 22 or later with the standard library of that g++, but the compiler is "
+    "${CMAKE_CXX_COMPILER} ${CMAKE_CXX_COMPILER_VERSION}. See deploy/docs/reference/installation.md#compilers.")
+endif()
 
 find_program(CCACHE ccache)
 if(CCACHE)
@@ -61,16 +75,15 @@ target_compile_options(patronus_options INTERFACE
   -Woverloaded-virtual -fno-strict-aliasing $<$<BOOL:${PATRONUS_WERROR}>:-Werror>)
 target_include_directories(patronus_options INTERFACE ${CMAKE_SOURCE_DIR})
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # g++ 12 reports false positives inside the standard library's own string and variant code when it inlines.
+  # g++ reports false positives inside the standard library's own string and variant code when it inlines.
   target_compile_options(patronus_options INTERFACE
     -Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow -Wno-array-bounds -Wno-stringop-overread)
   # In a unity build it takes each source for a header, whose types must not use an unnamed namespace.
   target_compile_options(patronus_options INTERFACE $<$<COMPILE_LANGUAGE:CXX>:-Wno-subobject-linkage>)
   target_link_options(patronus_options INTERFACE -Wno-stringop-overflow -Wno-stringop-overread)
 else()
-  # Under clang libstdc++ 12 says of its own std::stable_sort that it uses what is deprecated; and the dashboard is in long
-  # literals. Captures of constants that clang could do without, g++ needs.
-  target_compile_options(patronus_options INTERFACE -Wno-deprecated-declarations -Wno-overlength-strings -Wno-unused-lambda-capture)
+  # The dashboard is in long literals, and TRY uses __COUNTER__. Captures of constants that clang could do without, g++ needs.
+  target_compile_options(patronus_options INTERFACE -Wno-overlength-strings -Wno-c2y-extensions -Wno-unused-lambda-capture)
 endif()
 if(PATRONUS_SANITIZE)
   add_compile_options(-fsanitize=${PATRONUS_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all -g1)

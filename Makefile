@@ -64,7 +64,7 @@ build-release: deps
 build-nodes: build-release
 	@$(call link,release,$(NODES))
 
-# What the manual's plain CMake command builds, with Debian's default compiler.
+# What the manual's plain CMake command builds, with g++.
 build-plain:
 	@deploy/deps.sh build
 	@CC=gcc CXX=g++ cmake -B build-plain > /dev/null
@@ -200,7 +200,7 @@ package: build-release ## build the Debian package
 	@deploy/deps.sh package manual
 	@deploy/package/build.sh $(RELEASE) build
 
-dist: build-release ## build a tarball of binaries that depend only on the C and C++ runtime and OpenSSL
+dist: build-release ## build a tarball of binaries that depend only on the C runtime and OpenSSL
 	@deploy/deps.sh dist manual
 	@deploy/package/static_libraries.sh $(RELEASE)/archives
 	@$(BUILD) release -DPATRONUS_ARCHIVES=$(CURDIR)/$(RELEASE)/archives manuals patronusd-static patronusctl-static
@@ -399,7 +399,7 @@ restart: ## drain and restart NODE=...
 
 format: ## format the C++ code
 	@deploy/deps.sh format
-	@git ls-files '*.h' '*.cpp' | xargs clang-format-19 -i
+	@git ls-files '*.h' '*.cpp' | xargs clang-format-22 -i
 
 # clang-tidy is told how clang would compile, by a build directory of its own that is only configured.
 lint-quick: LINT_OPTIONS := --tidy-unreleased

@@ -47,21 +47,21 @@ def parse_arguments() -> argparse.Namespace:
 
 
 @functools.cache
-def node_js_and_packages() -> list[str]:
+def npm_packages() -> str:
     """Installs those of the end-to-end tests, whose modules can't be imported beside the benchmarks' own."""
-    program = "import offsite; print(offsite.node_js(), offsite.installed('clients'), sep='\\n')"
+    program = "import offsite; print(offsite.installed('clients'))"
     done = subprocess.run([sys.executable, "-c", program], cwd=ROOT / "tests/e2e/harness", stdout=subprocess.PIPE, text=True, check=False)
     if done.returncode != 0:
-        raise BenchError("Node.js or BullMQ could not be installed")
-    return done.stdout.splitlines()[-2:]
+        raise BenchError("BullMQ could not be installed")
+    return done.stdout.splitlines()[-1]
 
 
 def run_client(library: str, phase: str, jobs: int, connection: dict[str, Any], **variables: str) -> dict[str, Any]:
     """Returns the figures of a client that has found all its jobs."""
     variables |= {"JOBS_CONNECTION": json.dumps(connection), "JOBS_PHASE": phase, "JOBS_COUNT": str(jobs)}
     if library == "bullmq":
-        node_js, variables["PACKAGES_HOME"] = node_js_and_packages()
-        command = [node_js, str(PROGRAMS / "bullmq.js"), phase, str(jobs)]
+        variables["PACKAGES_HOME"] = npm_packages()
+        command = ["node", str(PROGRAMS / "bullmq.js"), phase, str(jobs)]
     else:
         command = [*(["ruby"] if phase == "add" else ["sidekiq", "-c", str(SIDEKIQ_THREADS), "-r"]), str(PROGRAMS / "sidekiq_jobs.rb")]
     try:

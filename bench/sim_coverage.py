@@ -44,7 +44,7 @@ class Counts:
 
 
 def read_counts(build: Path, source: Path) -> dict[str, Counts]:
-    export = subprocess.run(["llvm-cov-19", "export", "--skip-functions", "--format=lcov",
+    export = subprocess.run(["llvm-cov-22", "export", "--skip-functions", "--format=lcov",
                              f"--instr-profile={build / COUNTS}", build / "patronus-sim", source / "core", source / "io"],
                             capture_output=True, text=True, check=True).stdout
     files: dict[str, Counts] = {}
@@ -88,7 +88,7 @@ def main() -> int:
         if error := run_seeds(build, options.seeds, options.jobs):
             print(f"sim_coverage: {error}", file=sys.stderr)
             return 1
-        subprocess.run(["llvm-profdata-19", "merge", "-o", build / COUNTS, *build.glob("*.profraw")], check=True)
+        subprocess.run(["llvm-profdata-22", "merge", "-o", build / COUNTS, *build.glob("*.profraw")], check=True)
     files = read_counts(build, source)
     if options.show:
         counts = files[options.show]

@@ -138,7 +138,7 @@ class Training:
         recorded = [str(file) for file in self.directory.glob("*.profraw") if file.stat().st_size > 0]
         if len(recorded) != processes:
             raise BenchError(f"{len(recorded)} of {processes} processes wrote a profile; was the program built with the preset training?")
-        subprocess.run(["llvm-profdata-19", "merge", "-o", str(self.profile), *recorded], check=True)
+        subprocess.run(["llvm-profdata-22", "merge", "-o", str(self.profile), *recorded], check=True)
 
     def stop(self) -> None:
         self.cluster.stop()

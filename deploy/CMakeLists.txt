@@ -10,6 +10,10 @@ add_custom_command(OUTPUT patronusd.8 patronusctl.1 patronusctl.bash patronusctl
 add_custom_target(manuals ALL DEPENDS patronusd.8)
 
 install(TARGETS patronusd patronusctl)
+# For machines whose C++ library is older than the compiler's. Linking it statically would give Lua and prometheus-cpp a second one.
+find_library(CXX_RUNTIME stdc++ PATHS ${CMAKE_CXX_IMPLICIT_LINK_DIRECTORIES} NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH REQUIRED)
+file(REAL_PATH ${CXX_RUNTIME} CXX_RUNTIME_FILE)
+install(FILES ${CXX_RUNTIME_FILE} DESTINATION lib/patronus RENAME libstdc++.so.6 COMPONENT runtime EXCLUDE_FROM_ALL)
 install(FILES ${MANUALS}/patronusd.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 install(FILES ${MANUALS}/patronusctl.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 install(FILES ${MANUALS}/patronusctl.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME patronusctl)

@@ -13,7 +13,7 @@ while [[ ${1:-} == -D* ]]; do
   options+=("$1")
   shift
 done
-command -v cmake >/dev/null || { echo "cmake not found; install version 3.25 or later" >&2; exit 1; }
+command -v cmake >/dev/null || { echo "cmake not found; install version 4.4 or later" >&2; exit 1; }
 if [ ! -e "build-$preset/build.ninja" ] && { [ -e "build-$preset/Makefile" ] || ! command -v ninja >/dev/null; }; then
   options+=(-G "Unix Makefiles" -DCMAKE_TARGET_MESSAGES=OFF)
 fi
@@ -23,7 +23,7 @@ if [ "$preset" = dev ] && [ ! -e build-dev/build.ninja ] && [ ! -e build-dev/Mak
   # A first attempt may have failed for lack of packages, with another compiler.
   options+=(--fresh)
   if [ -z "${CXX:-}" ] && clang=$(deploy/deps/find_clang.sh); then export CXX=$clang CC=${clang/++/}; fi
-  if [ "${CXX:-}" = clang++-19 ]; then options+=(-DPATRONUS_WERROR=ON); fi
+  if [ "${CXX:-}" = clang++-22 ]; then options+=(-DPATRONUS_WERROR=ON); fi
 fi
 if [ "$preset" = release ]; then
   profile=build-training/node.profdata

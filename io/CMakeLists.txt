@@ -17,6 +17,7 @@ endfunction()
 patronus_library(io_base base/* base/values/* WITHOUT "heap|process_state|time_zones|version"
   PRIVATE lib::utf8proc PUBLIC patronus_base Threads::Threads)
 patronus_library(time_zones base/time_zones PRIVATE lib::absl_time lib::absl_time_zone lib::absl_int128 PUBLIC patronus_io_base)
+target_compile_options(patronus_time_zones PRIVATE -Wno-cpp)  # Debian 12's Abseil includes <ciso646>, which warns
 patronus_library(json base/json/* PUBLIC lib::picojson patronus_core)
 
 # What every program has: its version, and a reset of what a process inherits from its parent.
@@ -144,9 +145,11 @@ function(patronus_program NAME MAIN)
   target_link_libraries(${NAME}_main PRIVATE patronus_options lib::cli11 patronus_process ${ARGN})
   add_executable(${NAME})
   target_link_libraries(${NAME} PRIVATE ${NAME}_main)
+  set_target_properties(${NAME} PROPERTIES INSTALL_RPATH $ORIGIN/../lib/patronus)  # for the component runtime (deploy/CMakeLists.txt)
   if(PATRONUS_ARCHIVES)
     add_executable(${NAME}-static EXCLUDE_FROM_ALL)
     target_link_libraries(${NAME}-static PRIVATE ${NAME}_main)
+    target_link_options(${NAME}-static PRIVATE -static-libstdc++)
     set_target_properties(${NAME}-static PROPERTIES PATRONUS_STATIC ON OUTPUT_NAME ${NAME} RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/static)
   endif()
 endfunction()

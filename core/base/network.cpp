@@ -38,8 +38,7 @@ bool append_v6_bytes(std::string_view text, bool ends_address, std::vector<uint8
   if (text.empty()) return true;
   const std::vector<std::string_view> groups = address_parts(text, ':');
   for (const std::string_view& group : groups) {
-    if (ends_address && &group == &groups.back() && group.find('.') != std::string_view::npos)
-      return append_v4_bytes(group, bytes);
+    if (ends_address && &group == &groups.back() && group.contains('.')) return append_v4_bytes(group, bytes);
     uint16_t number = 0;
     const auto [end, error] = std::from_chars(group.data(), group.data() + group.size(), number, 16);
     if (group.size() > 4 || error != std::errc() || end != group.data() + group.size()) return false;
@@ -78,7 +77,7 @@ std::string v6_text(const std::array<uint8_t, 16>& bytes) {
 std::optional<Network> Network::parse_address(std::string_view text) {
   if (text.size() > std::string_view("0000:0000:0000:0000:0000:0000:255.255.255.255").size())
     return std::nullopt;
-  Network address{.is_v6 = text.find(':') != std::string_view::npos};
+  Network address{.is_v6 = text.contains(':')};
   address.length = address.full_length();
   std::vector<uint8_t> head;
   std::vector<uint8_t> tail;

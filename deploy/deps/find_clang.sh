@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Prints the name of a clang++ that can build Patronus, or exits with 1. It needs a C++ library, and all of C++20's concepts, which
-# clang has from version 19 on.
+# Prints the name of a clang++ that can build Patronus, or exits with 1. That is version 22 or later, with the standard library
+# of GCC 16.
 set -euo pipefail
 
 for compiler in $(compgen -c clang++ | grep -E '^clang\+\+(-[0-9]+)?$' | sort -Vu); do
-  if "$compiler" -std=c++20 -fsyntax-only -x c++ - 2>/dev/null <<<$'#include <version>\nstatic_assert(__cpp_concepts >= 202002L);'; then
+  if "$compiler" -std=c++23 -fsyntax-only -x c++ - 2>/dev/null <<<$'#include <version>\nstatic_assert(__clang_major__ >= 22 && _GLIBCXX_RELEASE >= 16);'; then
     echo "$compiler"
     exit 0
   fi

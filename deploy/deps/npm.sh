@@ -16,7 +16,7 @@ if cat "${files[@]}" | cmp -s - "$stamp"; then exit 0; fi
 mapfile -t packages < <(sed -n 's/^    "\(.*\)": "\(.*\)".*/\1@\2/p' "$1/package.json")
 list "Missing npm packages in $2" "${packages[@]}"
 may_install || { echo "Skipping installation because INSTALL=$INSTALL is set." >&2; exit 1; }
-command -v npm >/dev/null || { echo "npm not found; on Debian, run apt-get install npm" >&2; exit 1; }
+command -v npm >/dev/null || { echo "npm not found; install Node.js 26 or later" >&2; exit 1; }
 cp "${files[@]}" "$2"
-(cd "$2" && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error)
+(cd "$2" && npm ci --engine-strict --ignore-scripts --no-audit --no-fund --loglevel=error)
 cat "${files[@]}" >"$stamp"

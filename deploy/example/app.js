@@ -4,7 +4,7 @@ const { Readable } = require('stream');
 const { setTimeout: wait } = require('timers/promises');
 const express = require('express');
 const session = require('express-session');
-const RedisStore = require('connect-redis').default;
+const { RedisStore } = require('connect-redis');
 const { createClient } = require('redis');
 
 const { PORT, REDIS_URL, SECRET, TOKEN, URL } = process.env;
@@ -45,13 +45,13 @@ app.use(express.static(`${__dirname}/public`));
 const store = new RedisStore({ client, disableTouch: true });
 app.use(session({ store, secret: SECRET, resave: false, saveUninitialized: false }));
 app.post('/login', express.urlencoded({ extended: false }), (request, response) => {
-  request.session.user = request.body.name; // a real application checks a password, and calls session.regenerate() first
+  request.session.user = request.body?.name; // a real application checks a password, and calls session.regenerate() first
   response.redirect(303, '/');
 });
 app.use((request, response, next) => (request.session.user ? next() : response.sendStatus(401)));
 app.get('/me', (request, response) => response.json(request.session.user));
-app.get('/count', (_request, response, next) => read().then((old) => response.json(old.visits), next));
-app.post('/count', (_request, response, next) => count().then((visits) => response.json(visits), next));
+app.get('/count', async (_request, response) => response.json((await read()).visits));
+app.post('/count', async (_request, response) => response.json(await count()));
 // Changes of the counter as they happen. If the stream ends, browsers connect again.
 app.get('/events', async (_request, response) => {
   const stop = new AbortController();
@@ -63,4 +63,4 @@ app.get('/events', async (_request, response) => {
   return Readable.fromWeb(changes.body).on('error', () => response.end()).pipe(response);
 });
 
-client.connect().then(() => app.listen(PORT, '127.0.0.1', () => console.log(`http://127.0.0.1:${PORT}`)));
+client.connect().then(() => app.listen(PORT, '127.0.0.1').on('listening', () => console.log(`http://127.0.0.1:${PORT}`)));

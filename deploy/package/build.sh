@@ -10,7 +10,9 @@ tree=$out/package
 rm -rf "$tree"
 mkdir -p "$tree"
 cp -r deploy/package/debian "$tree/debian"
-DESTDIR=$(realpath "$tree") cmake --install "$build" --prefix /usr >/dev/null
+for component in Unspecified runtime; do
+  DESTDIR=$(realpath "$tree") cmake --install "$build" --prefix /usr --component $component >/dev/null
+done
 mv "$tree/usr/lib/sysusers.d/patronus.conf" "$tree/debian/patronus.sysusers"
 
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null || date +%s)

@@ -39,7 +39,8 @@ build() {
   local source=$1 target=$2 archive=$3
   shift 3
   echo "Building $archive"
-  quietly cmake -S "$source" -B "build-$target" -G Ninja -DCMAKE_BUILD_TYPE=Release -DBUILD_SHARED_LIBS=OFF \
+  # Some of these projects ask for a CMake before 3.5, whose policies are gone.
+  quietly env CMAKE_POLICY_VERSION_MINIMUM=3.5 cmake -S "$source" -B "build-$target" -G Ninja -DCMAKE_BUILD_TYPE=Release -DBUILD_SHARED_LIBS=OFF \
     -DCMAKE_POSITION_INDEPENDENT_CODE=ON -DCMAKE_ARCHIVE_OUTPUT_DIRECTORY="$work/archives" "$@"
   quietly cmake --build "build-$target" --target "$target"
   find . -name "$archive" -exec install -D -t "$prefix/lib" {} +

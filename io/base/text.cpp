@@ -70,7 +70,7 @@ std::string plain_text(std::string_view bytes) {
   std::string text = is_utf16
                          ? from_utf16(bytes.substr(2), bytes.starts_with(kBigEndianMark))
                          : std::string(bytes.substr(bytes.starts_with(kUtf8Mark) ? kUtf8Mark.size() : 0));
-  if (text.find('\n') == std::string::npos) std::ranges::replace(text, '\r', '\n');
+  if (!text.contains('\n')) std::ranges::replace(text, '\r', '\n');
   size_t kept = 0;
   for (size_t at = 0; at < text.size(); ++at) {
     const bool is_crlf = text[at] == '\r' && at + 1 < text.size() && text[at + 1] == '\n';

@@ -133,7 +133,7 @@ std::string for_terminal(std::string_view text, std::string_view kept) {
   std::string safe;
   safe.reserve(text.size());
   for_each_code_point(text, [&](int32_t point, std::string_view bytes) {
-    if (!controls_terminal(point) || (bytes.size() == 1 && kept.find(bytes) != std::string_view::npos)) {
+    if (!controls_terminal(point) || (bytes.size() == 1 && kept.contains(bytes))) {
       safe += bytes;
       return;
     }

@@ -21,9 +21,9 @@ std::string_view last_piece(std::string_view name) { return name.substr(name.rfi
 
 // The base that has this object, be it its own or one of its parts; 0 for other objects.
 Index base_of_object(std::string_view name) {
-  if (name.find("/parts/") != std::string_view::npos)
+  if (name.contains("/parts/"))
     return Index{archive::leading_number(last_piece(name.substr(0, name.rfind('/')))).value()};
-  const bool is_base = name.find("/bases/") != std::string_view::npos;
+  const bool is_base = name.contains("/bases/");
   return is_base ? archive::BaseName::parse(last_piece(name)).value().index : Index{};
 }
 
@@ -171,8 +171,8 @@ void ArchiveChecker::demand_no_false_alarm(const Host& host) {
       kArchiveNamespace, {api::kArchiveRecordPrefix, end}, SIZE_MAX, [&](const KeyView& one) {
         const api::ArchiveRecord record = deserialized<api::ArchiveRecord>(one.value).value();
         const bool is_true = (may_have_gaps_ || profile_.uncapped) &&
-                             record.alarm.find("the log after") != std::string::npos &&
-                             !record.damaged.empty() && std::ranges::none_of(record.damaged, is_archived);
+                             record.alarm.contains("the log after") && !record.damaged.empty() &&
+                             std::ranges::none_of(record.damaged, is_archived);
         if (!record.alarm.empty() && !is_true)
           throw Violation("archive", "a false alarm says that the archive " + record.alarm);
         return true;

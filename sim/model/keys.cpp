@@ -53,7 +53,7 @@ Response delete_key(Execution& run) {
 
 // The byte 0xff is the generator's only way to write a value that isn't UTF-8.
 Json with_http_value(const Json& item, const std::string& bytes) {
-  return with(item, {{bytes.find('\xff') == std::string::npos ? "value" : "value_base64", bytes}});
+  return with(item, {{!bytes.contains('\xff') ? "value" : "value_base64", bytes}});
 }
 
 Keys keys_to_read(const Execution& run) {

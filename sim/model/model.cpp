@@ -63,7 +63,7 @@ int refusal_in_log(const Rights& rights, const Request& request) {
 // `first` is the first change of the request itself.
 void audit_keys(Execution& run, size_t first) {
   if (run.credential.kind != Credential::Kind::kSession || run.done.changes.size() == first ||
-      run.request.action.find("/lease") != std::string::npos)
+      run.request.action.contains("/lease"))
     return;
   const std::string& space = run.done.changes[first].space;
   const auto latest =

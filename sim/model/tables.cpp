@@ -8,7 +8,7 @@
 namespace patronus::sim::model {
 namespace {
 
-bool is_about_sites(const Request& request) { return request.action.find("/sites") != std::string::npos; }
+bool is_about_sites(const Request& request) { return request.action.contains("/sites"); }
 Rows& table_of(Execution& run) { return is_about_sites(run.request) ? run.state.sites : run.state.policies; }
 std::string kind_of(const Execution& run) { return is_about_sites(run.request) ? "site" : "policy"; }
 

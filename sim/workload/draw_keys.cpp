@@ -13,7 +13,7 @@ using model::with;
 Request about_a_key(const Draw& d, const std::string& method) {
   const std::string key = d.key();
   return {method + " /api/v1/state/{namespace}/{key}",
-          {{"namespace", d.space()}, {"key", key.find('\xff') == std::string::npos ? key : "b\x01"}}};
+          {{"namespace", d.space()}, {"key", !key.contains('\xff') ? key : "b\x01"}}};
 }
 
 std::string draw_etag(const Draw& d, const Request& request) {

@@ -111,7 +111,7 @@ const std::vector<SchemaField>& schema_of(std::string_view message) {
       for (SchemaField field; words >> field.number >> field.name >> field.type; field = {}) {
         field.is_list = field.type.starts_with('*');
         field.type.erase(0, field.is_list ? 1 : 0);
-        std::istringstream choices(field.type.find('|') == std::string::npos ? "" : field.type);
+        std::istringstream choices(field.type.contains('|') ? field.type : "");
         for (std::string choice; std::getline(choices, choice, '|');) field.choices.push_back(choice);
         fields.push_back(field);
       }

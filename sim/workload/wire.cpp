@@ -35,7 +35,7 @@ void recode_bytes(Json& json, bool is_etcd, const std::function<std::string(cons
   auto& fields = json.get<picojson::object>();
   const bool was_coded = fields.contains("key_base64");
   const auto rename_key = [&](const char* from, const char* to) {
-    if (is_etcd || model::text_of(json, from).find('\xff') == std::string::npos) return;
+    if (is_etcd || !model::text_of(json, from).contains('\xff')) return;
     fields[to] = fields.at(from);
     fields.erase(from);
   };
@@ -182,7 +182,7 @@ WireResult decode_http(const model::Request& request, const HttpAnswer& response
   if (status == 401 || status == 403) return {kResponse, {status}};
   const auto etag = static_cast<int64_t>(number_after(response.headers, "ETag: \""));
   if (status == 200 && request.action == "GET /api/v1/state/{namespace}/{key}" &&
-      !request.args.contains("meta") && response.headers.find("X-Patronus-Type") == std::string::npos) {
+      !request.args.contains("meta") && !response.headers.contains("X-Patronus-Type")) {
     const std::string type = text_between(response.headers, "Content-Type: ", "\r\n");
     return {kResponse, {status, model::object({{"content_type", type}, {"value", response.body}}), etag}};
   }

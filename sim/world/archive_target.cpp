@@ -31,7 +31,7 @@ class ArchiveTarget::Connection final : public backup::Objects {
 
   Result<> write(const std::string& name, std::string_view bytes) override {
     std::string stored(bytes);
-    const bool is_merged = name.find("merged.") != std::string::npos;
+    const bool is_merged = name.contains("merged.");
     if (is_merged && !target_.is_healed_ && target_.tape_.chance(target_.profile_.damage_permille)) {
       stored.back() = static_cast<char>(~stored.back());
       ++target_.counts_["archive merged segment damaged"];

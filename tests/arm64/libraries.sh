@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
-# libraries.sh DIRECTORY unpacks Debian's arm64 libraries there, and changes nothing else on this machine: several of their packages
-# can't be installed beside those for its own processor.
+# libraries.sh DIRECTORY unpacks the arm64 libraries of Debian and of conda-forge's GCC there, and changes nothing else on this machine:
+# several of their packages can't be installed beside those for its own processor.
 set -euo pipefail
 
-packages=(libc6-dev libstdc++-12-dev libuv1-dev picojson-dev libcli11-dev prometheus-cpp-dev libssl-dev libargon2-dev liblmdb-dev
+packages=(libc6-dev libuv1-dev picojson-dev libcli11-dev prometheus-cpp-dev libssl-dev libargon2-dev liblmdb-dev
   libsqlite3-dev libcurl4-openssl-dev libwslay-dev libnghttp2-dev libprotozero-dev libjemalloc-dev libutf8proc-dev libexpat1-dev libzstd-dev
   libqrencode-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libpq-dev zlib1g-dev libminizip-dev libabsl-dev libgtest-dev librapidcheck-dev)
+gcc=(libstdcxx=16 libstdcxx-devel_linux-aarch64=16 libgcc-devel_linux-aarch64=16)
 root=$(realpath -m "$1")
-if [ "$(cat "$root/unpacked" 2>/dev/null)" = "$root ${packages[*]}" ]; then exit 0; fi
+if [ "$(cat "$root/unpacked" 2>/dev/null)" = "$root ${packages[*]} ${gcc[*]}" ]; then exit 0; fi
 
 echo "Downloading Debian's libraries for arm64"
 rm -rf "$root"
@@ -28,4 +29,6 @@ for file in "$root"/apt/archives/*.deb; do
 done
 find "$root" -type l -lname '/*' -printf '%p\n%l\n' | while read -r link && read -r target; do ln -sfnr "$root$target" "$link"; done
 rm -r "$root/apt"
-echo "$root ${packages[*]}" >"$root/unpacked"
+micromamba create --yes --quiet --prefix "$root/opt/gcc" --platform linux-aarch64 --override-channels --channel conda-forge "${gcc[@]}"
+cp --dereference "$root/opt/gcc/lib/libstdc++.so.6" "$root/usr/lib/aarch64-linux-gnu"
+echo "$root ${packages[*]} ${gcc[*]}" >"$root/unpacked"

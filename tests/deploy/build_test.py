@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-SMALL_PROJECT = """cmake_minimum_required(VERSION 3.25)
+SMALL_PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(small LANGUAGES CXX)
 include_directories(.)
 add_executable(small main.cpp)
@@ -49,12 +49,12 @@ class Build(unittest.TestCase):
             (checkout / file).write_text(text)
         launcher = ("env", f"CCACHE_DIR={self.directory}/cache", f"CCACHE_STATSLOG={checkout}/results", "CCACHE_DEPEND=1",
                     "CCACHE_SLOPPINESS=pch_defines,time_macros", f"{ROOT}/deploy/cached_clang.sh", str(checkout))
-        for arguments in (["-G", "Ninja", "-B", "build", "-DCMAKE_CXX_COMPILER=clang++-19", "-DCMAKE_UNITY_BUILD=ON",
+        for arguments in (["-G", "Ninja", "-B", "build", "-DCMAKE_CXX_COMPILER=clang++-22", "-DCMAKE_UNITY_BUILD=ON",
                            "-DCMAKE_CXX_COMPILER_LAUNCHER=" + ";".join(launcher)], ["--build", "build"]):
             subprocess.run(["cmake", *arguments], cwd=checkout, stdout=subprocess.DEVNULL, check=True)
         return subprocess.call([checkout / "build/small"]), "direct_cache_hit" in (checkout / "results").read_text()
 
-    @unittest.skipUnless(shutil.which("clang++-19") and shutil.which("ccache"), "only clang and ccache share objects")
+    @unittest.skipUnless(shutil.which("clang++-22") and shutil.which("ccache"), "only clang and ccache share objects")
     def test_checkouts_share_an_object_unless_its_precompiled_header_differs(self):
         self.assertEqual(self.build_checkout("first", 3), (3, False))
         self.assertEqual(self.build_checkout("second", 3), (3, True))

@@ -24,7 +24,7 @@ SYSTEM_INCLUDE = re.compile(r"^#include <([^>]+)>", re.MULTILINE)
 STANDARD = """algorithm array charconv chrono cstdint deque filesystem functional map memory optional set span string string_view utility
     variant vector""".split()
 # A module doesn't see the macros that are defined before it is included, such as the option of picojson.
-CLANG = ("clang++-19", "-fsyntax-only", "-w", "-I.", "-DPICOJSON_USE_INT64", "-fmodule-map-file=module.map", "-fmodule-name=project",
+CLANG = ("clang++-22", "-fsyntax-only", "-w", "-I.", "-DPICOJSON_USE_INT64", "-fmodule-map-file=module.map", "-fmodule-name=project",
          "-Xclang", "-fmodules-local-submodule-visibility")
 
 

@@ -89,7 +89,7 @@ def failed_checks(root: Path, names: list[str], arguments: argparse.Namespace) -
     # Scripts import the modules beside them, and two folders may have modules of the same name.
     folders = sorted({Path(name).parent for name in sources(python)})
     results = {
-        "clang-format": passes(root, ["clang-format-19", "--dry-run", "--Werror"], cpp),
+        "clang-format": passes(root, ["clang-format-22", "--dry-run", "--Werror"], cpp),
         "shellcheck": passes(root, ["shellcheck", "--external-sources"], shell),
         "flake8": passes(root, ["flake8", "--isolated", "--max-line-length=140"], python),
         "mypy": all([passes(root, mypy, [name for name in python if Path(name).parent == folder]) for folder in folders]),

@@ -32,7 +32,7 @@ class Lint(unittest.TestCase):
         for settings in (".clang-format", ".clang-tidy", ".gitignore"):
             shutil.copy(HERE.parents[1] / settings, self.root)
         self.write("build/compile_commands.json",
-                   json.dumps([{"directory": str(self.root), "file": "core/b.cpp", "command": "c++ -std=c++20 -I. -c core/b.cpp"}]))
+                   json.dumps([{"directory": str(self.root), "file": "core/b.cpp", "command": "c++ -std=c++23 -I. -c core/b.cpp"}]))
         self.base = self.commit()
 
     def git(self, *arguments):
@@ -133,7 +133,7 @@ class Lint(unittest.TestCase):
 
     def test_a_neighbour_in_a_unity_build_does_not_hide_a_missing_include(self):
         self.write("build/compile_commands.json", json.dumps([
-            {"file": str(self.root / name), "command": f"c++ -std=c++20 -o CMakeFiles/both.dir/{name}.o -c {name}"}
+            {"file": str(self.root / name), "command": f"c++ -std=c++23 -o CMakeFiles/both.dir/{name}.o -c {name}"}
             for name in ("core/a.cpp", "core/b.cpp")]))
         self.write("core/a.h", "#pragma once\n#include <bitset>\nint count();\n")
         self.write("core/a.cpp", '#include "core/a.h"\nnamespace {}\n')

@@ -5,14 +5,12 @@ from __future__ import annotations
 import hashlib
 import os
 import re
-import shutil
 import subprocess
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-# Version 22 is the first that skips the headers of libraries, which is four times as fast.
-CLANG_TIDY = "clang-tidy-22" if shutil.which("clang-tidy-22") else "clang-tidy-19"
+CLANG_TIDY = "clang-tidy-22"
 BATCH_FILES = 40
 FINDING = re.compile(r"^(.+?):(\d+):\d+: error: ", re.MULTILINE)
 # Only some targets define these macros, and a batch is compiled with the flags of just one of its files.

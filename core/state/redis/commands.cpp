@@ -186,7 +186,7 @@ std::string unknown_command(Words words, protocol::Version version) {
     return words.size() == 1 ? wrong_word_count(name) : unknown_subcommand(words);
   const std::string unknown = "ERR unknown command '" + std::string(words[0].substr(0, kShownBytesMax)) + "'";
   for (const auto& [what, names] : kLeftOut) {
-    if (name.find(' ') == std::string::npos && names.find(' ' + name + ' ') != std::string_view::npos)
+    if (!name.contains(' ') && names.contains(' ' + name + ' '))
       return unknown + ": Patronus doesn't support " + std::string(what);
   }
   std::string arguments;

@@ -17,7 +17,7 @@ Url::Url(std::string_view text, bool has_raw_login) {
 }
 
 std::optional<Address> Url::address(uint16_t usual_port) const {
-  const bool has_port = authority.find(':') != std::string::npos && !authority.ends_with(']');
+  const bool has_port = authority.contains(':') && !authority.ends_with(']');
   return parse_address(has_port ? authority : authority + ":" + std::to_string(usual_port));
 }
 

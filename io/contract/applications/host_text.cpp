@@ -16,7 +16,7 @@ namespace {
 // Removes a final dot. False if DNS can't have this name.
 bool normalize_dns_name(std::string& name) {
   if (name.ends_with('.')) name.pop_back();
-  return ("." + name + ".").find("..") == std::string::npos && name.find_first_of("%:") == std::string::npos;
+  return !("." + name + ".").contains("..") && name.find_first_of("%:") == std::string::npos;
 }
 
 }  // namespace
@@ -26,7 +26,7 @@ std::optional<std::string> normalize_host(std::string& host) {
   const std::string text = url.text();
   if (url.scheme == "http") return "uses plain HTTP, but login requires HTTPS";
   if (url.rest.size() > 1) return "must not include a path; each application requires its own host";
-  if (text.find('*') != std::string::npos) return "must not contain wildcards; list each host separately";
+  if (text.contains('*')) return "must not contain wildcards; list each host separately";
   if (!is_ascii(text)) return "contains non-ASCII characters; use the Punycode (xn--) form";
   std::optional<Address> address =
       url.scheme.empty() || url.scheme == "https" ? url.bare_address(443) : std::nullopt;

@@ -12,18 +12,16 @@
 namespace patronus::api {
 
 bool is_path_syntax(char c) {
-  return static_cast<unsigned char>(c) < ' ' || c == 0x7f ||
-         std::string_view("/\\;?#%").find(c) != std::string_view::npos;
+  return static_cast<unsigned char>(c) < ' ' || c == 0x7f || std::string_view("/\\;?#%").contains(c);
 }
 
 std::optional<std::string> normalize_rule_path(std::string& path) {
   std::string typed = without_stray_spaces(path);
   if (typed.empty()) return "must not be empty; use / to match all paths";
-  if (typed.find("://") != std::string::npos) return "must be a path such as /admin, not a URL";
+  if (typed.contains("://")) return "must be a path such as /admin, not a URL";
   if (typed.ends_with("/**")) typed.pop_back();
   if (typed.ends_with("/*")) typed.pop_back();
-  if (typed.find_first_of("*{}|^") != std::string::npos || typed.ends_with('$') ||
-      typed.find("/:") != std::string::npos)
+  if (typed.find_first_of("*{}|^") != std::string::npos || typed.ends_with('$') || typed.contains("/:"))
     return "must not be a pattern; use a path such as /admin, which also matches all paths below it";
   std::string normal;
   for (size_t begin = 0; begin < typed.size();) {

@@ -234,8 +234,7 @@ ChecklistItem second_factor_item(const Installation& all) {
     if (user.role == "admin" && !user.disabled && user.provider.empty() && user.factors.empty())
       lacking.push_back(user.email);
   }
-  if (("," + all.factor_roles + ",").find(",admin,") != std::string::npos)
-    return done_item("required for administrators");
+  if (("," + all.factor_roles + ",").contains(",admin,")) return done_item("required for administrators");
   const std::string require = "patronusctl config set second_factor_roles admin" +
                               (all.factor_roles.empty() ? "" : "," + all.factor_roles);
   if (lacking.empty()) return open_item("not required for new administrators", require);

@@ -12,7 +12,7 @@ namespace {
 
 // The command line would take a name that begins with '-' for an option.
 std::string set_command(const std::string& group, const std::string& names, const std::string& options) {
-  const bool has_dash = names.starts_with('-') || names.find(" -") != std::string::npos;
+  const bool has_dash = names.starts_with('-') || names.contains(" -");
   return "patronusctl " + group + " set " + (has_dash ? options + " -- " + names : names + " " + options);
 }
 

@@ -142,7 +142,7 @@ Result<Recurrence> recurrence_in(std::string_view text) {
   const uint8_t days = TRY(weekdays_in(rest.substr(0, hours)));
   recurrence.weekdays = days;
   // "last day" would be read as the last seven days of a month.
-  if (recurrence.week_of_month != 0 && rest.find(" day") != std::string_view::npos)
+  if (recurrence.week_of_month != 0 && rest.contains(" day"))
     return Error::invalid(sheets::shown(text) +
                           " must include a day of the week, as in 'last sun 02:00-04:00'");
   TRY(read_hours(rest.substr(hours), recurrence));

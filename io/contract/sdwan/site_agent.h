@@ -54,7 +54,7 @@ struct AgentStatusView : AgentStatus {
 // Of 32 bytes in base64, the last digit has two bits to spare. They are zero, so a key has one spelling.
 [[nodiscard]] inline bool is_tunnel_key(std::string_view key) {
   return key.size() == AgentReach::kKeyBytes && is_alphanumeric(key.substr(0, 42), "+/") &&
-         std::string_view("AEIMQUYcgkosw048").find(key[42]) != std::string_view::npos && key[43] == '=';
+         std::string_view("AEIMQUYcgkosw048").contains(key[42]) && key[43] == '=';
 }
 
 struct AgentReachView : AgentReach {

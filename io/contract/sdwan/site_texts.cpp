@@ -38,10 +38,10 @@ std::vector<std::string> network_texts(std::string_view text) {
   std::ranges::replace(plain, ';', ',');
   std::vector<std::string> texts;
   for (std::string& item : list_items(plain)) {
-    const bool is_mask = item.starts_with("255.") && item.find('/') == std::string::npos;
+    const bool is_mask = item.starts_with("255.") && !item.contains('/');
     if (!texts.empty() && (item.starts_with('/') || texts.back().ends_with('/'))) {
       texts.back() += item;
-    } else if (!texts.empty() && is_mask && texts.back().find('/') == std::string::npos) {
+    } else if (!texts.empty() && is_mask && !texts.back().contains('/')) {
       texts.back() += "/" + item;
     } else {
       texts.push_back(std::move(item));
@@ -60,7 +60,7 @@ Result<Network> network_in(const std::string& text) {
   std::string usual = text;
   if (slash != std::string::npos && text.find('.', slash) != std::string::npos) {
     const std::optional<int> length = length_of_netmask(text.substr(slash + 1));
-    if (!length || text.find(':') != std::string::npos)
+    if (!length || text.contains(':'))
       return Error::invalid(sheets::shown(text) +
                             " has an invalid netmask; expected a value such as 255.255.255.0 or 24");
     usual = text.substr(0, slash + 1) + std::to_string(*length);
@@ -141,7 +141,7 @@ std::optional<std::string> with_port(std::string_view address, uint16_t port) {
   const std::string end = ":" + std::to_string(port);
   if (const std::optional<Network> host = Network::parse(address))
     return (host->is_v6 ? "[" + host->address_text() + "]" : host->address_text()) + end;
-  if (address.find(':') != std::string_view::npos && !address.ends_with(']')) return std::nullopt;
+  if (address.contains(':') && !address.ends_with(']')) return std::nullopt;
   return std::string(address) + end;
 }
 
@@ -177,8 +177,8 @@ Result<std::optional<double>> degrees_in(std::string_view text, Axis axis) {
   if (says_none(text)) return std::optional<double>();
   std::string number = ascii_lower(sheets::cleaned(text));
   const std::string_view sides = axis == Axis::kLatitude ? "ns" : "ew";
-  const size_t at = sides.find(number.front()) != std::string_view::npos ? 0 : number.size() - 1;
-  const size_t side = number.find('-') == std::string::npos ? sides.find(number[at]) : std::string_view::npos;
+  const size_t at = sides.contains(number.front()) ? 0 : number.size() - 1;
+  const size_t side = !number.contains('-') ? sides.find(number[at]) : std::string_view::npos;
   if (side != std::string_view::npos) number.erase(at, 1);
   const Result<std::optional<double>> read = lone_number(number, "\u00B0", false);
   const auto* degrees = read.if_ok();

@@ -39,8 +39,7 @@ Caller caller_of(const User& user, const SessionView& session, const Stamp& time
 }  // namespace
 
 bool lacks_factor(const User& user, std::string_view roles) {
-  return !user.login.factors.any() && !user.login.provider &&
-         roles.find(role_text(user.role)) != std::string_view::npos;
+  return !user.login.factors.any() && !user.login.provider && roles.contains(role_text(user.role));
 }
 
 bool lacks_factor(const User& user, const Registry& registry) {

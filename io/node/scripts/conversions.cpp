@@ -216,7 +216,7 @@ void push_reply(lua_State* lua, std::string_view reply) { ReplyToLua(lua, reply)
 
 void push_error(lua_State* lua, std::string_view text) {
   text = text.substr(0, text.find_last_not_of("\r\n") + 1);
-  push_text(lua, text.find(' ') == std::string_view::npos ? "ERR " + std::string(text) : text);
+  push_text(lua, !text.contains(' ') ? "ERR " + std::string(text) : text);
   wrap_in(lua, "err");
 }
 

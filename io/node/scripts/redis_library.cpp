@@ -51,9 +51,8 @@ std::string_view read_words(lua_State* lua, std::vector<std::string_view>& words
 // Empty if the script may run the command.
 std::string_view refusal(redis::Words words, const redis::CommandInfo* command, const Running& run) {
   if (command == nullptr || command->is_internal()) {
-    const bool is_known =
-        words[0].size() < kNotForScripts.size() && words[0].find(' ') == std::string_view::npos &&
-        kNotForScripts.find(' ' + redis::lower_case(words[0]) + ' ') != std::string_view::npos;
+    const bool is_known = words[0].size() < kNotForScripts.size() && !words[0].contains(' ') &&
+                          kNotForScripts.contains(' ' + redis::lower_case(words[0]) + ' ');
     return is_known ? kNotAllowed : "ERR Unknown Redis command called from script";
   }
   if (!command->takes(words.size())) return "ERR Wrong number of args calling Redis command from script";

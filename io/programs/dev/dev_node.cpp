@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
+#include <iostream>
 #include <optional>
 #include <string_view>
 #include <system_error>
@@ -44,7 +45,7 @@ constexpr DefaultPort kDefaultPorts[] = {
 constexpr const char* kNoPasswordParent = "_PATRONUS_NO_PASSWORD_PARENT";
 
 int report(const std::string& text, int exit_code = kExitError) {
-  std::fprintf(stderr, "patronusd: %s\n", text.c_str());
+  std::cerr << "patronusd: " << text << '\n';
   return exit_code;
 }
 

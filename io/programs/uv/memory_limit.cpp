@@ -31,7 +31,7 @@ std::optional<uint64_t> control_group_memory(const std::string& root) {
   // Each line is "NUMBER:CONTROLLERS:PATH". Version 2 names no controllers.
   for (std::string line; std::getline(lines, line);) {
     const bool is_unified = line.starts_with("0::");
-    if (!is_unified && line.find(":memory:") == std::string::npos) continue;
+    if (!is_unified && !line.contains(":memory:")) continue;
     const std::string mount = root + (is_unified ? "/sys/fs/cgroup" : "/sys/fs/cgroup/memory");
     const char* file = is_unified ? "/memory.max" : "/memory.limit_in_bytes";
     std::string group = line.substr(std::min(line.find('/'), line.size()));

@@ -116,7 +116,7 @@ Transfer::Transfer(const Request& request) : request_(request) {
   fill(headers_, request.headers);
   fill(recipients_, request.mail.recipients);
   if (const std::string& ip = request.server_address; !ip.empty())
-    fill(connect_to_, {"::" + (ip.find(':') == std::string::npos ? ip : "[" + ip + "]") + ":"});
+    fill(connect_to_, {"::" + (ip.contains(':') ? "[" + ip + "]" : ip) + ":"});
   if (!curl_) {
     reply_ = {.error = "can't initialise libcurl", .failure = Failure::kNoLibrary};
     return;

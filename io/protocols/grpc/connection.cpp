@@ -107,7 +107,7 @@ struct Connection::Access {
     } else if (name == "token" || name == "authorization") {
       call->head.token = value;
     } else if (name == "user-agent") {
-      call->head.is_of_python = value.find("grpc-python") != std::string_view::npos;
+      call->head.is_of_python = value.contains("grpc-python");
     } else if (name == "x-request-id") {
       call->head.request_id = value;
     } else if (name == "grpc-timeout") {

@@ -54,8 +54,7 @@ std::string verified_domain(const Provider& provider, const Claims& claims) {
 
 bool is_address(const std::string& email) {
   return std::ranges::count(email, '@') == 1 && !email.starts_with('@') && !email.ends_with('@') &&
-         email.size() <= limits::kEmailBytesMax && email.find(' ') == std::string::npos &&
-         for_terminal(email) == email;
+         email.size() <= limits::kEmailBytesMax && !email.contains(' ') && for_terminal(email) == email;
 }
 
 // By the methods of RFC 8176.

@@ -47,7 +47,7 @@ Result<Provider> read_metadata(const Settings& settings, std::string_view text) 
   if (issuer.empty())
     return Error::invalid(metadata_request(settings).url +
                           " did not return valid OpenID Connect provider metadata");
-  if (issuer.find("{tenantid}") != std::string::npos)
+  if (issuer.contains("{tenantid}"))
     return Error::invalid(
         "this is Entra's multi-tenant issuer; use "
         "https://login.microsoftonline.com/TENANT-ID/v2.0");
@@ -125,7 +125,7 @@ std::string scopes_for(const Settings& settings, const Provider& provider) {
 
 std::string authorization_url(const Settings& settings, const Provider& provider, const Attempt& attempt) {
   const std::string& endpoint = provider.authorization_endpoint;
-  return endpoint + (endpoint.find('?') == std::string::npos ? "?" : "&") +
+  return endpoint + (endpoint.contains('?') ? "&" : "?") +
          form_of({{"response_type", "code"},
                   {"client_id", settings.client_id},
                   {"redirect_uri", attempt.redirect_uri},

@@ -75,13 +75,13 @@ void check_addresses(json::Fields& in, Settings& settings) {
   // People paste the address of the metadata.
   constexpr std::string_view kMetadata = "/.well-known/openid-configuration";
   if (settings.issuer.ends_with(kMetadata)) settings.issuer.resize(settings.issuer.size() - kMetadata.size());
-  if (!is_safe_url(settings.issuer) || settings.issuer.find('?') != std::string::npos)
+  if (!is_safe_url(settings.issuer) || settings.issuer.contains('?'))
     in.error("issuer", "must be the provider's URL, such as https://accounts.google.com");
-  if (!settings.ca.empty() && settings.ca.find("-----BEGIN CERTIFICATE-----") == std::string::npos)
+  if (!settings.ca.empty() && !settings.ca.contains("-----BEGIN CERTIFICATE-----"))
     in.error("ca", "does not contain a PEM certificate");
-  if (settings.ca.find("PRIVATE KEY-----") != std::string::npos)
+  if (settings.ca.contains("PRIVATE KEY-----"))
     in.error("ca", "contains a private key; provide only the CA certificate");
-  if (settings.proxy.find('@') != std::string::npos)
+  if (settings.proxy.contains('@'))
     in.error("proxy",
              "must not contain a password; for an authenticated proxy, set https_proxy in each node's "
              "environment");
@@ -143,7 +143,7 @@ void write_settings(json::Writer& out, const Settings& settings) {
 std::string provider_address(std::string_view text) {
   constexpr std::string_view kKelvinSign = "\u212A";
   constexpr std::string_view kDottedI = "\u0130";
-  if (without_stray_spaces(text) != trimmed(text) || text.find(kKelvinSign) != std::string_view::npos ||
+  if (without_stray_spaces(text) != trimmed(text) || text.contains(kKelvinSign) ||
       text.size() > 2 * limits::kEmailBytesMax)
     return {};
   std::string address = composed(text);

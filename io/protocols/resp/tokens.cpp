@@ -11,9 +11,7 @@ Token take_token(std::string_view& bytes) {
   if (!line) return {bytes.size() > limits::kMiB ? Token::kMalformed : Token::kIncomplete};
   if (line->text.empty() || line->bytes != line->text.size() + kLineEnd.size()) return {Token::kMalformed};
   Token token{line->text.front(), line->text.substr(1)};
-  const auto is_one_of = [&](std::string_view types) {
-    return types.find(token.type) != std::string_view::npos;
-  };
+  const auto is_one_of = [&](std::string_view types) { return types.contains(token.type); };
   if (!is_one_of("+-_#,(")) {
     const char* end = token.text.data() + token.text.size();
     const auto read = std::from_chars(end - token.text.size(), end, token.number);

@@ -41,8 +41,7 @@ bool is_implausible(std::string_view text, size_t at) {
     return place < text.size() && text[place] >= 'a' && text[place] <= 'z';
   };
   const bool is_in_word = at > 0 && is_small(at - 1);
-  return text[at] == '\x9F' ||
-         (is_in_word && "\x82\x84\x8A\x8E"sv.find(text[at]) != std::string_view::npos) ||
+  return text[at] == '\x9F' || (is_in_word && "\x82\x84\x8A\x8E"sv.contains(text[at])) ||
          (text[at] == '\x94' && is_small(at + 1)) ||
          (at + 4 <= text.size() && std::ranges::all_of(text.substr(at, 4), is_high));
 }
@@ -68,7 +67,7 @@ std::variant<FileText, Fault> text_of_file(std::string_view bytes) {
   if (bytes.starts_with("\xD0\xCF\x11\xE0")) {
     return Fault{
         0, "",
-        bytes.find("E\0n\0c\0r\0y\0p\0t\0e\0d\0P\0a\0c\0k"sv) != std::string_view::npos
+        bytes.contains("E\0n\0c\0r\0y\0p\0t\0e\0d\0P\0a\0c\0k"sv)
             ? "password-protected files are not supported; save a copy without the password"
             : "Excel 97-2003 workbooks (.xls) are not supported; save the file as .xlsx or as \"CSV UTF-8\""};
   }

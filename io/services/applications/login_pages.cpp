@@ -33,7 +33,7 @@ std::string host_cookie(std::string_view name, std::string value, Duration life)
 
 bool opens_page(const http::Request& request) {
   const std::string* accept = request.header("accept");
-  return accept != nullptr && accept->find("text/html") != std::string::npos;
+  return accept != nullptr && accept->contains("text/html");
 }
 
 std::string as_html(std::string_view text) {

@@ -202,7 +202,7 @@ std::vector<contract::UploadReport> Archiver::upload_reports() const {
 }
 
 void Archiver::hear(const std::string& report) {
-  if (destinations_.empty() || report.find("\"uploads\"") == std::string::npos) return;
+  if (destinations_.empty() || !report.contains("\"uploads\"")) return;
   for (const contract::UploadReport& upload : contract::from_json<ReportedUploads>(report).uploads) {
     const auto one = std::ranges::find(destinations_, upload.target, &Destination::id);
     if (one != destinations_.end()) one->archiver->hear(upload);

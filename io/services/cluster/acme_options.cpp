@@ -62,7 +62,7 @@ std::optional<AcmeSecrets> secrets_of(const StoredAcmeOptions& options, auth::Cr
 bool is_dns_setting(const std::string& text) {
   const size_t sign = text.find('=');
   return sign != std::string::npos && sign > 0 && is_alphanumeric(text.substr(0, sign), "_") &&
-         text.find('\0') == std::string::npos;
+         !text.contains('\0');
 }
 
 void check_dns_options(json::Fields& in, contract::AcmeWanted& wanted) {

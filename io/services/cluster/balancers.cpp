@@ -117,7 +117,7 @@ bool follow_balancers(ClusterService& node, SettingsInUse& settings, Now now) {
   ImpliedSettings implied;
   for (const auto& [name, stored] : stored_balancers(node.state)) implied.proxies.push_back(stored.address);
   if (const std::string host = front_settings(node.state).entrance(); !host.empty())
-    implied.public_url = "https://" + (host.find(':') == std::string::npos ? host : "[" + host + "]");
+    implied.public_url = "https://" + (host.contains(':') ? "[" + host + "]" : host);
   settings.set_implied(std::move(implied), node.state);
   return true;
 }

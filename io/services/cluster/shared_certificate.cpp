@@ -124,8 +124,7 @@ Step delete_shared_certificate(ClusterService& node, Call& call, Now now) {
 void check_acme_fields(json::Fields& in, contract::AcmeWanted& wanted) {
   const auto has_only = [](const std::string& text, const std::string& signs) {
     return std::ranges::all_of(text, [&](char c) {
-      return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-             signs.find(c) != std::string::npos;
+      return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || signs.contains(c);
     });
   };
   check_acme_options(in, wanted);
@@ -139,8 +138,8 @@ void check_acme_fields(json::Fields& in, contract::AcmeWanted& wanted) {
     in.error("directory", "must be a valid URL, such as https://acme.example.org/directory");
   if (!wanted.ca || wanted.ca->empty()) return;
   const std::string& ca = *wanted.ca = plain_text(*wanted.ca);
-  if (ca.find("-----BEGIN CERTIFICATE-----") == std::string::npos ||
-      ca.find("PRIVATE KEY-----") != std::string::npos || ca.size() > limits::kSharedChainBytesMax)
+  if (!ca.contains("-----BEGIN CERTIFICATE-----") || ca.contains("PRIVATE KEY-----") ||
+      ca.size() > limits::kSharedChainBytesMax)
     in.error("ca", "must contain PEM certificates and no private key");
 }
 

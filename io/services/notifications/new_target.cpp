@@ -45,8 +45,7 @@ TargetError normalize_target_url(TargetUrl& url) {
   const std::optional<Address> address = url.address(1);
   if (address && is_link_local_host(address->host))
     return "the URL's host is a link-local or metadata address, which is not allowed";
-  if (!address || address->host.find('%') != std::string::npos ||
-      (url.is_mail() && url.rest.find('@') != std::string::npos))
+  if (!address || address->host.contains('%') || (url.is_mail() && url.rest.contains('@')))
     return "invalid host or port in the URL. If it contains a password, encode / ? # as %2F %3F %23";
   url.host = address->host;
   return std::nullopt;
@@ -178,8 +177,7 @@ Result<NewTarget> new_target(const contract::WantedNotifyTarget& wanted) {
   if (TargetError error = check_target_secrets(target.kind, url, made.access)) return Error::invalid(*error);
   if (TargetError error = take_mail_addresses(wanted, made)) return Error::invalid(*error);
   if (!wanted.authority.empty() &&
-      (wanted.authority.find("-----BEGIN CERTIFICATE-----") == std::string::npos ||
-       wanted.authority.find("PRIVATE KEY") != std::string::npos))
+      (!wanted.authority.contains("-----BEGIN CERTIFICATE-----") || wanted.authority.contains("PRIVATE KEY")))
     return Error::invalid("the CA must consist of PEM certificates, without a private key");
   target.host = url.authority;
   target.authority = wanted.authority;

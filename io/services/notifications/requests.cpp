@@ -73,7 +73,7 @@ bool is_discord_webhook(const std::string& text) {
   const Url url(text);
   const std::string host = "." + url.authority;
   return (host.ends_with(".discord.com") || host.ends_with(".discordapp.com")) &&
-         url.rest.starts_with("/api/") && url.rest.find("/webhooks/") != std::string::npos;
+         url.rest.starts_with("/api/") && url.rest.contains("/webhooks/");
 }
 
 // Discord takes 2,000 characters, and reads Markdown and mentions outside a code block.
@@ -172,7 +172,7 @@ std::string alertmanager_body(const Message& message) {
 std::string with_greeting(const std::string& text, const std::string& public_url) {
   Url url(text);
   const std::string host = Url(public_url).address(443).value_or(Address{}).host;
-  if (url.rest.size() <= 1 && host.find('.') != std::string::npos && !parse_ip(host)) url.rest = "/" + host;
+  if (url.rest.size() <= 1 && host.contains('.') && !parse_ip(host)) url.rest = "/" + host;
   return url.text();
 }
 

@@ -125,7 +125,7 @@ std::string text_of(const Message& message) {
 
 std::string header_text(std::string_view text, std::string_view separator) {
   constexpr size_t kWordBytesMax = 39;  // a line with an encoded word has at most 76 characters
-  if (is_ascii(text) && text.find("=?") == std::string_view::npos) return std::string(text);
+  if (is_ascii(text) && !text.contains("=?")) return std::string(text);
   std::string encoded;
   while (!text.empty()) {
     const std::string_view word = whole_characters(text, kWordBytesMax);

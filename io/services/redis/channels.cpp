@@ -275,7 +275,7 @@ void Server::announce_key_event(const News& news, Now now) {
   for (const int64_t database : std::set<int64_t>{0, number}) {
     const std::string application = database == 0 ? news.space : news.space.substr(0, dash);
     const std::optional<KeyView> wanted = gateway_.store().get(kKeyEventsNamespace, application);
-    const auto has = [&](char letter) { return wanted->value.find(letter) != std::string_view::npos; };
+    const auto has = [&](char letter) { return wanted->value.contains(letter); };
     const bool is_wanted = wanted && (has(news.group) || (has('A') && news.group != 'n'));
     if (!is_wanted || database >= limits::kRedisDatabases) continue;
     const std::string suffix = '@' + std::to_string(database) + "__:";

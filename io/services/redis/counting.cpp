@@ -26,9 +26,7 @@ std::vector<std::string> slow_arguments(const Task& task) {
     if (!words[0].starts_with('@')) all.insert(all.end(), words.begin(), words.end());
   }
   // A subcommand is part of the name.
-  const size_t of_name = task.unit.is_transaction                              ? 0
-                         : task.info->name.find('|') == std::string_view::npos ? 1
-                                                                               : 2;
+  const size_t of_name = task.unit.is_transaction ? 0 : !task.info->name.contains('|') ? 1 : 2;
   return activity::shortened(Words(all).subspan(std::min(of_name, all.size())), activity::kSlowArguments);
 }
 

@@ -82,10 +82,10 @@ bool has_other_meaning(const sheets::Sheet& sheet, const FileForm& form, const s
       chosen.columns.contains(sheets::heading_key(heading->text)))
     return false;
   const std::string& cell = cells->cells[column];
-  const bool is_numeric = cell.find_first_of("0123456789") != std::string::npos &&
-                          cell.find_first_not_of(cell.find(':') == std::string::npos
-                                                     ? "0123456789./,; -"
-                                                     : "0123456789abcdefABCDEF:./,; ") == std::string::npos;
+  const bool is_numeric =
+      cell.find_first_of("0123456789") != std::string::npos &&
+      cell.find_first_not_of(!cell.contains(':') ? "0123456789./,; -" : "0123456789abcdefABCDEF:./,; ") ==
+          std::string::npos;
   const auto is_early = [&](const sheets::Heading& one) {
     return one.column >= form.first_later_column || one.essence == "interface" ||
            std::ranges::count(list_items(form.columns[one.column].fallbacks), one.essence) == 0;

@@ -41,7 +41,7 @@ class SiteFilter {
 
   bool takes(const Site& site) const {
     return (tag_ == nullptr || has_tag(site.fields.details.tags)) &&
-           (part_of_name_.empty() || searchable(site.fields.name).find(part_of_name_) != std::string::npos) &&
+           (part_of_name_.empty() || searchable(site.fields.name).contains(part_of_name_)) &&
            (address_.empty() || has_address(site.fields)) && (status_ == nullptr || has_status(site));
   }
 
@@ -58,7 +58,7 @@ class SiteFilter {
   // A whole IP address or network is compared as such, so 10.0.0.1 doesn't find 10.0.0.12.
   bool has_address(const SiteContent& site) const {
     const auto is_on = [&](const SiteEndpoint& line) {
-      if (!network_) return ascii_lower(line.address).find(address_) != std::string::npos;
+      if (!network_) return ascii_lower(line.address).contains(address_);
       std::string_view host = std::string_view(line.address).substr(0, line.address.rfind(':'));
       if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
       const std::optional<Network> own = Network::parse_address(host);

@@ -131,7 +131,7 @@ class Reader {
     if (!whole) {
       if (port != 0 && !address.ends_with(":" + std::to_string(port)))
         errors_.add(row.number, kPort, "does not match the port in the address " + shown);
-    } else if (address.find(' ') != std::string::npos) {
+    } else if (address.contains(' ')) {
       errors_.add(row.number, kAddress,
                   shown + " must be host:port; if the column contains postal addresses, rename or remove it");
     } else if (address.find_first_not_of("0123456789,") == std::string::npos) {

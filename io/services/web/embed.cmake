@@ -1,6 +1,6 @@
 # Writes the dashboard's files and the manual into a C++ source, plain and compressed:
 # cmake -DPAGES=DIR -DMANUAL=DIR -DCHARTJS=FILE -DMARKED=FILE -DNODE_PATH=DIR -DESBUILD=PROGRAM [-DZOPFLI=PROGRAM] -DOUT=FILE -P embed.cmake
-cmake_policy(VERSION 3.25)
+cmake_policy(VERSION 4.4)
 # The sources are in a folder for each subject, and are served side by side.
 file(GLOB_RECURSE FILES ${PAGES}/*.html ${PAGES}/*.js ${PAGES}/*.css ${PAGES}/*.svg)
 set(SCRATCH ${OUT}.d)

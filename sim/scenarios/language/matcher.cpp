@@ -40,7 +40,7 @@ std::optional<uint32_t> whole_number(std::string_view text) {
 
 bool consists_of(std::string_view text, std::string_view signs) {
   return !text.empty() && std::ranges::all_of(text, [&](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || signs.find(c) != std::string_view::npos;
+    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || signs.contains(c);
   });
 }
 

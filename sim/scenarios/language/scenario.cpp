@@ -33,7 +33,7 @@ class FileParser {
     const Kind before = scenario_.steps.empty() ? Kind::kSetting : scenario_.steps.back().statement->kind;
     if (statement.kind == Kind::kResponse && before != Kind::kClient && before != Kind::kResponse)
       throw BadLine("this is about a response, so it must come directly after a request of the client");
-    if (statement.form.find("NAME") != std::string_view::npos) names_.insert(step.words.front());
+    if (statement.form.contains("NAME")) names_.insert(step.words.front());
     if (statement.kind == Kind::kResponse || statement.kind == Kind::kExpectation) ++scenario_.expectations;
     count_time(step);
     scenario_.steps.push_back(std::move(step));

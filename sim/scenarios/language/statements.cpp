@@ -193,7 +193,7 @@ const Statement kStatements[] = {
   {kResponse, "expect value VALUE", "a read returns this value",
    +[](Runner& r, const Step& s) { r.client().expect([&](const Response& x) { return x && x->body == stored_text(s.words[0]); }); }},
   {kResponse, "expect a response with VALUE", "the body contains this text",
-   +[](Runner& r, const Step& s) { r.client().expect([&](const Response& x) { return x && x->body.find(s.words[0]) != std::string::npos; }); }},
+   +[](Runner& r, const Step& s) { r.client().expect([&](const Response& x) { return x && x->body.contains(s.words[0]); }); }},
   {kResponse, "expect success", "a status from 200 to 299",
    +[](Runner& r, const Step&) { r.client().expect(ScenarioClient::is_success); }},
   {kResponse, "expect failure", "any other status, or no response",

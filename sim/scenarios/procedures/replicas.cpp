@@ -108,7 +108,7 @@ void ReplicaTrials::write_during_fault(Host& replica) {
   const std::optional<KeyView> stored = leader()->node().store().get("exam", key);
   const uint64_t times = stored ? stored->version : 0;
   const bool is_done = answer && answer->status == 201;
-  const bool may_be_done = !answer || answer->body.find(R"("maybe_applied":true)") != std::string::npos;
+  const bool may_be_done = !answer || answer->body.contains(R"("maybe_applied":true)");
   if (answer && !is_done && answer->status != 504) expect(*answer, 503, "a write through a replica");
   if (times > 1 || (!may_be_done && times != (is_done ? 1U : 0U)))
     fail("a write through " + replica.name() + " is done " + std::to_string(times) + " times, and answered " +

@@ -146,7 +146,7 @@ void ToleranceTrials::a_leader_with_slow_links_hands_over() {
                      [&] { return serving() != nullptr && serving() != first; });
   const Host* second = serving();
   const HttpAnswer found = insist(get(second->id(), "/api/v1/cluster/findings"), 200, "the findings");
-  expect_that(found.body.find(R"("code":"slow_network","node":")" + first->name() + '"') != std::string::npos,
+  expect_that(found.body.contains(R"("code":"slow_network","node":")" + first->name() + '"'),
               "no finding names the node with the slow links: " + found.body);
   slow_down_links_of(second->id());
   pass(70s);

@@ -41,7 +41,7 @@ TEST(NetworkValue, AcceptsTheAddressesThatTheSystemAccepts) {
     std::string text;
     for (uint64_t left = random.below(7); left > 0; --left) text += parts.at(random.below(parts.size()));
     std::array<uint8_t, 16> bytes{};
-    const int family = text.find(':') == std::string::npos ? AF_INET : AF_INET6;
+    const int family = text.contains(':') ? AF_INET6 : AF_INET;
     const std::optional<Network> address = Network::parse_address(text);
     ASSERT_EQ(address.has_value(), inet_pton(family, text.c_str(), bytes.data()) == 1) << text;
     if (!address) continue;

@@ -20,7 +20,7 @@ inline redis::Unit unit_of(const std::string& text) {
     for (std::string word; in >> word;) words.push_back(word);
     redis::pack(packed, words);
   }
-  return {0, Blob(std::move(packed)), text.find(';') != std::string::npos};
+  return {0, Blob(std::move(packed)), text.contains(';')};
 }
 
 // Without the sizes of texts, and with a space for each end of a line: "*2 a b".

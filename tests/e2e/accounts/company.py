@@ -16,7 +16,7 @@ from browser import Browser, Page
 from case import Case
 from certificates import patronusctl
 from cluster import ADMIN, PASSWORD, clean_environment
-from offsite import Program, installed, node_js
+from offsite import Program, installed
 from ports import Ports
 from test_applications import LUA, Application
 from waiting import wait_for
@@ -98,7 +98,7 @@ class CompanyCase(Case):
             self.authority.issue_host("provider")
         log = self.cluster.directory / f"provider-{algorithm}.log"
         modules = installed("oidc-provider") / "node_modules"
-        provider = Program([node_js(), str(Path(__file__).with_name("oidc_provider.js")), str(modules), str(pem),
+        provider = Program(["node", str(Path(__file__).with_name("oidc_provider.js")), str(modules), str(pem),
                             str(self.provider_port), str(self.proxy_port), self.dashboard, algorithm],
                            {"CLIENT_SECRET": CLIENT_SECRET, "TAKEN_ADDRESS": ADMIN, "PATH": os.environ["PATH"],
                             "NODE_EXTRA_CA_CERTS": str(self.authority.certificate)}, log)

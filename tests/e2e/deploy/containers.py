@@ -16,10 +16,13 @@ from typing import Any, Mapping, Sequence
 from cluster import ROOT
 from offsite import litestream
 from processes import end_with_parent
+from programs import require_program
 from waiting import wait_for
 
 PLACE = ROOT / "build" / "containers"
 BASE = "docker.io/library/debian:12"
+MICROMAMBA = "docker.io/mambaorg/micromamba:2"
+OWN_AUTHORITIES = Path("/usr/local/share/ca-certificates")
 IMAGE = "localhost/patronus/dashboard"
 LITESTREAM = "localhost/patronus/litestream"
 POSTGRES = "localhost/patronus/postgres"
@@ -86,7 +89,10 @@ class Podman:
             self.run("build", *self.build_options, "-f", file.name, "-t", name, str(context))
 
     def make_base(self) -> None:
-        """Debian, as this machine gets its packages."""
+        """Debian and micromamba, as this machine gets its packages."""
+        with tempfile.TemporaryDirectory() as context:
+            shutil.copy(require_program("micromamba"), context)
+            self.build(MICROMAMBA, "FROM scratch\nCOPY micromamba /bin/\n", Path(context))
         if self.has(BASE):
             return
         targets = subprocess.run(["apt-get", "indextargets", "--format", "$(CODENAME) $(REPO_URI)", "Created-By: Packages",
@@ -99,6 +105,7 @@ class Podman:
             assert done.returncode == 0, done.stdout[-2000:] + done.stderr[-2000:]
             for index in (root / "var/lib/apt/lists", root / "var/cache/apt/archives"):
                 shutil.rmtree(index)
+            shutil.copytree(OWN_AUTHORITIES, root / OWN_AUTHORITIES.relative_to("/"))
             archive = Path(directory) / "root.tar"
             subprocess.run(["tar", "-C", str(root), "-cf", str(archive), "."], check=True)
             self.run("import", str(archive), BASE)

@@ -16,6 +16,7 @@ from typing import Any
 from case import Case, main
 from cluster import ROOT, Cluster
 from dev_node import User, takes_a_write
+from offsite import from_conda
 from package import assert_no_test_hooks
 
 NOBODY = pwd.getpwnam("nobody")
@@ -25,8 +26,9 @@ INSTALLED = ("bin/patronusd", "bin/patronusctl", "share/man/man8/patronusd.8", "
              "share/fish/vendor_completions.d/patronusctl.fish", "share/patronus/haproxy/haproxy.cfg",
              "share/patronus/prometheus/alerts.yml", "share/doc/patronus/README.md", "share/doc/patronus/docs/README.md",
              "share/doc/patronus/docs/start/three-machines.md", "lib/systemd/system/patronusd.service")
-RUNTIME = re.compile(r"(linux-vdso|ld-linux.*|lib(c|m|gcc_s|stdc\+\+|ssl|crypto))\.so.*")
+RUNTIME = re.compile(r"(linux-vdso|ld-linux.*|lib(c|m|gcc_s|ssl|crypto))\.so.*")
 NEWER_DEBIAN = "trixie"
+TRIPLET = f"{os.uname().machine}-linux-gnu"
 JOBS = str(os.cpu_count())
 
 
@@ -56,7 +58,7 @@ class Install(Case):
         self.addCleanup(directory.cleanup)
         self.home = Path(directory.name)
         shutil.chown(self.home, NOBODY.pw_uid, NOBODY.pw_gid)
-        self.as_user = {**AS_NOBODY, "cwd": self.home, "env": {"HOME": str(self.home), "PATH": "/usr/bin:/bin"}}
+        self.as_user = {**AS_NOBODY, "cwd": self.home, "env": {"HOME": str(self.home), "PATH": "/usr/local/bin:/usr/bin:/bin"}}
 
     def copy_sources(self, to: Path) -> Path:
         to.mkdir()
@@ -110,8 +112,7 @@ class Install(Case):
         takes_a_write(User(self.home, self.home / "root/usr/bin", **AS_NOBODY))
 
     def test_newer_debian(self) -> None:
-        """Another compiler and CMake, other versions of all libraries, and llhttp as a library. The system and its ccache stay for the
-        next run."""
+        """g++, other versions of all libraries, and llhttp as a library. The system and its ccache stay for the next run."""
         root = ROOT / "build" / f"debian-{NEWER_DEBIAN}"
         if not (root / "complete").exists():
             shutil.rmtree(root, ignore_errors=True)
@@ -119,12 +120,17 @@ class Install(Case):
                 *os.environ.get("DEBIAN_MIRROR", "").split())
             (root / "complete").touch()
         source = self.copy_sources(self.home / "source")
+        tools = {"gcc": from_conda("gxx=16").parent, "cmake": from_conda("cmake=4.4").parent}
+        # conda-forge's compiler would use a C library of its own.
+        system = f"--sysroot=/ -idirafter /usr/include/{TRIPLET} -B/usr/lib/{TRIPLET}"
         inside = ("systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--pipe", "-D", root, f"--bind={source}:/source",
-                  "--chdir=/source")
-        # Its g++, which builds its packages, and not the clang that Debian 12 has too.
+                  "--chdir=/source", *(f"--bind-ro={home}:/opt/{name}" for name, home in tools.items()),
+                  f"--setenv=CC=/opt/gcc/bin/gcc {system}", f"--setenv=CXX=/opt/gcc/bin/g++ {system}",
+                  "--setenv=LDFLAGS=-Wl,-rpath,/opt/gcc/lib")
         run(*inside, "deploy/deps.sh", "build", "unit")
         run(*inside, "install", "-d", "-o", "nobody", "/cache")
-        cmake = (*inside, "setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", "env", "CCACHE_DIR=/cache", "cmake")
+        cmake = (*inside, "setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", "env", "CCACHE_DIR=/cache",
+                 "/opt/cmake/bin/cmake")
         run(*cmake, "-B", "build", "-DPATRONUS_UNITY_FILES=48", "-DCMAKE_CXX_FLAGS_RELEASE=-O0",
             *(f"-DPATRONUS_{option}=ON" for option in ("PCH", "TESTS", "MUTANTS")))
         run(*cmake, "--build", "build", "-j", JOBS, "--target", "all", "patronus-sim", "--", "--keep-going", "--silent")
@@ -136,7 +142,7 @@ class Install(Case):
         # The tests in which the versions of llhttp, libcurl and CLI11 matter most.
         for test in ("security/test_hostile.py", "patronusctl/test_patronusctl.py"):
             run(*inside, "--private-network", "--setenv=PATRONUSD=/source/build/patronusd", "tests/e2e/run.py", f"tests/e2e/{test}")
-        self.saw(run(*inside, "c++", "--version").splitlines()[0])
+        self.saw(run(*inside, "/opt/gcc/bin/g++", "--version").splitlines()[0])
 
 
 if __name__ == "__main__":

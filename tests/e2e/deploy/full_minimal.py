@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import os
 import shutil
-import subprocess
 import tempfile
 from pathlib import Path
 
@@ -76,8 +75,8 @@ class Minimal(Case):
 
     def test_cmake_install_to_opt(self) -> None:
         staged = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        subprocess.run(["cmake", "--install", binary().parent, "--prefix", "/opt/patronus"], env={**os.environ, "DESTDIR": str(staged)},
-                       check=True, capture_output=True)
+        for component in ((), ("--component", "runtime")):
+            run("cmake", "--install", binary().parent, "--prefix", "/opt/patronus", *component, env={**os.environ, "DESTDIR": str(staged)})
         run("tar", "-cf", staged / "files.tar", "-C", staged, "opt")
         self.serves(system_for_the_package(), staged / "files.tar", "tar -xf files.tar -C /", "/opt/patronus")
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from case import Case, main
 from etcd_cluster import GrpcCluster
-from offsite import installed, node_js
+from offsite import installed
 
 
 class RealClients(Case):
@@ -29,7 +29,7 @@ class RealClients(Case):
         self.saw("; ".join(lines))
 
     def test_etcd3_of_npm(self) -> None:
-        done = subprocess.run([node_js(), str(Path(__file__).with_name("etcd_app.js")), str(installed("clients")),
+        done = subprocess.run(["node", str(Path(__file__).with_name("etcd_app.js")), str(installed("clients")),
                                f"https://localhost:{self.cluster.etcd_port}", str(self.cluster.ca),
                                self.token["certificate"], self.token["key"]],
                               capture_output=True, text=True, timeout=120, check=False)

@@ -10,13 +10,13 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, Optional
 
-from offsite import node_js, package
+from offsite import package
 from processes import end_with_parent
 from waiting import wait_for
 
 # Name, version and SHA-256 of the package.
 PLAYWRIGHT = ("playwright-core", "1.66.1", "278b23535e0c0047aba3e773dc6733320afcc029d045664ee56b6e0d272ec743")
-AXE = ("axe-core", "4.14.1", "e6b0ce02b84d892e2e33e403485e7f3d6c29e2be6df65daf44d89ba564139745")
+AXE = ("axe-core", "4.14.2", "e371a5d1ea99627ab4c1a55c4bcea983e309887f5e86d91472c28a56c84f4d5c")
 
 
 class Page:
@@ -67,9 +67,9 @@ class Browser:
         # The headless shell has the same engine and network stack. Without the browser's windows, it needs half the CPU time.
         chromium = shutil.which(os.environ.get("CHROMIUM") or shutil.which("chromium-headless-shell") or "chromium")
         assert chromium, "Chromium is not installed; run deploy/deps.sh test e2e"
-        assert shutil.which("node"), "Node.js is not installed; run deploy/deps.sh test e2e"
+        assert shutil.which("node"), "Node.js is not installed"
         driver = Path(__file__).with_name("browser.js")
-        self._process = subprocess.Popen([node_js(), str(driver), str(package(*PLAYWRIGHT))], stdin=subprocess.PIPE,
+        self._process = subprocess.Popen(["node", str(driver), str(package(*PLAYWRIGHT))], stdin=subprocess.PIPE,
                                          stdout=subprocess.PIPE, text=True, preexec_fn=end_with_parent,
                                          env={**os.environ, "CHROMIUM": chromium})
         self._pages = 0

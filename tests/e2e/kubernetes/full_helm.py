@@ -14,7 +14,7 @@ from helm import of_release
 from helm_case import CONFLICT, ERROR, MACHINES, NO_JOBS, PODS, QUICK, UPDATE, USAGE, HelmCase
 from kubelets import NETWORK, OBJECTS
 from manifests import LATER_TAG
-from offsite import S3, installed, node_js
+from offsite import S3, installed
 
 
 class Helm4(HelmCase):
@@ -183,8 +183,7 @@ class Neighbours(HelmCase):
 
 class Backups(HelmCase):
     def setUp(self) -> None:
-        installed("s3rver")  # These two may need the network.
-        node_js()
+        installed("s3rver")  # It may need the network.
         super().setUp()
 
     def test_a_cluster_returns_after_the_loss_of_all_volumes(self) -> None:

@@ -16,7 +16,7 @@ import yaml
 from case import Case, main
 from helm import CHART, REPOSITORY, VERSIONS, Helm, of_release
 from manifests import MANUAL, SOURCE, TAG, Kustomization, Manifest, check, find, provide_kubectl
-from offsite import installed, node_js
+from offsite import installed
 from replica_manifests import use_replicas
 
 sys.path.append(str(CHART.parent))
@@ -175,7 +175,7 @@ class Chart(Case):
     def test_prometheus_finds_each_pod_once_and_may_reach_it(self) -> None:
         manifests = self.helm.template("dashboard", *EVERYTHING)
         monitor = find(manifests, "ServiceMonitor")
-        done = subprocess.run([node_js(), "-e", CHECK_MONITOR], input=json.dumps(monitor), capture_output=True, text=True, timeout=120,
+        done = subprocess.run(["node", "-e", CHECK_MONITOR], input=json.dumps(monitor), capture_output=True, text=True, timeout=120,
                               cwd=installed("kubernetes-models"))
         self.assertEqual(done.returncode, 0, done.stderr)
         (endpoint,) = monitor["spec"]["endpoints"]

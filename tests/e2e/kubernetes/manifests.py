@@ -14,7 +14,7 @@ import yaml
 from certificates import run_ctl
 from cluster import ROOT
 from control_plane import kubernetes_programs
-from offsite import installed, node_js
+from offsite import installed
 from releases import version_of
 
 SOURCE = ROOT / "deploy" / "kubernetes"
@@ -85,7 +85,7 @@ def check(manifests: Sequence[Manifest]) -> None:
         for name, value in one.get("data", {}).items():
             one["data"][name] = "".join(value.split())
     home = installed("kubernetes-models")
-    done = subprocess.run([node_js(), "-e", CHECK], input=json.dumps(manifests), capture_output=True, text=True, cwd=home, timeout=120)
+    done = subprocess.run(["node", "-e", CHECK], input=json.dumps(manifests), capture_output=True, text=True, cwd=home, timeout=120)
     assert done.returncode == 0, done.stderr
     stateful = find(manifests, "StatefulSet")
     done = subprocess.run(["kubectl", "set", "env", "--local", "-f", "-", "-o", "json", "CHECKED=yes"], input=json.dumps(stateful),

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 
 from case import main
-from offsite import installed, node_js
+from offsite import installed
 from programs import require_program
 from redis_uses import PROGRAMS, Queue, UsesCase
 
@@ -14,7 +14,7 @@ class Consumers(UsesCase):
     def test_no_job_is_lost(self) -> None:
         home = str(installed("moleculer"))
         symfony = [require_program("php"), PROGRAMS / "symfony_messenger.php"]
-        moleculer = [node_js(), PROGRAMS / "moleculer_channels.js"]
+        moleculer = ["node", PROGRAMS / "moleculer_channels.js"]
         dapr = [sys.executable, PROGRAMS / "like_dapr.py"]
         self.run_through_kills(
             Queue("Symfony Messenger", [*symfony, "first"], [*symfony, "second"], [*symfony, "submit"]),

@@ -9,7 +9,7 @@ from typing import Any
 
 from case import main
 from cluster import Cluster
-from offsite import Program, from_conda, installed, node_js
+from offsite import Program, from_conda, installed
 from programs import require_program
 from redis_moving import MoveCase, MoveTools, contents_of
 from redis_uses import PROGRAMS
@@ -35,7 +35,7 @@ class Bullmq(MoveTools):
         self.log = self.directory / "jobs"
 
     def application(self, url: str, *arguments: object) -> Program:
-        program = Program([node_js(), str(PROGRAMS / "bullmq_move.js"), *map(str, arguments)],
+        program = Program(["node", str(PROGRAMS / "bullmq_move.js"), *map(str, arguments)],
                           {"REDIS_URL": url, "PACKAGES_HOME": str(installed("clients"))}, self.log)
         self.addCleanup(program.kill)
         return program

@@ -6,7 +6,7 @@ import subprocess
 from contextlib import closing
 
 from case import main
-from offsite import from_conda, installed, node_js
+from offsite import from_conda, installed
 from ports import Ports
 from redis_cluster import RedisCluster
 from redis_uses import PROGRAMS, Bulk, CeleryQueue, PipelinedBulk, Queue, Store, UsesCase
@@ -33,7 +33,7 @@ class Programs(UsesCase):
     def test_sentinel(self) -> None:
         home = str(installed("clients"))
         self.run_through_kills(Store("redis-py", [from_conda("rq", "redis-py") / "python", "-I", IN_PYTHON, "sentinel"]),
-                               *(Store(name, [node_js(), PROGRAMS / "in_node.js", name], PACKAGES_HOME=home)
+                               *(Store(name, ["node", PROGRAMS / "in_node.js", name], PACKAGES_HOME=home)
                                  for name in ("ioredis", "nodeRedis")))
 
     def test_the_cache_of_redis_py(self) -> None:
@@ -55,7 +55,7 @@ class Programs(UsesCase):
 
 class LargeRequests(UsesCase):
     def test_bullmq_adds_5000_jobs(self) -> None:
-        self.run_through_kills(PipelinedBulk("BullMQ", 5000, [node_js(), PROGRAMS / "in_node.js", "bullmqBulk", "queue"],
+        self.run_through_kills(PipelinedBulk("BullMQ", 5000, ["node", PROGRAMS / "in_node.js", "bullmqBulk", "queue"],
                                              PACKAGES_HOME=str(installed("clients"))))
 
     def test_rq_enqueues_5000_jobs_or_none(self) -> None:

@@ -1,12 +1,12 @@
 // A usual web application, as its authors write it: users in sessions of express-session, kept by connect-redis, and a counter by
 // ioredis. Its arguments are the folder with node_modules, the URL of what it takes for Redis, and its port.
 const [modules, url, port] = process.argv.slice(2);
-const load = (name) => require(`${modules}/node_modules/${name}`);
+const load = require('node:module').createRequire(`${modules}/`);
 const express = load('express');
 const session = load('express-session');
 const { createClient } = load('redis');
 const Redis = load('ioredis');
-const RedisStore = load('connect-redis').default;
+const { RedisStore } = load('connect-redis');
 
 const client = createClient({ url });
 client.on('error', (error) => console.error('redis:', error.message));

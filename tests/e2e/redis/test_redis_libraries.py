@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 
 from case import main
-from offsite import installed, node_js
+from offsite import installed
 from redis_uses import PROGRAMS, Broadcast, Bulk, Limit, Lock, LockedCount, Queue, Store, UsesCase
 
 IN_PYTHON = PROGRAMS / "in_python.py"
@@ -19,14 +19,14 @@ PHP_SETTINGS = (
 class Programs(UsesCase):
     def test_node(self) -> None:
         home = str(installed("clients"))
-        node = [node_js(), str(PROGRAMS / "in_node.js")]
+        node = ["node", str(PROGRAMS / "in_node.js")]
         self.run_through_kills(Lock("redlock", *[[*node, "redlock"]] * 2, PACKAGES_HOME=home),
                                Limit("rate-limiter-flexible", *[[*node, "limiter", Limit.POINTS]] * 2, PACKAGES_HOME=home),
                                Broadcast("socket.io", [*node, "socketio"], PACKAGES_HOME=home),
                                Queue("BullMQ", [*node, "bullmq", "work"], [*node, "bullmq", "submit"], PACKAGES_HOME=home))
 
     def test_bullmq_adds_5000_flows_or_none(self) -> None:
-        self.run_through_kills(Bulk("BullMQ", 5000, [node_js(), PROGRAMS / "in_node.js", "bullmqBulk", "flows"],
+        self.run_through_kills(Bulk("BullMQ", 5000, ["node", PROGRAMS / "in_node.js", "bullmqBulk", "flows"],
                                     PACKAGES_HOME=str(installed("clients"))))
 
     def test_stores(self) -> None:

@@ -11,7 +11,7 @@ from pathlib import Path
 from case import main
 from client import Client, Unreachable
 from cluster import clean_environment
-from offsite import Program, installed, node_js
+from offsite import Program, installed
 from operators import Ctl
 from ports import Ports
 from redis_cluster import RedisCluster
@@ -90,7 +90,7 @@ class Tools(Ctl):
 
     def bullmq(self):
         home = installed("clients")
-        done = subprocess.run([node_js(), str(PROGRAMS / "bull_board.js")], capture_output=True, text=True, timeout=60, check=False,
+        done = subprocess.run(["node", str(PROGRAMS / "bull_board.js")], capture_output=True, text=True, timeout=60, check=False,
                               env=clean_environment({"PACKAGES_HOME": str(home), "REDIS_URL": self.url("jobs")}))
         self.assertEqual(done.returncode, 0, done.stderr)
         shown = json.loads(done.stdout)

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from case import main
 from cluster import Cluster
-from offsite import installed, node_js
+from offsite import installed
 from operators import run_at
 from ports import Ports
 from proxy import Mode
@@ -171,7 +171,7 @@ class Tracking(UsesCase):
     def test_programs(self):
         python = [sys.executable, PROGRAMS / "caches.py"]
         home = str(installed("clients"))
-        self.run_through_kills(Cache("node-redis", [node_js(), PROGRAMS / "in_node.js", "nodeRedisCache"], PACKAGES_HOME=home),
+        self.run_through_kills(Cache("node-redis", ["node", PROGRAMS / "in_node.js", "nodeRedisCache"], PACKAGES_HOME=home),
                                Cache("Frappe's way", [*python, "frappe"]), Cache("rueidis's way", [*python, "rueidis"]))
 
 

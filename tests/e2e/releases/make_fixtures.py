@@ -171,7 +171,7 @@ def encodings(release: str) -> str:
     [records] = source.glob("io/**/join_records.h")
     header = source / "tests/core/formats/encodings.h"
     header.write_text(re.sub(r"io/[\w/]+/join_records\.h", str(records.relative_to(source)), header.read_text()))
-    subprocess.run(["g++", "-std=c++20", f"-I{source}", str(ROOT / "tests/tools/write_encodings.cpp"),
+    subprocess.run(["g++-12", "-std=c++20", f"-I{source}", str(ROOT / "tests/tools/write_encodings.cpp"),
                     str(records.with_suffix(".cpp")), *map(str, libraries), "-o", str(program)], check=True)
     return subprocess.run([str(program)], capture_output=True, text=True, check=True).stdout
 

@@ -48,9 +48,9 @@ def _build(release: str, source: Path) -> None:
     shutil.rmtree(source, ignore_errors=True)
     source.mkdir()
     subprocess.run(["tar", "-x", "-C", str(source)], input=archive.stdout, check=True)
-    # -w: a later compiler's warnings would be errors.
+    # -w: a later library's warnings would be errors.
     subprocess.run(["cmake", "-G", "Ninja", "-B", "build", "-DCMAKE_CXX_FLAGS_RELEASE=-O0 -w", "-DPATRONUS_UNITY=ON",
-                    "-DPATRONUS_UNITY_FILES=30", "--no-warn-unused-cli"],
+                    "-DPATRONUS_UNITY_FILES=30", "-DCMAKE_C_COMPILER=gcc-12", "-DCMAKE_CXX_COMPILER=g++-12", "--no-warn-unused-cli"],
                    cwd=source, check=True, stdout=subprocess.DEVNULL)
     jobs = os.environ.get("JOBS") or str(os.cpu_count())
     subprocess.run(["ninja", "-C", "build", "-j", jobs, "patronusd", "patronusctl"], cwd=source, check=True, stdout=sys.stderr)

@@ -8,7 +8,7 @@ from pathlib import Path
 from client import value_of
 from cluster import ELECTION_TIMEOUT, ROOT, Node
 from etcd_cluster import GrpcCluster
-from offsite import installed, node_js
+from offsite import installed
 from ports import Ports
 from redis_cluster import LOOPBACK_WITH_TLS
 from redis_uses import PROGRAMS, Queue, Use
@@ -106,7 +106,7 @@ def applications(cluster: SoakCluster) -> list[Use]:
     """Each is named after its namespace."""
     here = Path(__file__).parent
     in_python = [sys.executable, ROOT / "tests/e2e/run.py", here / "soak_programs.py"]
-    in_node = [node_js(), here / "soak_programs.js"]
+    in_node = ["node", here / "soak_programs.js"]
     dapr = [sys.executable, PROGRAMS / "like_dapr.py"]
     packages = str(installed("clients"))
     etcd = cluster.add_token("etcd3")

@@ -15,7 +15,7 @@ from urllib.parse import quote
 from browser import AXE, PLAYWRIGHT, Browser, Page
 from case import Case, main
 from cluster import ADMIN, PASSWORD, ROOT, Cluster, binary, clean_environment
-from offsite import node_js, package
+from offsite import package
 from pages_data_case import (CTL, JSON, PAGES_FROM_DISK, OneNodeCase, accessibility_findings, close_dialog, confirm, go, log_in,
                              run_shown, shown, why_not)
 from test_local import PORTS, enter_network, is_free
@@ -228,6 +228,5 @@ class Development(Case):
 if __name__ == "__main__":
     package(*PLAYWRIGHT)  # npm is not reached from the network of this test
     package(*AXE)
-    node_js()
     enter_network()
     main()

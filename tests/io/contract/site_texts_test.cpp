@@ -22,8 +22,7 @@ void expect_read(const auto& read, const auto& describe, const TextCases& cases)
     const auto result = read(text);
     const std::optional<Error> mistake = result.failure();
     const std::string got = mistake ? "!" + mistake->message : describe(*result);
-    const bool is_wanted_mistake =
-        mistake && wanted.starts_with('!') && got.find(wanted.substr(1)) != std::string::npos;
+    const bool is_wanted_mistake = mistake && wanted.starts_with('!') && got.contains(wanted.substr(1));
     EXPECT_TRUE(is_wanted_mistake || got == wanted) << text << " gives " << got << ", not " << wanted;
   }
 }

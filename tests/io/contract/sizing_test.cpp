@@ -15,7 +15,7 @@ using limits::kMiB;
 bool has(const std::string& file, const std::string& text) {
   std::ostringstream content;
   content << std::ifstream(PATRONUS_DEPLOY "/" + file).rdbuf();
-  return content.str().find(text) != std::string::npos;
+  return content.str().contains(text);
 }
 
 std::string in_mib(uint64_t bytes) { return std::to_string(bytes / kMiB) + " MiB"; }

@@ -52,7 +52,7 @@ class Contract : public ::testing::Test {
     SCOPED_TRACE(line + " " + body);
     check_permission(*operation, line, body, headers);
     if (!operation->ignores_query) {
-      const std::string more = line + (line.find('?') == std::string::npos ? "?" : "&") + "mistake=1";
+      const std::string more = line + (line.contains('?') ? "&" : "?") + "mistake=1";
       EXPECT_EQ(judge(*operation, api_.ask(more, body, headers)).text("code"), "unknown_parameter");
     }
     // Other protocols have their own rules for mistakes.

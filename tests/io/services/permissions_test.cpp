@@ -255,8 +255,8 @@ void call_as_everybody(Stage& stage, const Request& request) {
     }
     EXPECT_EQ(stage.applied(), before) << "it reached the log: " << what;
     // Depending on the route, a namespace of the system is forbidden, or an invalid value.
-    const bool names_system = request.spaces.back().starts_with('_') &&
-                              response.body.find("_ are the system's own") != std::string::npos;
+    const bool names_system =
+        request.spaces.back().starts_with('_') && response.body.contains("_ are the system's own");
     if (names_system && std::set{400, 403, 422}.contains(response.status)) continue;
     EXPECT_EQ(std::to_string(response.status) + " " + response.text("code"),
               refusal_for(request, caller, has_own_credential))
@@ -286,7 +286,7 @@ TEST(Permissions, NobodyReachesANamespaceOfTheSystem) {
   Stage stage;
   for (const std::string& route : routes()) {
     const Request request = request_for(route, "_tokens");
-    if ((request.line + request.body).find("_tokens") != std::string::npos) call_as_everybody(stage, request);
+    if ((request.line + request.body).contains("_tokens")) call_as_everybody(stage, request);
   }
 }
 
@@ -325,7 +325,7 @@ TEST(Permissions, OtherSpellingsOfARequestNeedTheSamePermission) {
 
 TEST(Permissions, ARouteWithACredentialOfItsOwnRefusesItWithOneCharacterChanged) {
   for (const auto& [route, more] : details()) {
-    if ((more.body + more.query + more.headers).find("{secret}") == std::string::npos) continue;
+    if (!(more.body + more.query + more.headers).contains("{secret}")) continue;
     Stage stage;
     const std::string secret = stage.secret_for(route);
     const int refusal = route == "GET /_patronus/login" ? 403 : route.starts_with("POST /v3/") ? 400 : 401;
@@ -434,10 +434,9 @@ TEST(Permissions, OtherMethodsAndUnknownParametersAreRefused) {
     // For other methods, these words are names of keys or namespaces.
     const bool is_also_name = route.ends_with("/batch") || route.ends_with("/watch");
     const bool is_etcd = route.starts_with("POST /v3/") || route == "GET /version";
-    EXPECT_TRUE(is_also_name || is_etcd || patched.header("Allow").find(method) != std::string::npos)
-        << route;
+    EXPECT_TRUE(is_also_name || is_etcd || patched.header("Allow").contains(method)) << route;
     if (is_etcd || lenient.contains(route)) continue;
-    request.line += request.line.find('?') == std::string::npos ? "?mistake=1" : "&mistake=1";
+    request.line += request.line.contains('?') ? "&mistake=1" : "?mistake=1";
     EXPECT_EQ(stage.ask(request, "").text("code"), "unknown_parameter") << route;
   }
   for (const std::string path : {"/api/v1/nothing", "/api/v1/auth", "/api/v1/users/a/b", "/%6detrics"})

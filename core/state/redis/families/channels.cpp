@@ -15,8 +15,7 @@ constexpr std::string_view kEventLetters = "g$lshzxetdnKEm";
 constexpr std::string_view kAllEventLetters = kEventLetters.substr(0, 10);
 
 ChannelKind kind_named_in(std::string_view command) {
-  return command == "spublish" || command.find("shard") != std::string_view::npos ? ChannelKind::kShard
-                                                                                  : ChannelKind::kChannel;
+  return command == "spublish" || command.contains("shard") ? ChannelKind::kShard : ChannelKind::kChannel;
 }
 
 size_t subscribers_of(Call& c, ChannelKind kind, std::string_view channel) {
@@ -85,10 +84,10 @@ void set_key_events(Call& c) {
         "ERR CONFIG SET failed (possibly related to argument 'notify-keyspace-events') - Invalid event class "
         "character. Use 'Ag$lshzxeKEtmdn'.");
   }
-  if (wanted.find('A') != std::string::npos) wanted += kAllEventLetters;
+  if (wanted.contains('A')) wanted += kAllEventLetters;
   std::string letters;
   for (const char letter : kEventLetters) {
-    if (wanted.find(letter) != std::string::npos) letters += letter;
+    if (wanted.contains(letter)) letters += letter;
   }
   if (letters.starts_with(kAllEventLetters)) letters.replace(0, kAllEventLetters.size(), "A");
   const std::string_view application = c.context.application;

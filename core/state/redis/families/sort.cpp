@@ -38,7 +38,7 @@ SortOptions read_sort_options(const Call& c) {
       is.store = c[++i];
     } else if (c.is(i, "by") && left >= 1) {
       is.by = c[++i];
-      is.keeps_order = is.keeps_order || is.by->find('*') == std::string_view::npos;
+      is.keeps_order = is.keeps_order || !is.by->contains('*');
     } else if (c.is(i, "get") && left >= 1) {
       is.gets.push_back(c[++i]);
     } else {

@@ -15,7 +15,7 @@ enum class RangeBy : uint8_t { kRank, kScore, kLex };
 
 RangeBy range_named_in(std::string_view command) {
   if (command.ends_with("score") || command == "zcount") return RangeBy::kScore;
-  return command.find("lex") != std::string_view::npos ? RangeBy::kLex : RangeBy::kRank;
+  return command.contains("lex") ? RangeBy::kLex : RangeBy::kRank;
 }
 
 // How many members are before this end of a range.

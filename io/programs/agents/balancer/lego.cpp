@@ -43,7 +43,7 @@ Result<std::string> traditional_key(const std::string& pem) {
 // Debian's build doesn't know its version. From version 5 on, only `lego run` has the options.
 Result<Lego> find_version(const std::string& program) {
   const Ended help = TRY(run_child({program, "--help"}, kLegoHelpTimeout));
-  return Lego{program, help.output.find("--domains") == std::string::npos};
+  return Lego{program, !help.output.contains("--domains")};
 }
 
 void add_challenge(const contract::AcmeTask& task, const std::string& directory, LegoRun& run) {
@@ -63,11 +63,9 @@ Result<LegoRun> lego_run(const contract::AcmeTask& task, const Lego& lego, const
   constexpr std::string_view kScheme = "https://";
   std::string server = task.directory.starts_with(kScheme) ? task.directory.substr(kScheme.size()) : "";
   server = server.substr(0, server.find_first_of("/?#"));
-  if (server.empty() || server.starts_with('.') || server.find('@') != std::string::npos ||
-      !is_visible(task.directory))
+  if (server.empty() || server.starts_with('.') || server.contains('@') || !is_visible(task.directory))
     return Error::invalid("the ACME directory URL must start with https:// and a host name");
-  if (task.email.find('@') == std::string::npos || task.email.find('/') != std::string::npos ||
-      !is_visible(task.email))
+  if (!task.email.contains('@') || task.email.contains('/') || !is_visible(task.email))
     return Error::invalid("lego can't use this email address; use only ASCII characters and no slashes");
   const auto is_host = [](const std::string& name) { return tls::is_dns_name(name) && name.front() != '*'; };
   if (task.names.empty() || !std::ranges::all_of(task.names, is_host))
@@ -100,7 +98,7 @@ Result<> check_dns_settings(const contract::AcmeTask& task, const std::string& h
     if (name.ends_with("_FILE") || name.ends_with("_PATH"))
       return Error::invalid("the DNS setting " + name +
                             " refers to a file, which is not supported; specify the value directly");
-    if (help.find("- \"" + name + "\":") == std::string::npos) {
+    if (!help.contains("- \"" + name + "\":")) {
       return Error::invalid("unknown lego setting " + name + " for DNS provider " + task.dns_provider +
                             "; see lego dnshelp -c " + task.dns_provider);
     }
@@ -159,7 +157,7 @@ std::vector<std::string> names_worth_ordering(const contract::AcmeTask& task, co
   std::vector<std::string> left = task.names;
   const size_t blamed = std::erase_if(left, [&](const std::string& typed) {
     const std::string name = ascii_lower(typed);
-    const auto has = [&](const std::string& text) { return cause.find(text) != std::string::npos; };
+    const auto has = [&](const std::string& text) { return cause.contains(text); };
     return has("[" + name + "]") || has("[" + name + ":") || has("\"" + name + "\"");
   });
   const auto is_left = [&](const std::string& name) { return std::ranges::count(left, name) > 0; };

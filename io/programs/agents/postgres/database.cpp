@@ -41,7 +41,7 @@ Failure failure_to_connect(const PGconn* connection) {
         "PostgreSQL requires a password; set PGPASSWORD, or put it in ~/.pgpass or the URL", kNotAllowed);
   }
   // Errors of connections have no code. In another language they count as passing.
-  if (message.find("authentication failed") != std::string::npos)
+  if (message.contains("authentication failed"))
     return Failure::lasting("PostgreSQL rejected the login: " + message, kNotAllowed);
   return Failure::passing("can't connect to PostgreSQL: " + message);
 }

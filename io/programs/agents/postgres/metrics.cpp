@@ -44,7 +44,7 @@ int listen_at(const Address& address) {
 std::string read_request_head(int client) {
   const auto deadline = std::chrono::steady_clock::now() + limits::kExportScrapeTimeout;
   std::string head;
-  while (head.find("\r\n\r\n") == std::string::npos) {
+  while (!head.contains("\r\n\r\n")) {
     const auto left =
         std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     pollfd readable{client, POLLIN, 0};

@@ -122,7 +122,7 @@ KeyBytes bytes_in(const picojson::value& item, const std::string& name) {
   const bool is_object = item.is<picojson::object>();
   if (is_object && item.get(name).is<std::string>()) {
     const auto& text = item.get(name).get<std::string>();
-    return {text, text.find('\0') == std::string::npos};
+    return {text, !text.contains('\0')};
   }
   std::optional<std::string> bytes = json::base64_decode(json::text_of(item, name + "_base64"));
   if (!bytes) throw Failure::passing("the cluster sent an item without a " + name);

@@ -19,16 +19,16 @@ constexpr std::string_view kEncodingAdvice =
 bool has_stray_at_sign(std::string_view rest) {
   const size_t first = rest.find_first_of("@/");
   if (first != std::string_view::npos && rest[first] == '@') {
-    if (rest.substr(0, first).find("password=") != std::string_view::npos) return true;
+    if (rest.substr(0, first).contains("password=")) return true;
     rest.remove_prefix(first + 1);
   }
-  return rest.substr(0, rest.find('?')).find('@') != std::string_view::npos;
+  return rest.substr(0, rest.find('?')).contains('@');
 }
 
 // A colon between the scheme and an '@' may begin one.
 bool may_have_password(const std::string& url) {
   const size_t colon = url.find(':', url.find(':') + 1);
-  return url.find('@', colon) != std::string::npos || ascii_lower(url).find("password") != std::string::npos;
+  return url.find('@', colon) != std::string::npos || ascii_lower(url).contains("password");
 }
 
 // libpq's message, up to where it quotes the input.
@@ -60,7 +60,7 @@ std::optional<std::string> syntax_fault(const std::string& url) {
   std::string message(trimmed(error == nullptr ? "out of memory" : error));
   pq.free_memory(error);
   if (!may_have_password(url)) return message;
-  if (url.find("://") == std::string::npos)
+  if (!url.contains("://"))
     return without_input(message) + "; enclose the password in single quotes if it contains spaces";
   return without_input(message) + "; " + std::string(kEncodingAdvice);
 }

@@ -8,7 +8,7 @@ namespace {
 constexpr uint64_t kForwardPrecisionMs = 50;  // of the timeout for forwarded probes
 
 sdwan::ResponderOptions responder_options(std::string site, std::string key, const Address& where) {
-  const bool is_v6 = where.host.find(':') != std::string::npos;
+  const bool is_v6 = where.host.contains(':');
   return {std::move(site), std::move(key), !is_v6 || where.host == "::", is_v6};
 }
 

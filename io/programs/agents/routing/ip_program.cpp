@@ -29,7 +29,7 @@ std::string route_arguments(const Network& network, const NextHop& hop) {
   if (hop.gateway.empty() && hop.device.empty())
     return (hop.is_block ? "unreachable " : "throw ") + network.text();
   std::string text = network.text();
-  const bool crosses_families = !network.is_v6 && hop.gateway.find(':') != std::string::npos;
+  const bool crosses_families = !network.is_v6 && hop.gateway.contains(':');
   if (!hop.gateway.empty()) text += (crosses_families ? " via inet6 " : " via ") + hop.gateway;
   if (!hop.device.empty()) text += " dev " + hop.device;
   return hop.is_onlink ? text + " onlink" : text;
@@ -95,7 +95,7 @@ ProgramResult IpProgram::list(const std::string& arguments, bool is_v6) const {
   std::vector<std::string> command = list_items((is_v6 ? "-6 " : "-4 ") + arguments);
   command.insert(command.begin(), path_);
   ProgramResult listed = run_(command, "");
-  const auto says = [&](std::string_view text) { return listed.output.find(text) != std::string::npos; };
+  const auto says = [&](std::string_view text) { return listed.output.contains(text); };
   if (!listed.error.empty() && (says("table does not exist") || (is_v6 && says("not supported"))))
     listed = {};
   return listed;

@@ -106,7 +106,7 @@ void KernelTable::remove_others(const RouteBatch& batch, BatchResult& result) {
   });
   for (const auto& [index, error] : run_commands(commands, false, result)) {
     // Linux itself removes the routes of an interface that goes down.
-    if (error.find("No such process") == std::string::npos) result.error = "can't remove a route: " + error;
+    if (!error.contains("No such process")) result.error = "can't remove a route: " + error;
   }
 }
 

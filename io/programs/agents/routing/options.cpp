@@ -51,7 +51,7 @@ std::vector<std::string> checked_allowed_networks(const std::vector<std::string>
 
 std::string checked_route_program(const std::string& given) {
   std::error_code error;
-  std::string path = given.find('/') == std::string::npos ? find_program(given) : "";
+  std::string path = given.contains('/') ? "" : find_program(given);
   if (path.empty()) path = given;
   path = std::filesystem::absolute(path, error).lexically_normal().string();
   if (!std::filesystem::is_regular_file(path, error))

@@ -121,7 +121,7 @@ Proof Pairs::proof_of(size_t index, Instant now) {
   const contract::PlannedPair& pair = entry.planned;
   const MachineState& machine = carriers_.machine();
   for (const std::string& network : pair.networks) {
-    const std::string& problem = machine.forwarding[network.find(':') == std::string::npos ? 0 : 1];
+    const std::string& problem = machine.forwarding[network.contains(':') ? 1 : 0];
     if (!problem.empty()) return {Proof::State::kMissing, problem};
   }
   const auto path = std::ranges::find(pair.paths, entry.path, &contract::PlannedPath::id);

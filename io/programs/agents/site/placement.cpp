@@ -48,7 +48,7 @@ Result<Placement> place_line(const contract::PlannedLine& line, const std::strin
     return Placement{own, holder->name == "lo" ? "" : holder->name};
 
   // The address is that of a router with NAT, or the line is down.
-  const Address any{ip.find(':') == std::string::npos ? "0.0.0.0" : "::", own.port};
+  const Address any{ip.contains(':') ? "::" : "0.0.0.0", own.port};
   const std::optional<Network> gateway = Network::parse(line.gateway);
   if (!line.interface.empty()) {
     const bool is_ready =

@@ -41,7 +41,7 @@ struct JoinGiven {
 
 // Only what was typed counts: the variables of an operator's shell aren't meant for a service.
 bool was_typed(const Connection& connection, const std::string& option) {
-  return (" " + connection.flags).find(" " + option) != std::string::npos;
+  return (" " + connection.flags).contains(" " + option);
 }
 
 std::vector<std::string> usable_endpoints(std::vector<std::string> endpoints) {

@@ -13,7 +13,7 @@
 namespace patronus::ctl {
 
 std::string user_id(Cluster& cluster, const std::string& user) {
-  if (user.find('@') == std::string::npos) return user;
+  if (!user.contains('@')) return user;
   // As the nodes do at a login: the exact spelling wins.
   const std::string exact = ascii_lower(trimmed(user));
   const std::string normal = normal_email(user);

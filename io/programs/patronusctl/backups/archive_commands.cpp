@@ -89,8 +89,7 @@ std::string url_to_send(backup::Target target, const std::optional<std::string>&
                   spell_duration(target.retention) + "; for days, use retention=" + *retention + "d");
   }
   if (backup::parameter_in(url, "retention")) return url;
-  return url + (url.find('?') == std::string::npos ? "?" : "&") +
-         "retention=" + format_duration(target.retention);
+  return url + (url.contains('?') ? "&" : "?") + "retention=" + format_duration(target.retention);
 }
 
 contract::WantedTargets wanted_targets(Cluster& cluster, const SetGiven& given) {

@@ -81,7 +81,7 @@ BalancerPorts balancer_ports(const contract::JoinAnswer& cluster, const std::str
     const std::string bind = host + ":" + std::to_string(port) + options;
     const Address address =
         parse_address(host + ":" + std::to_string(port)).value_or(Address{"0.0.0.0", port});
-    if (present.find(assignment(variable, bind)) == std::string::npos && !is_free(address)) {
+    if (!present.contains(assignment(variable, bind)) && !is_free(address)) {
       if (variable == "FRONT_HTTP" && !around.needs_http) return false;
       ports.warnings.push_back(
           "port " + std::to_string(port) +
@@ -108,8 +108,7 @@ BalancerPorts balancer_ports(const contract::JoinAnswer& cluster, const std::str
       ports.redis_port = port;
   }
   if (around.has_http && !variable_in(defaults, "FRONT_HTTP")) open("FRONT_HTTP", 80, "");
-  if (!ports.text.empty() || present.find(kForgetLearned) != std::string::npos)
-    ports.text.insert(0, kForgetLearned);
+  if (!ports.text.empty() || present.contains(kForgetLearned)) ports.text.insert(0, kForgetLearned);
   return ports;
 }
 

@@ -237,10 +237,10 @@ std::string streams_of_worker(pid_t worker) {
 
 bool has_recent_requests(const std::string& streams) {
   // The list always has the stream of the command itself.
-  if (streams.find(" fe=GLOBAL ") == std::string::npos) return true;
+  if (!streams.contains(" fe=GLOBAL ")) return true;
   std::istringstream lines(streams);
   for (std::string line; std::getline(lines, line);) {
-    const auto has = [&](std::string_view field) { return line.find(field) != std::string::npos; };
+    const auto has = [&](std::string_view field) { return line.contains(field); };
     if (has(" fe=https ") && !has(" be=patronus_ws ") && (has(" age=0s ") || has(" age=1s "))) return true;
   }
   return false;

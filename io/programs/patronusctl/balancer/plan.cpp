@@ -36,8 +36,7 @@ static_assert(kRankMax < kHolderWeight && kRankMax + kHolderWeight < kReadyWeigh
 
 bool is_word(std::string_view text, std::string_view also) {
   return std::ranges::all_of(text, [&](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-           also.find(c) != std::string_view::npos;
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || also.contains(c);
   });
 }
 
@@ -205,7 +204,7 @@ KeepalivedPlan plan_keepalived(const Wanted& cluster, const Site& site) {
                               "its IP version differs from that of the load balancer's address; run "
                               "patronusctl balancer setup --address IP"};
   const Interface* beside = interface_beside(site.interfaces, *shared);
-  if (beside == nullptr && cluster.virtual_address.find('/') == std::string::npos)
+  if (beside == nullptr && !cluster.virtual_address.contains('/'))
     return {std::nullopt, cannot + "it is not on a local subnet and has no prefix length"};
   const std::string host = host_of_https(site.defaults);
   if (!host.empty() && host != "0.0.0.0" && host != "::" && host != "[::]")

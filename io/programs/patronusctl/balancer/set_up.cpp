@@ -129,7 +129,7 @@ void wait_for_service(const Wanted& cluster) {
   const std::optional<Network> shared = Network::parse(cluster.virtual_address);
   // A machine that has moved to another network has warned that it can't take the address.
   const bool is_in_reach = shared && (interface_beside(interfaces_here(), *shared) != nullptr ||
-                                      cluster.virtual_address.find('/') != std::string::npos);
+                                      cluster.virtual_address.contains('/'));
   if (!shared || !is_in_reach || !is_there(kKeepalivedFile)) return;
   wait_until("the virtual IP address " + shared->address_text() + " is reachable", kKeepalivedService,
              kServePatience, [&] { return leads_to_ready_node({shared->address_text(), own.port}); });
@@ -143,7 +143,7 @@ Rows enrol(const Front& front, const std::string& node, Duration timeout, const 
   const Wanted& cluster = answer.configuration;
   require_revocations(cluster.revocations);
   Followed result;
-  result.written = configure_service(true, self.address.find(':') != std::string::npos);
+  result.written = configure_service(true, self.address.contains(':'));
   Fetched fetched{.own = answer};
   if (!cluster.shared_certificate.empty()) {
     write_changed({{kAuthoritiesFile, cluster.authorities}});
@@ -187,7 +187,7 @@ void check_front(const Front& front) {
   const std::optional<Network> held = Network::parse(stored_configuration().virtual_address);
   if (interface_with(here, shared->address_text()) != nullptr && (!held || held->bytes != shared->bytes))
     throw Stop{kUsage, option + "is already assigned to this machine; choose an unused address"};
-  if (interface_beside(here, *shared) == nullptr && front.virtual_address.find('/') == std::string::npos) {
+  if (interface_beside(here, *shared) == nullptr && !front.virtual_address.contains('/')) {
     throw Stop{kUsage,
                option + "is not on a local subnet; choose an unused local address, or add a prefix length"};
   }

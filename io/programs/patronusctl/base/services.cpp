@@ -42,8 +42,7 @@ void run_program(const std::vector<std::string>& command, const std::string& fai
   if (done.code == 0) return;
   // HAProxy begins with its version and path, which would push the cause out of a shortened message.
   std::string_view output = done.output;
-  while (output.starts_with("[NOTICE]") && output.find('\n') != std::string_view::npos)
-    output.remove_prefix(output.find('\n') + 1);
+  while (output.starts_with("[NOTICE]") && output.contains('\n')) output.remove_prefix(output.find('\n') + 1);
   throw Stop{kError, failure + std::string(trimmed(output))};
 }
 

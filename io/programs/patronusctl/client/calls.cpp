@@ -45,18 +45,18 @@ Question question_to(http::Method method, std::string_view path,
   question.is_for_node = true;
   question.method = kMethods[static_cast<size_t>(method)];
   for (const std::string_view name : names) {
-    PATRONUS_ASSERT(path.find('{') != std::string_view::npos, "each name has a parameter");
+    PATRONUS_ASSERT(path.contains('{'), "each name has a parameter");
     question.path.append(path.substr(0, path.find('{'))).append(percent_encoded(name));
     path.remove_prefix(path.find('}') + 1);
   }
-  PATRONUS_ASSERT(path.find('{') == std::string_view::npos, "each parameter has a name");
+  PATRONUS_ASSERT(!path.contains('{'), "each parameter has a name");
   question.path += path;
   return question;
 }
 
 void add_parameter(Question& question, std::string_view name, std::string_view value) {
   if (value.empty()) return;
-  question.path += question.path.find('?') == std::string::npos ? '?' : '&';
+  question.path += question.path.contains('?') ? '&' : '?';
   question.path.append(name).append("=").append(percent_encoded(value));
 }
 

@@ -141,9 +141,7 @@ int set_shared_certificate(Cluster& cluster, const ChainGiven& given) {
   const Duration patience = certificate_patience(given.wait);
   std::string chain = content_of(read_small_file(given.chain));
   std::string key = content_of(read_small_file(given.key));
-  const auto has_key = [](const std::string& pem) {
-    return pem.find("PRIVATE KEY-----") != std::string::npos;
-  };
+  const auto has_key = [](const std::string& pem) { return pem.contains("PRIVATE KEY-----"); };
   if (has_key(chain) && !has_key(key)) std::swap(chain, key);
   const tls::Served served = or_stop(tls::check_served(chain, key, wall_now_ms() / 1000));
   if (served.key.size() > limits::kSharedKeyBytesMax || served.chain.size() > limits::kSharedChainBytesMax)
@@ -189,8 +187,8 @@ std::vector<std::string> read_dns_settings(const std::string& file) {
     const size_t sign = line.find('=');
     std::string_view value = sign == std::string_view::npos ? "" : trimmed(line.substr(sign + 1));
     const bool is_quoted = value.starts_with('"') || value.starts_with('\'');
-    const bool is_clear = is_quoted ? value.size() >= 2 && value.back() == value.front()
-                                    : value.find(" #") == std::string_view::npos;
+    const bool is_clear =
+        is_quoted ? value.size() >= 2 && value.back() == value.front() : !value.contains(" #");
     if (sign == std::string_view::npos || !is_clear) {
       throw Stop{kUsage, "line " + shown(number) + " of '" + file +
                              "' is invalid: expected NAME=VALUE on a single line with no trailing comment"};

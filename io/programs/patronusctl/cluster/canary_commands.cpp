@@ -1,7 +1,7 @@
 // patronusctl node weight and upgrade check: tries a new program on one node, with few clients.
 #include <algorithm>
 #include <chrono>
-#include <cstdio>
+#include <iostream>
 #include <map>
 #include <optional>
 #include <string>
@@ -194,8 +194,8 @@ int check_canary(Cluster& cluster, const CanaryGiven& given) {
   if (!status->is_complete() || !status->healthy)
     throw Stop{kNoQuorum,
                "cannot evaluate the node because the cluster has no leader; see patronusctl doctor"};
-  std::fprintf(stderr, "monitoring the nodes for at least %s, until their states have been compared\n",
-               spell_duration(*duration).c_str());
+  std::cerr << "monitoring the nodes for at least " << spell_duration(*duration)
+            << ", until their states have been compared\n";
   const std::vector<CanaryCheck> checks = CanaryTrial(cluster, given.node, *status).run(*duration);
   const Comparison overall = std::ranges::max(checks, {}, &CanaryCheck::result).result;
   const bool takes_out = overall == Comparison::kWorse && !given.dry_run && found->voter;

@@ -66,7 +66,7 @@ int list_invitations(Cluster& cluster) {
 int uninvite_machines(Cluster& cluster, const UninviteGiven& given) {
   const std::string id(trimmed(given.id));
   // It is a secret, and must not get into a URL or a message.
-  if (id.find('@') != std::string::npos)
+  if (id.contains('@'))
     throw Stop{kUsage,
                "expected an invitation id, not the token; to find the id, run patronusctl node invitations"};
   if (std::ranges::count(items_of(cluster, to(contract::kListJoinTokens)), id,

@@ -95,7 +95,7 @@ void EtcdSide::refuse(const grpc::Status& status) const {
   if (status.code == grpc::Code::kPermissionDenied)
     throw Stop{kNotAllowed,
                said + "; log in as a user with access to all keys, or select a subset with --prefix"};
-  if (status.text.find("authentication failed") != std::string::npos) throw Stop{kNotAllowed, said};
+  if (status.text.contains("authentication failed")) throw Stop{kNotAllowed, said};
   if (status.text.ends_with("compacted"))
     throw Stop{kConflict, said + "; stop the etcd clients and try again"};
   if (status.text.ends_with("database space exceeded"))
@@ -207,8 +207,7 @@ std::optional<WriteRefusal> EtcdSide::write(std::span<const MovedKey> keys) {
   const auto* status = std::get_if<grpc::Status>(&response);
   if (status == nullptr) return std::nullopt;
   if (status->text.ends_with("requested lease not found")) return WriteRefusal{true};
-  if (status->text.ends_with("request is too large") ||
-      status->text.find("larger than max") != std::string::npos)
+  if (status->text.ends_with("request is too large") || status->text.contains("larger than max"))
     return WriteRefusal{false, "too large for etcd; raise etcd's --max-request-bytes"};
   if (status->text.ends_with(kTooManyOperations)) return WriteRefusal{false, status->text};
   refuse(*status);

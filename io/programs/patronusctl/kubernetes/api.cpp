@@ -43,7 +43,7 @@ bool runs_as_job(const Target& target) {
 
 std::string api_endpoint() {
   const std::string host = variable_or_empty("KUBERNETES_SERVICE_HOST");
-  const bool is_v6 = host.find(':') != std::string::npos;
+  const bool is_v6 = host.contains(':');
   return "https://" + (is_v6 ? "[" + host + "]" : host) + ":" + variable_or_empty("KUBERNETES_SERVICE_PORT");
 }
 
@@ -79,7 +79,7 @@ HttpReply reply_from_kubectl(const Ended& kubectl) {
                                                                       {"(TooManyRequests)", 429}}};
   HttpReply reply{.error = std::string(trimmed(kubectl.output))};
   for (const auto& [reason, status] : kReasons) {
-    if (reply.status == 0 && reply.error.find(reason) != std::string::npos) reply.status = status;
+    if (reply.status == 0 && reply.error.contains(reason)) reply.status = status;
   }
   return reply;
 }

@@ -226,7 +226,7 @@ int64_t provide_from_secret(Api& api, const Connection& connection, const Releas
 bool share_a_line(const std::string& first, const std::string& second) {
   std::istringstream lines(first);
   for (std::string line; std::getline(lines, line);) {
-    if (!line.empty() && ("\n" + second + "\n").find("\n" + line + "\n") != std::string::npos) return true;
+    if (!line.empty() && ("\n" + second + "\n").contains("\n" + line + "\n")) return true;
   }
   return false;
 }

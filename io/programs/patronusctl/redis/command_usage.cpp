@@ -31,7 +31,7 @@ constexpr std::string_view kOperationCommandNames =
     "replicaof save shutdown slaveof sync ";
 
 bool is_listed_in(std::string_view list, std::string_view name) {
-  return list.find(" " + std::string(name) + " ") != std::string_view::npos;
+  return list.contains(" " + std::string(name) + " ");
 }
 
 // Redis 6 counts without subcommands.

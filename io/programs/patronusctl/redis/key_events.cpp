@@ -36,8 +36,7 @@ KeyEventsPlan plan_key_events(Side& from, Side& to, bool replaces) {
   constexpr std::string_view kCommonLetters = "Ag$lshzxetdnKEm";
   KeyEventsPlan plan;
   std::string dropped;
-  for (const char letter : *wanted)
-    (kCommonLetters.find(letter) == std::string_view::npos ? dropped : plan.letters) += letter;
+  for (const char letter : *wanted) (kCommonLetters.contains(letter) ? plan.letters : dropped) += letter;
   if (!dropped.empty()) plan.warning = "cannot copy the " + setting + " classes '" + dropped + "'";
   const std::string present = key_events_of(to).value_or("");
   if (std::set(present.begin(), present.end()) == std::set(plan.letters.begin(), plan.letters.end()))

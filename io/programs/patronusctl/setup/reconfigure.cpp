@@ -114,8 +114,7 @@ std::string new_host(OwnNode& node, const ReconfigureWish& wish, const PeerAddre
   const std::string shared = balancer::stored_configuration().virtual_address;
   const bool was_v6 = config.advertised_api.starts_with('[');
   std::erase_if(own, [&](const std::string& address) {
-    return address == shared.substr(0, shared.find('/')) ||
-           (address.find(':') != std::string::npos) != was_v6;
+    return address == shared.substr(0, shared.find('/')) || (address.contains(':')) != was_v6;
   });
   if (own.size() != 1)
     throw Stop{kUsage, "specify the node's new address with --address; this machine has " +
@@ -155,7 +154,7 @@ MovePlan plan_move(const Config& config, const ReconfigureWish& wish, const std:
   for (const auto& [variable, listener] : {std::pair("NODE_ADDR", config.listen_https.value_or(Address{})),
                                            std::pair("PEER_ADDR", config.peer_address)}) {
     if (listener.host == before.host) settings.emplace_back(variable, Address{host, listener.port}.text());
-    if (listener.host == "0.0.0.0" && host.find(':') != std::string::npos)
+    if (listener.host == "0.0.0.0" && host.contains(':'))
       settings.emplace_back(variable, Address{"::", listener.port}.text());
   }
   const std::string text = content_of(read_small_file(wish.place.config_file()));

@@ -169,7 +169,7 @@ std::vector<std::string> steps_after(const Store& state, const RestoreWish& wish
   const bool has_targets = !api::stored_targets(state, *recovery::open_secrets(secrets, "")).empty();
   if (!has_targets)
     steps.emplace_back("patronusctl backup set TARGET        this cluster has no backups yet");
-  if (!has_targets || report.has_new_authority || wish.from.find("://") != std::string::npos)
+  if (!has_targets || report.has_new_authority || wish.from.contains("://"))
     steps.emplace_back("patronusctl backup kit FILE          this cluster needs a new recovery kit");
   return steps;
 }
@@ -239,7 +239,7 @@ void RestoreReport::print(Format format) {
 }
 
 recovery::Kit kit_for(const RestoreWish& wish) {
-  if (wish.from.find("://") == std::string::npos) {
+  if (!wish.from.contains("://")) {
     const ParsedPath path = parse_path(wish.from);
     recovery::Kit kit = read_kit(path.error.empty() && path.warning.empty() ? path.path : wish.from);
     if (wish.secret_file.empty()) return kit;

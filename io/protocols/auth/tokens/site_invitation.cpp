@@ -56,8 +56,7 @@ std::string format_site_invitation(const SiteInvitationText& invitation) {
 
 Result<SiteInvitationText> parse_site_invitation(std::string_view text) {
   std::string word(text);
-  std::erase_if(word,
-                [](char c) { return std::string_view(" \t\r\n'\"").find(c) != std::string_view::npos; });
+  std::erase_if(word, [](char c) { return std::string_view(" \t\r\n'\"").contains(c); });
   if (!word.starts_with(kSiteInvitationPrefix))
     return Error::invalid(
         "is not valid; copy the string that starts with site1_ from the output of patronusctl site invite");

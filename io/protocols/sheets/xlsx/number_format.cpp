@@ -50,7 +50,7 @@ NumberFormat::NumberFormat(size_t id, std::string_view code) {
   constexpr size_t kCodeBytesMax = 255;  // as in Excel
   const auto [placeholders, literals] = split_format(code.substr(0, kCodeBytesMax));
   is_date_ = ascii_lower(placeholders).find_first_of("ymdhs") != std::string::npos;
-  is_percent_ = placeholders.find('%') != std::string::npos;
+  is_percent_ = placeholders.contains('%');
   if (placeholders.find_first_not_of('0') == std::string::npos) digits_min_ = placeholders.size();
   currency_ = price_in("0" + literals).currency;
 }

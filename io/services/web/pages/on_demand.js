@@ -35,7 +35,7 @@ async function download(file, seen, timeout_ms) {
   await Promise.all(Array.from((await response.text()).matchAll(IMPORTS), ([, name]) => download(name, seen, timeout_ms)));
 }
 
-/** By module. `next` is the time of the next attempt. @type {Map<string, {page?: Page, next: number, attempts?: number, trouble?: keyof TEXTS}>} */
+/** By module. `next` is the time of the next attempt. @type {Map<string, {page?: Page, next: number, attempts?: number, trouble?: keyof typeof TEXTS}>} */
 const modules = new Map();
 
 /** @type {(name: string) => Promise<void>} */

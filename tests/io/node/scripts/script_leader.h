@@ -149,8 +149,7 @@ inline void expect_replies(ScriptLeader& leader, ScriptCases cases) {
 inline void expect_errors(ScriptLeader& leader, ScriptCases cases) {
   for (const auto& [script, part] : cases) {
     const std::string reply = leader.eval(script);
-    EXPECT_TRUE(reply.starts_with('-') && reply.find(part) != std::string::npos)
-        << script << " gave " << reply;
+    EXPECT_TRUE(reply.starts_with('-') && reply.contains(part)) << script << " gave " << reply;
   }
 }
 

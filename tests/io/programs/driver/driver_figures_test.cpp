@@ -19,7 +19,7 @@ class DriverFigures : public testing::Test {
   }
   void expect_in(const std::string& path, const std::string& part) {
     const std::string text = ask("GET " + path);
-    EXPECT_TRUE(text.starts_with("HTTP/1.1 200 ") && text.find(part) != std::string::npos) << part << text;
+    EXPECT_TRUE(text.starts_with("HTTP/1.1 200 ") && text.contains(part)) << part << text;
   }
   void expect_metric(const std::string& line) { expect_in("/metrics", "\n" + line + "\n"); }
 
@@ -66,8 +66,7 @@ TEST_F(DriverFigures, TheReportOfTheBackupReachesMetricsAndFindings) {
     report.runs = runs;
     node->set_backup(backup::Report(report));
     expect_metric(runs ? "patronus_backup_ok 1" : "patronus_backup_ok 0");
-    EXPECT_EQ(ask("GET /api/v1/cluster/findings").find(R"("code":"backup","node":"a")") == std::string::npos,
-              runs);
+    EXPECT_EQ(!ask("GET /api/v1/cluster/findings").contains(R"("code":"backup","node":"a")"), runs);
   }
   expect_in("/api/v1/backup/status", R"("lag_ms":3000)");
   expect_metric("patronus_backup_lag_seconds 3");

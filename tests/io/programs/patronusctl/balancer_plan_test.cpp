@@ -36,7 +36,7 @@ Site site(const std::string& name = "a", const std::string& address = "10.0.0.1"
 }
 
 testing::AssertionResult has(const std::string& text, const std::string& part) {
-  return testing::AssertionResult(text.find(part) != std::string::npos) << text;
+  return testing::AssertionResult(text.contains(part)) << text;
 }
 
 std::string keepalived(const Wanted& cluster, const Site& here) {

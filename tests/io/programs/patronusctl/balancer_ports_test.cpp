@@ -15,9 +15,7 @@ contract::JoinAnswer with_redis() {
 
 bool is_free(const Address&) { return true; }
 bool is_taken(const Address&) { return false; }
-bool has(const BalancerPorts& ports, const std::string& text) {
-  return ports.text.find(text) != std::string::npos;
-}
+bool has(const BalancerPorts& ports, const std::string& text) { return ports.text.contains(text); }
 
 TEST(BalancerPorts, OpensOnlyWhatTheClusterHasTurnedOn) {
   EXPECT_EQ(balancer_ports({}, "", "", is_free).text, "");

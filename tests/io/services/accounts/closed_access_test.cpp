@@ -49,7 +49,7 @@ class ClosedAccess : public ::testing::Test {
   }
   int manages(const std::string& secret) { return as(secret, "GET /api/v1/users").status; }
   bool finds(const std::string& code) {
-    return api_.ask("GET /api/v1/cluster/findings").body.find('"' + code + '"') != std::string::npos;
+    return api_.ask("GET /api/v1/cluster/findings").body.contains('"' + code + '"');
   }
   std::string check(const std::string& secret, const std::string& host, const std::string& query = {}) {
     return api_

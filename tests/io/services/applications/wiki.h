@@ -48,9 +48,7 @@ class HostRulesTest : public ::testing::Test {
            auth::make_application_cookie(sid_, kWiki, api_.crypto) + "\r\n";
   }
   ApiAnswer open(const std::string& path, const std::string& headers = {}, const std::string& query = {}) {
-    const std::string client = query.find("client=") != std::string::npos ? ""
-                               : query.empty()                            ? "?client="
-                                                                          : "&client=";
+    const std::string client = query.contains("client=") ? "" : query.empty() ? "?client=" : "&client=";
     return api_.ask("GET /api/v1/auth/check" + query + client, "",
                     kAtWiki + "X-Forwarded-Uri: " + path + "\r\n" + headers);
   }

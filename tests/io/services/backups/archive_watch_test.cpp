@@ -4,9 +4,7 @@
 namespace patronus::target_archivers {
 namespace {
 
-bool has_text(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
+bool has_text(const std::string& text, const std::string& part) { return text.contains(part); }
 
 class WatchedArchive : public TargetArchivers {
  protected:

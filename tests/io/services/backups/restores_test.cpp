@@ -78,7 +78,7 @@ class Restores : public ::testing::Test {
     EXPECT_LT(handler_.deadline(), now_.mono + 1s);
     now_.mono = handler_.deadline();
     read(SnapshotTask::kCheck, false, file);
-    if (options.find(R"("app")") != std::string::npos) read(SnapshotTask::kCheck, true, file);
+    if (options.contains(R"("app")")) read(SnapshotTask::kCheck, true, file);
     const auto [answered, response] = handler_.take_answer().value();
     EXPECT_EQ(answered, id);
     return {response.status, "", response.body};

@@ -76,7 +76,7 @@ class TargetArchivers : public ::testing::Test, archive::Machine, backup::Object
     for (int i = 0; i < entries; ++i) write();
   }
   void remove_all(const std::string& folder) {
-    std::erase_if(objects_.all, [&](const auto& one) { return one.first.find(folder) != std::string::npos; });
+    std::erase_if(objects_.all, [&](const auto& one) { return one.first.contains(folder); });
   }
   std::vector<archive::BaseName> bases() { return *archive::Archive(objects_, kCluster).bases(); }
   void expect_complete() {

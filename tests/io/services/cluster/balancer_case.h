@@ -80,7 +80,7 @@ class BalancerCase : public ::testing::Test {
     std::string codes;
     for (const auto& one :
          contract::from_json<findings::FindingList>(ask("GET /api/v1/cluster/findings").body).findings) {
-      if (one.text.find("balancer") != std::string::npos || one.code == "acme_fails")
+      if (one.text.contains("balancer") || one.code == "acme_fails")
         codes += (codes.empty() ? "" : " ") + one.code;
     }
     return codes;

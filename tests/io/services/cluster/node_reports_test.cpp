@@ -82,7 +82,7 @@ void expect_found(const NodeId& self, const OwnHealth& health, const Found& want
   for (const picojson::value& one : json::array_of(body, "findings")) {
     const auto part = wanted.find(json::text_of(one, "code") + " " + json::text_of(one, "node"));
     EXPECT_TRUE(part != wanted.end() && json::text_of(one, "severity") == "warning" &&
-                json::text_of(one, "text").find(part->second) != std::string::npos)
+                json::text_of(one, "text").contains(part->second))
         << one.serialize();
   }
 }

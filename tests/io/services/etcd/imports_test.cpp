@@ -42,8 +42,7 @@ class EtcdImports : public ::testing::Test {
     const std::string compare = R"({"key":")" + key + R"(","target":"MOD","result":")" + result +
                                 R"(","mod_revision":)" + std::to_string(revision) + "}";
     const auto succeeds = [&](const std::string& steps) {
-      return ask("kv/txn", R"({"compare":[)" + compare + "]" + steps + "}").find("succeeded") !=
-             std::string::npos;
+      return ask("kv/txn", R"({"compare":[)" + compare + "]" + steps + "}").contains("succeeded");
     };
     const bool in_read = succeeds("");
     EXPECT_EQ(succeeds(R"(,"success":[{"request_put":{"key":"eg=="}}])"), in_read) << compare;

@@ -25,8 +25,7 @@ std::string escaped(const std::string& text, std::string_view plain, std::string
   std::string out;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
-    const bool is_plain =
-        !plain.empty() && (std::isalnum(byte) != 0 || plain.find(c) != std::string_view::npos);
+    const bool is_plain = !plain.empty() && (std::isalnum(byte) != 0 || plain.contains(c));
     out += is_plain ? std::string{c} : std::string{'%', digits[byte / 16], digits[byte % 16]};
   }
   return out;

@@ -28,9 +28,7 @@ class NamespaceKeys : public ::testing::Test {
   test::ApiAnswer get(const std::string& rest, const std::string& headers = "") {
     return api_.ask("GET /api/v1/state/app" + rest, "", headers);
   }
-  static bool has(const std::string& text, const std::string& part) {
-    return text.find(part) != std::string::npos;
-  }
+  static bool has(const std::string& text, const std::string& part) { return text.contains(part); }
 
   test::ApiNode api_;
   std::string member_;  // a header

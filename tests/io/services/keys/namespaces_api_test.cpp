@@ -167,8 +167,7 @@ TEST_F(NamespacesApi, DeletesObeyIfMatchAndKnowWhatIsMissing) {
   for (const std::string path : {"/api/v1/namespaces/shop", "/api/v1/groups/shop"}) {
     EXPECT_EQ(api_.ask("DELETE " + path).outcome(), "404 not_found");
     const std::string etag =
-        api_.ask("PUT " + path, path.find("groups") == std::string::npos ? "{}" : R"({"users":[]})")
-            .header("ETag");
+        api_.ask("PUT " + path, path.contains("groups") ? R"({"users":[]})" : "{}").header("ETag");
     EXPECT_EQ(api_.ask("DELETE " + path, "", "If-Match: \"1\"\r\n").outcome(), "412 precondition_failed");
     EXPECT_EQ(api_.ask("DELETE " + path, "", "If-Match: " + etag + "\r\n").status, 204);
   }
@@ -272,9 +271,7 @@ TEST_F(NamespacesApi, MetricsHaveTheConfiguredAndTheLargestNamespacesAndAFullCac
   for (const char* ns : {"cache", "shop"}) put_key(ns, 750);
   EXPECT_EQ(status_field("namespaces_near_quota"), R"([{"bytes":959,"name":"shop","quota_bytes":1000}])");
   const std::string metrics = api_.ask("GET /metrics").body;
-  const auto has = [&](const std::string& line) {
-    return metrics.find("\npatronus_namespace_" + line) != std::string::npos;
-  };
+  const auto has = [&](const std::string& line) { return metrics.contains("\npatronus_namespace_" + line); };
   for (const char* line : {R"(keys{name="n1"} 1)", R"(keys{name="empty"} 0)", R"(bytes{name="shop"} 959)",
                            R"(quota_bytes{name="shop"} 1000)", R"(history_bytes{name="shop"})",
                            R"(evicted_keys_total{name="cache"} 0)"})

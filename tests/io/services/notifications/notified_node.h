@@ -90,8 +90,7 @@ class NotifiedNode : public ::testing::Test {
       for (int i = 0; i < 5; ++i) api_.node.pass(notify::kTick / 5);
       for (BatchOp& op : notifier_->step(true, api_.node.now())) api_.node.write(std::move(op));
       for (WebRequest& request : std::exchange(wire_.pending, {})) {
-        if (request.url.find(silent_) == std::string::npos)
-          notifier_->take({request.ticket, status}, api_.node.now());
+        if (!request.url.contains(silent_)) notifier_->take({request.ticket, status}, api_.node.now());
         requests.push_back(std::move(request));
       }
     }

@@ -92,7 +92,7 @@ class RedisPermissions : public ::testing::Test, private Gateway::Core, private 
   }
   // Sends the command. Returns true if the model permits it.
   bool check(const Rights& rights, const std::string& command, const std::string& space) {
-    const bool is_shared = command.find("PUB") != std::string::npos || command.ends_with("SUBSCRIBE") ||
+    const bool is_shared = command.contains("PUB") || command.ends_with("SUBSCRIBE") ||
                            command == "CONFIG|SET" || command == "MONITOR";
     const bool is_permitted = permits(rights, "redis " + command, is_shared ? "redis" : space);
     const size_t before = core_requests_;

@@ -13,7 +13,7 @@ namespace {
 
 using namespace fixture;
 
-bool has(const std::string& reply, const std::string& part) { return reply.find(part) != std::string::npos; }
+bool has(const std::string& reply, const std::string& part) { return reply.contains(part); }
 
 class RedisRelease : public RedisFixture {
  protected:

@@ -119,7 +119,7 @@ TEST_F(RedisScripts, ASlowScriptTakesEffectAlthoughItsKeysKeepExpiring) {
   int runs = 0;
   node_.on_effect = [&, pass_on = node_.on_effect](const Effect& effect) {
     const auto* tell = std::get_if<TellScripts>(&effect);
-    if (tell != nullptr && tell->message.find("$3\r\nk30\r\n") != std::string::npos) {
+    if (tell != nullptr && tell->message.contains("$3\r\nk30\r\n")) {
       ++runs;
       during_script_ = [&] { pass(milliseconds(200), false); };
     }

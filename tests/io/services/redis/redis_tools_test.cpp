@@ -20,7 +20,7 @@ constexpr ConnId kShopViewer = 3;
 constexpr ConnId kBlog = 4;
 constexpr ConnId kPlain = 5;  // shares the namespace redis with kConn
 
-bool has(const std::string& reply, const std::string& part) { return reply.find(part) != std::string::npos; }
+bool has(const std::string& reply, const std::string& part) { return reply.contains(part); }
 
 class RedisTools : public RedisFixture {
  protected:

@@ -14,7 +14,7 @@ using namespace archived_history;
 using archive::Archive;
 using archive::Point;
 
-bool has(const std::string& text, const std::string& piece) { return text.find(piece) != std::string::npos; }
+bool has(const std::string& text, const std::string& piece) { return text.contains(piece); }
 
 // A base at revision 5, and the log up to 20 in three segments. They are in several folders.
 class ArchiveReplay : public ::testing::Test {

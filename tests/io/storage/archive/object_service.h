@@ -59,7 +59,7 @@ class Service {
         EXPECT_EQ(::send(fd, answer.data(), answer.size(), MSG_NOSIGNAL),
                   static_cast<ssize_t>(answer.size()));
       }
-      if (answer.find("Connection: close") != std::string::npos) ::close(std::exchange(fd, -1));
+      if (answer.contains("Connection: close")) ::close(std::exchange(fd, -1));
     }
     if (fd >= 0) ::close(fd);
   }

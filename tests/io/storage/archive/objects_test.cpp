@@ -29,7 +29,7 @@ std::string read_text(Objects& objects, const std::string& name, size_t bytes_ma
   return read->value_or("(missing)");
 }
 
-bool has(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
+bool has(const std::string& text, const std::string& part) { return text.contains(part); }
 
 class FileObjects : public ::testing::Test {
  protected:

@@ -114,8 +114,7 @@ class DataDirectory : public testing::Test {
       EXPECT_EQ(data.directory.recovered.hard.cluster_id, kCluster);
       EXPECT_FALSE(data.rebuild || data.forces_new_cluster || data.founds_first);
       EXPECT_EQ(data.state_refused, is_first && refuses_state);
-      EXPECT_TRUE(is_first && !report.empty() ? said.find(report) != std::string::npos : said.empty())
-          << said;
+      EXPECT_TRUE(is_first && !report.empty() ? said.contains(report) : said.empty()) << said;
       EXPECT_FALSE(fs::exists(arrived) || fs::exists(path + "/image.new"));
       EXPECT_FALSE(lock_directory(path).ok());
     }

@@ -83,7 +83,7 @@ class StateCopies : public ::testing::Test {
   }
   void expect_verified(const std::string& begin, const std::string& part) {
     const std::string text = verified();
-    EXPECT_TRUE(text.starts_with(begin) && text.find(part) != std::string::npos) << text;
+    EXPECT_TRUE(text.starts_with(begin) && text.contains(part)) << text;
   }
   fs::path parts_of(const StateObject& state) const {
     return fs::path(home_ + "/near/" + state.name).replace_extension();
