@@ -386,7 +386,7 @@ Json token_item(const std::string& id, const Row& token) {
 
 Json listed_token_item(const State& state, const std::string& id) {
   const Json& fields = state.tokens.at(id).fields;
-  const Json item = with(token_item(id, state.tokens.at(id)), {{"last_used_at", anything()}});
+  Json item = with(token_item(id, state.tokens.at(id)), {{"last_used_at", anything()}});
   if (is_capped(fields) || (is_administrator(state, user_behind(state, id)) && !flag_of(fields, "kept")))
     return item;
   // One that has expired, or that a rotation has replaced, needs no confirmation.
