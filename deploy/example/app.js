@@ -1,11 +1,11 @@
 // A web application that survives the death of any machine: its sessions and its counter are in the cluster.
-const { randomUUID } = require('crypto');
-const { Readable } = require('stream');
-const { setTimeout: wait } = require('timers/promises');
-const express = require('express');
-const session = require('express-session');
-const { RedisStore } = require('connect-redis');
-const { createClient } = require('redis');
+import { randomUUID } from 'node:crypto';
+import { Readable } from 'node:stream';
+import { setTimeout as wait } from 'node:timers/promises';
+import express from 'express';
+import session from 'express-session';
+import { RedisStore } from 'connect-redis';
+import { createClient } from 'redis';
 
 const { PORT, REDIS_URL, SECRET, TOKEN, URL } = process.env;
 const counter = `${URL}/api/v1/state/example/visits`;
@@ -41,7 +41,7 @@ const client = createClient({ url: REDIS_URL });
 client.on('error', (error) => console.error('sessions:', error.message)); // it connects again by itself
 
 const app = express();
-app.use(express.static(`${__dirname}/public`));
+app.use(express.static(`${import.meta.dirname}/public`));
 const store = new RedisStore({ client, disableTouch: true });
 app.use(session({ store, secret: SECRET, resave: false, saveUninitialized: false }));
 app.post('/login', express.urlencoded({ extended: false }), (request, response) => {
@@ -63,4 +63,5 @@ app.get('/events', async (_request, response) => {
   return Readable.fromWeb(changes.body).on('error', () => response.end()).pipe(response);
 });
 
-client.connect().then(() => app.listen(PORT, '127.0.0.1').on('listening', () => console.log(`http://127.0.0.1:${PORT}`)));
+await client.connect();
+app.listen(PORT, '127.0.0.1').on('listening', () => console.log(`http://127.0.0.1:${PORT}`));

@@ -8,8 +8,9 @@ fail() { echo "$*" >&2; exit 1; }
 
 [ -e .run/redis ] || fail "start the cluster with Redis enabled first: make run REDIS=1"
 deploy/deps/npm.sh deploy/example .run/example
+cp -r deploy/example/{app.js,public} .run/example
 
-export URL=https://127.0.0.1:8440 NODE_EXTRA_CA_CERTS=$PWD/.run/tls/ca.crt NODE_PATH=$PWD/.run/example/node_modules
+export URL=https://127.0.0.1:8440 NODE_EXTRA_CA_CERTS=$PWD/.run/tls/ca.crt
 [ -s .run/example/secret ] || openssl rand -hex 32 >.run/example/secret
 # Tokens of an earlier cluster are worth nothing after FRESH=1.
 is_valid() {
@@ -26,6 +27,6 @@ trap 'trap - TERM; kill 0' EXIT
 trap exit INT TERM
 for port in 3001 3002 3003; do
   # One that dies is started again.
-  while :; do PORT=$port node deploy/example/app.js || sleep 1; done &
+  while :; do PORT=$port node .run/example/app.js || sleep 1; done &
 done
 wait

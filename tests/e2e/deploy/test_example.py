@@ -9,7 +9,7 @@ from pathlib import Path
 
 from case import Case, main
 from cluster import ROOT
-from offsite import Program, installed
+from offsite import Program, beside_packages, installed
 from ports import Ports
 from redis_cluster import RedisCluster
 from waiting import wait_for
@@ -18,10 +18,9 @@ from waiting import wait_for
 class Server:
     """One of the application's servers."""
 
-    def __init__(self, port: int, home: Path, settings: dict[str, str], log: Path) -> None:
+    def __init__(self, port: int, app: Path, settings: dict[str, str], log: Path) -> None:
         self.url = f"http://127.0.0.1:{port}"
-        self.program = Program(["node", str(ROOT / "deploy/example/app.js")],
-                               {**settings, "PORT": str(port), "NODE_PATH": str(home / "node_modules")}, log)
+        self.program = Program(["node", str(app)], {**settings, "PORT": str(port)}, log)
 
     def is_ready(self) -> bool:
         assert self.program.alive(), self.program.log.read_text()
@@ -58,7 +57,8 @@ class Example(Case):
             token = cluster.token(["redis", "example"])
             settings = {"TOKEN": token, "REDIS_URL": cluster.url(token), "SECRET": "for tests alone",
                         "URL": cluster.balancer.url, "NODE_EXTRA_CA_CERTS": str(cluster.authority.certificate)}
-            servers = [Server(ports.take(), home, settings, cluster.directory / f"app{number}.log") for number in range(3)]
+            app = beside_packages(ROOT / "deploy/example/app.js", home, cluster.directory)
+            servers = [Server(ports.take(), app, settings, cluster.directory / f"app{number}.log") for number in range(3)]
             for server in servers:
                 self.addCleanup(server.program.kill)
                 wait_for("the application", server.is_ready)

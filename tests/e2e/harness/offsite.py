@@ -90,6 +90,12 @@ def installed(name: str, parent: Path = ROOT / "tests/npm") -> Path:
     return home
 
 
+def beside_packages(module: Path, home: Path, directory: Path) -> Path:
+    """A copy of a JavaScript module in this directory, where its imports find the packages that are installed in `home`."""
+    (directory / "node_modules").symlink_to(home / "node_modules")
+    return Path(shutil.copy(module, directory))
+
+
 def from_conda(*packages: str, variant: str = "") -> Path:
     """The directory with the programs of these packages of conda-forge. `variant` keeps versions of the same package apart."""
     micromamba = require_program("micromamba", "see https://mamba.readthedocs.io")

@@ -1,12 +1,12 @@
 // A usual web application, as its authors write it: users in sessions of express-session, kept by connect-redis, and a counter by
-// ioredis. Its arguments are the folder with node_modules, the URL of what it takes for Redis, and its port.
-const [modules, url, port] = process.argv.slice(2);
-const load = require('node:module').createRequire(`${modules}/`);
-const express = load('express');
-const session = load('express-session');
-const { createClient } = load('redis');
-const Redis = load('ioredis');
-const { RedisStore } = load('connect-redis');
+// ioredis. Its arguments are the URL of what it takes for Redis, and its port.
+import { RedisStore } from 'connect-redis';
+import express from 'express';
+import session from 'express-session';
+import Redis from 'ioredis';
+import { createClient } from 'redis';
+
+const [url, port] = process.argv.slice(2);
 
 const client = createClient({ url });
 client.on('error', (error) => console.error('redis:', error.message));
@@ -32,6 +32,5 @@ app.post('/count', (_request, response, next) => {
   counted.then(([[error, visits]]) => (error ? next(error) : response.send(String(visits))), next);
 });
 
-client.connect().then(() => {
-  app.listen(port, '127.0.0.1');
-});
+await client.connect();
+app.listen(port, '127.0.0.1');

@@ -17,7 +17,7 @@ import redis
 from case import Case, main
 from client import Unreachable
 from cluster import ROOT, Node
-from offsite import Program, answers, installed
+from offsite import Program, answers, beside_packages, installed
 from ports import Ports
 from redis_cluster import RedisCluster
 from waiting import wait_for
@@ -54,9 +54,9 @@ class Express(App):
     """Sessions of express-session, kept by connect-redis."""
 
     def __init__(self, url: str, port: int, directory: Path) -> None:
-        home = installed("clients")
+        app = beside_packages(EXPRESS_APP, installed("clients"), directory)
         self.port = port
-        self.program = Program(["node", str(EXPRESS_APP), str(home), url, str(port)], {}, directory / "express.log")
+        self.program = Program(["node", str(app), url, str(port)], {}, directory / "express.log")
         wait_for("the application in Express to listen", self._listens)
 
 
