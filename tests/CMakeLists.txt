@@ -7,6 +7,8 @@ find_package(rapidcheck CONFIG REQUIRED)
 # A test's own file is mostly templates of rapidcheck and GoogleTest, and costs more to compile than what it tests: it is not
 # optimised, and spared the checks of pointers that the address sanitizer finds too.
 add_compile_options(-O0)
+# rapidcheck's templates use std::aligned_storage, which C++23 deprecates, and clang reports that even in a system header.
+add_compile_options(-Wno-deprecated-declarations)
 if(PATRONUS_SANITIZE MATCHES "undefined")
   add_compile_options(-fno-sanitize=null,alignment,vptr,object-size,pointer-overflow,return,nonnull-attribute,returns-nonnull-attribute)
 endif()
