@@ -45,6 +45,7 @@ class Package(Case):
             self.assert_same(file, f"{SHARED}/{file.relative_to(DEPLOY)}")
         for page in (DEPLOY / "README.md", *(DEPLOY / "docs").rglob("*.*")):
             self.assert_same(page, f"usr/share/doc/patronus/{page.relative_to(DEPLOY)}")
+        self.assert_same(DEPLOY.parent / "CHANGELOG.md", "usr/share/doc/patronus/CHANGELOG.md")
         for file in ("index.html", "start/three-machines.html", "search.html", "search/lunr.js", "search/sections.js"):
             self.assertTrue((self.content / "usr/share/doc/patronus/html" / file).exists(), file)
         for unit in (DEPLOY / "systemd").iterdir():
