@@ -97,12 +97,14 @@ class Podman:
             return
         targets = subprocess.run(["apt-get", "indextargets", "--format", "$(CODENAME) $(REPO_URI)", "Created-By: Packages",
                                   "Origin: Debian", "Component: main"], capture_output=True, text=True, check=True).stdout
-        mirror = next(line.split()[1] for line in targets.splitlines() if line.startswith("bookworm "))
+        mirrors = dict(line.split() for line in targets.splitlines() if line.startswith("bookworm"))
         with tempfile.TemporaryDirectory(dir=PLACE) as directory:
             root = Path(directory) / "root"
-            done = subprocess.run(["debootstrap", "--variant=minbase", "bookworm", str(root), mirror], capture_output=True,
-                                  text=True, check=False)
+            done = subprocess.run(["debootstrap", "--variant=minbase", "bookworm", str(root), mirrors["bookworm"]],
+                                  capture_output=True, text=True, check=False)
             assert done.returncode == 0, done.stdout[-2000:] + done.stderr[-2000:]
+            # The official image has the suites of updates too, and clang-22 is only there.
+            (root / "etc/apt/sources.list").write_text("".join(f"deb {mirror} {suite} main\n" for suite, mirror in mirrors.items()))
             for index in (root / "var/lib/apt/lists", root / "var/cache/apt/archives"):
                 shutil.rmtree(index)
             shutil.copytree(OWN_AUTHORITIES, root / OWN_AUTHORITIES.relative_to("/"))
