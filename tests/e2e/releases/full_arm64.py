@@ -56,6 +56,9 @@ class Arm64(Case):
                 node.environment["PATRONUS_REDIS_ADDR"] = f"127.0.0.1:{redis[node]}"
             cluster.start()
             token = cluster.nodes[0].post("/api/v1/tokens", {"name": "app", "role": "operator", "redis_namespace": "redis"}).json()["token"]
+            # qemu offers no seccomp.
+            setting = (b'{"redis_scripts": "unconfined"}', {"Content-Type": "application/json"})
+            self.assertEqual(cluster.nodes[0].ask("PATCH", "/api/v1/cluster/config", *setting).status, 200)
             cluster.wait_caught_up()
             grammar = Grammar(1)
             for node in cluster.nodes:
