@@ -138,7 +138,6 @@ class EarlierChart(JobsCase):
             self.create_admin()
             secrets = self.secrets()
             with self.load() as writing:
-                self.release("upgrade", f"image.tag={version_of(source_of(LATEST))}")  # The Jobs run the previous patronusctl.
                 self.helm.run("upgrade", "dashboard", str(CHART), "--reuse-values", f"--set=image.tag={TAG}")
                 self.assertEqual(self.image_tags(), dict.fromkeys(PODS, TAG))
                 self.assertIn("created outside the chart", self.renew("without"))
