@@ -235,7 +235,7 @@ struct LineProbeTraffic {
   Object table() {
     return {{"address", address},
             {"is_metered", is_metered,
-             "Whether the uplink is metered. The agent probes a metered uplink less often while it is idle."},
+             "Whether the uplink is metered. A metered uplink is probed less often while it is idle."},
             {"bytes_per_month", bytes_per_month,
              "Estimated traffic in both directions over 30 days, based on the currently selected paths."},
             {"cost_per_month", cost_per_month, "null if the uplink's cost is unknown."}};

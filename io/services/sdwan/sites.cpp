@@ -41,16 +41,16 @@ Step get_probe_traffic(SdwanService& node, const http::Request& request, const R
   const Tables& tables = node.state.tables();
   const Site* site = tables.site(request.path_param("id"));
   if (site == nullptr) return no_such("site");
-  const double interval = node.samples == nullptr ? 0 : node.samples->interval_seconds();
-  const auto nodes = static_cast<double>(node.state.members().configuration().members.size());
+  const std::chrono::duration<double> interval(node.samples == nullptr ? 0
+                                                                       : node.samples->interval_seconds());
   const std::vector<uint64_t> bytes =
-      sdwan::monthly_probe_bytes(tables, *site, interval > 0 ? nodes / interval : 0);
+      sdwan::monthly_probe_bytes(tables, *site, node.state.members().configuration().members.size(),
+                                 std::chrono::round<Duration>(interval));
   node.gateway.meter().add(tables.pairs_of(*site).size() * bytes.size() * limits::kPairWork);
   contract::List<contract::LineProbeTraffic> traffic;
   for (const SiteEndpoint& line : site->fields.endpoints) {
     const uint64_t monthly = bytes[traffic.items.size()];
-    traffic.items.push_back(
-        {line.address, measures_itself(tables, *site) && sdwan::is_metered(line.interface_type), monthly});
+    traffic.items.push_back({line.address, sdwan::is_metered(line.interface_type), monthly});
     if (line.has_cost())
       traffic.items.back().cost_per_month = std::round(static_cast<double>(monthly) / 1e9 *
                                                        static_cast<double>(line.cost_per_gb_micros) / 1e4) /
@@ -135,7 +135,7 @@ const Operation kSiteOperations[] = {
                {"sort", contract::kSiteOrder,
                 "Sort order. Defaults to id. Names are sorted naturally, so site-2 comes before site-10."}},
      .results = {{200, "A page of sites.", {kStaleness}}},
-     .handler = reading(Consistency::kStale, list_sites)},
+     .handler = reading(Consistency::kLinearizable, list_sites)},
     kSiteCreation,
     {.route = contract::kGetSite,
      .id = "site",
@@ -174,7 +174,7 @@ const Operation kSiteOperations[] = {
      .query = {kConsistency, kMinRevision, kMaxStaleness},
      .results = {{200, "The costs, in uplink order.", {kStaleness}}},
      .errors = {404},
-     .handler = reading(Consistency::kStale, get_probe_traffic)},
+     .handler = reading(Consistency::kLinearizable, get_probe_traffic)},
 };
 
 }  // namespace

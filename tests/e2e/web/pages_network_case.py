@@ -41,7 +41,7 @@ class NetworkCase(Case):
         cls.addClassCleanup(cls.cluster.start().close)
         cls.responders = {}
         cls.zurich = cls.add_answering_site("Zurich", fiber="2ms")
-        cls.lisbon = cls.add_answering_site("Lisbon", dsl="5ms", lte="40ms")
+        cls.lisbon = cls.add_answering_site("Lisbon", dsl="5ms", cable="40ms")
         cls.policy = cls.add("policies", name="Payments", source_site=cls.zurich, destination_site=cls.lisbon, prefer="latency",
                              max_latency_ms=400)
         browser = Browser()

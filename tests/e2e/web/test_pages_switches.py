@@ -31,7 +31,7 @@ class Network(NetworkCase):
         page = self.page
         go(page, f"policies/{self.policy}?range=10m", "path selected")
         page.wait_text("selected: no usable path has a better latency", "standby: its latency", selector="#choices")
-        for line in ("dsl", "lte"):
+        for line in ("dsl", "cable"):
             responder = self.responders[line]
             self.addCleanup(responder.start)
             self.addCleanup(setattr, responder, "options", responder.options)
@@ -52,7 +52,7 @@ class Network(NetworkCase):
         go(page, f"sites/{self.lisbon}?range=1d", "Packet loss by uplink")
         wait_for("the charts", lambda: page.run(CHARTS_DRAWN) == 2)
         page.call("hover", ".pointer", {"position": {"x": 20, "y": 20}})
-        page.wait_text("dsl no data", "lte no data", selector=".plot figcaption")
+        page.wait_text("dsl no data", "cable no data", selector=".plot figcaption")
         page.call("dragAndDrop", ".pointer", ".pointer", {"sourcePosition": {"x": 20, "y": 20}, "targetPosition": {"x": 90, "y": 20}})
         page.wait_text("No data for this time range.", "Zoom out")
         page.call("goBack")
@@ -60,8 +60,8 @@ class Network(NetworkCase):
 
     def test_maintenance_silences_a_site_until_it_is_ended(self) -> None:
         page = self.page
-        self.cut_line("lte")
-        go(page, f"sites/{self.lisbon}", "The lte uplink of site Lisbon")
+        self.cut_line("cable")
+        go(page, f"sites/{self.lisbon}", "The cable uplink of site Lisbon")
         page.click("main button:text-is('Maintenance')")
         page.fill({"until": "soon", "reason": "new modem"})
         page.click("dialog button.main")
@@ -78,7 +78,7 @@ class Network(NetworkCase):
         page.click("#sites a[title=Lisbon]")
         page.click("main button:text-is('End maintenance')")
         page.click("dialog button.main")
-        page.wait_text("The lte uplink of site Lisbon")
+        page.wait_text("The cable uplink of site Lisbon")
 
     def test_the_commands_work_as_shown_and_an_export_is_the_apis_file(self) -> None:
         page = self.page

@@ -108,6 +108,8 @@ void Engine::sweep() {
 
 void Engine::probe(const std::shared_ptr<Target>& target, Now now) {
   if (follow_agent(*target, now)) return;
+  target->probed_at = now.mono;
+  expects_answer_ = expects_answer_ || target->reachability().state() != false;
   const Names::Found where = names_.find(target->receiver().place.second, now.mono);
   if (!where.address) {
     if (where.failed) missed(target, now.mono, false, now);

@@ -114,6 +114,13 @@ class Engine final : public Samples {
   void reconsider_paths(const Target& endpoint);
   Instant next_turn(Instant now);
 
+  // engine_metering.cpp
+  // Decides in each turn of a target. True if the turn is skipped, to save the data of a metered line.
+  bool skips_idle(Target& target, Now now);
+  bool is_in_doubt(Target& target);
+  bool is_needed(const Target& path) const;
+  Duration idle_pause(const Target& target, Instant now) const;
+
   // engine_outcomes.cpp
   void on_answer(SentProbe& probe, std::string_view datagram, Now now);
   void on_path_answer(SentProbe& probe, std::string_view datagram, Now now);
@@ -173,6 +180,7 @@ class Engine final : public Samples {
   Instant deciding_since_;  // this node has been the leader since then
   Instant decided_;         // when it could last propose
   bool is_cut_off_ = false;
+  bool expects_answer_ = false;  // since the last answer, a target that is not down was probed
 };
 
 }  // namespace patronus::sdwan

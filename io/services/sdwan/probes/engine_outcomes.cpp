@@ -162,6 +162,7 @@ void Engine::keep_sample(Target& target, Now now) {
 
 void Engine::heard(const std::shared_ptr<Target>& endpoint, Now now) {
   last_heard_ = now.mono;
+  expects_answer_ = false;
   if (!endpoint->is_removed && std::ranges::count(witnesses_, endpoint) == 0) witnesses_.push_back(endpoint);
   if (witnesses_.size() > limits::kProbeEndpointsForCutOff) witnesses_.pop_front();
   if (!is_cut_off_) return;

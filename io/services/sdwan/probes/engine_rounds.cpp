@@ -7,6 +7,7 @@
 #include "core/state/tables/path_selection.h"
 #include "io/services/sdwan/probes/engine.h"
 #include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/probes/metering.h"
 
 namespace patronus::sdwan {
 
@@ -60,7 +61,7 @@ void Engine::send_due(Now now) {
     }
     const std::shared_ptr<Target>& target = targets_.at(cursor_++);
     if (target->is_removed || ((cursor_ + rounds_) % plan.spare_every != 0 && is_spare(*target))) continue;
-    probe(target, world_.now());
+    if (!skips_idle(*target, now)) probe(target, world_.now());
     next_probe_ = next_probe_ + spacing;
   }
 }
@@ -95,11 +96,17 @@ void Engine::send_follow_ups(Instant now) {
   }
 }
 
-// A long round may pass only dead targets for a while, which must not look as if this node were cut off.
+// A long round, or a round with idle targets, may probe only dead targets for a while. That must not look as
+// if this node were cut off.
 void Engine::ask_witnesses(Instant now) {
-  if (!is_stretched() || now - std::max(last_heard_, witnesses_asked_) < options_.interval) return;
+  const Duration pause = is_cut_off_ && !is_stretched()
+                             ? node_idle_interval(0, options_.interval) / kDeadLineSpeedup
+                             : options_.interval;
+  if (options_.interval == Duration{0} || now - std::max(last_heard_, witnesses_asked_) < pause) return;
   witnesses_asked_ = now;
-  for (const std::shared_ptr<Target>& witness : witnesses_) probe(witness, world_.now());
+  for (const std::shared_ptr<Target>& witness : witnesses_) {
+    if (is_stretched() || witness->is_idle) probe(witness, world_.now());
+  }
 }
 
 void Engine::follow_new(const std::shared_ptr<Target>& target) {

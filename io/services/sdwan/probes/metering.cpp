@@ -32,25 +32,49 @@ bool is_metered_line(const Site& site, const std::string& address) {
 
 class ProbeBytes {
  public:
-  ProbeBytes(const Tables& tables, const Site& site, double node_rate)
-      : tables_(tables), site_(site), node_rate_(node_rate) {}
+  ProbeBytes(const Tables& tables, const Site& site, size_t nodes, Duration interval)
+      : tables_(tables), site_(site), nodes_(static_cast<double>(nodes)), interval_(interval) {}
 
   std::vector<uint64_t> monthly() {
     std::vector<PolicyPair> pairs = tables_.pairs_of(site_);
     std::erase_if(pairs, [](const PolicyPair& pair) { return !pair.policy->fields.enabled; });
     for (const PolicyPair& pair : pairs) paths_per_line_ += peer_of(pair).fields.endpoints.size();
     for (const PolicyPair& pair : pairs) add(pair);
-    const double of_nodes = measures_itself(tables_, site_) ? 0 : node_rate_ * kExchangeBytes;
+    for (const auto& [path, is_used] : node_paths_) add_node_probes(*path, is_used);
     std::vector<uint64_t> bytes;
     bytes.reserve(site_.fields.endpoints.size());
-    for (const SiteEndpoint& line : site_.fields.endpoints)
+    for (const SiteEndpoint& line : site_.fields.endpoints) {
+      const bool is_idle = is_metered(line.interface_type) && !used_lines_.contains(line.address);
+      const double of_nodes = measures_itself(tables_, site_) ? 0 : node_rate(is_idle, 0) * kExchangeBytes;
       bytes.push_back(static_cast<uint64_t>((per_second_[line.address] + of_nodes) * kMonthSeconds));
+    }
     return bytes;
   }
 
  private:
   const Site& peer_of(const PolicyPair& pair) const {
     return pair.source == &site_ ? *pair.destination : *pair.source;
+  }
+
+  bool is_metered_path(const PathKey& path) const {
+    return is_metered_line(*tables_.site(path.source_site), path.source_endpoint) ||
+           is_metered_line(*tables_.site(path.destination_site), path.destination_endpoint);
+  }
+
+  // The probes that all nodes together send to one target in a second.
+  double node_rate(bool is_idle, size_t paths) const {
+    if (interval_ == Duration{0}) return 0;
+    const std::chrono::duration<double> pause = is_idle ? node_idle_interval(paths, interval_) : interval_;
+    return (is_idle ? 1 + (nodes_ - 1) / kFollowerSlowdown : nodes_) / pause.count();
+  }
+
+  void add_node_probes(const PathKey& path, bool is_used) {
+    const bool is_source = path.source_site == site_.id;
+    const std::string& line = is_source ? path.source_endpoint : path.destination_endpoint;
+    if (is_used) used_lines_.insert(line);
+    per_second_[line] +=
+        node_rate(!is_used && is_metered_path(path), is_metered_line(site_, line) ? paths_per_line_ : 0) *
+        (kExchangeBytes + (is_source ? kPathExchangeBytes : 0));
   }
 
   void add(const PolicyPair& pair) {
@@ -60,19 +84,15 @@ class ProbeBytes {
     const double exchange = has_tunnel ? kTunnelExchangeBytes : kExchangeBytes;
     const int agents = (tables_.agents().active(pair.source->id) != nullptr ? 1 : 0) +
                        (tables_.agents().active(pair.destination->id) != nullptr ? 1 : 0);
-    const bool is_new_link = links_.emplace(pair.source->id, pair.destination->id).second;
     const PathKey* selected = selected_path(tables_, pair);
     for (const Tables::PathRow* row : tables_.paths_of(*pair.source, *pair.destination)) {
       const PathKey& path = row->first;
       double& rate = per_second_[is_source ? path.source_endpoint : path.destination_endpoint];
-      if (measurer == nullptr && is_new_link)
-        rate += node_rate_ * (kExchangeBytes + (is_source ? kPathExchangeBytes : 0));
+      if (measurer == nullptr) node_paths_[&path] |= selected == nullptr || *selected == path;
       if (selected != nullptr && *selected == path) {
         rate += agents * exchange;
       } else if (measurer != nullptr && agents > 0) {
-        const bool is_idle =
-            selected != nullptr && (is_metered_line(*pair.source, path.source_endpoint) ||
-                                    is_metered_line(*pair.destination, path.destination_endpoint));
+        const bool is_idle = selected != nullptr && is_metered_path(path);
         const Duration pause = idle_probe_interval(measurer == &site_ ? paths_per_line_ : 0);
         rate += is_idle ? (exchange + (has_tunnel ? kHandshakeBytes : 0)) * 1e3 /
                               static_cast<double>(in_ms(pause))
@@ -83,9 +103,11 @@ class ProbeBytes {
 
   const Tables& tables_;
   const Site& site_;
-  double node_rate_;
+  double nodes_;
+  Duration interval_;
   size_t paths_per_line_ = 0;
-  std::set<SiteLink> links_;
+  std::map<const PathKey*, bool> node_paths_;  // whether a policy needs the path
+  std::set<std::string> used_lines_;
   std::map<std::string, double> per_second_;  // by the line's address
 };
 
@@ -108,9 +130,9 @@ bool is_metered(std::string_view interface_type) {
                              [](const std::string& word) { return kWords.contains(word); });
 }
 
-std::vector<uint64_t> monthly_probe_bytes(const Tables& tables, const Site& site,
-                                          double node_probes_per_second) {
-  return ProbeBytes(tables, site, node_probes_per_second).monthly();
+std::vector<uint64_t> monthly_probe_bytes(const Tables& tables, const Site& site, size_t nodes,
+                                          Duration probe_interval) {
+  return ProbeBytes(tables, site, nodes, probe_interval).monthly();
 }
 
 }  // namespace patronus::sdwan

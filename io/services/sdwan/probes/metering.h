@@ -25,9 +25,20 @@ namespace patronus::sdwan {
   return std::chrono::seconds(40) * static_cast<int64_t>(std::max<size_t>(paths, 4));
 }
 
-// For each line of the site, in 30 days and with the headers of IPv4. The nodes together probe each of their
-// targets `node_probes_per_second` times a second.
-[[nodiscard]] std::vector<uint64_t> monthly_probe_bytes(const Tables& tables, const Site& site,
-                                                        double node_probes_per_second);
+// The same for the leader's probes, which are also sent to the line's endpoint. It shrinks with a probe
+// interval below a second.
+[[nodiscard]] inline Duration node_idle_interval(size_t paths, Duration probe_interval) {
+  const Duration second = std::chrono::seconds(1);
+  return std::max(probe_interval, std::min(probe_interval, second) * (idle_probe_interval(paths) / second));
+}
+// Only the leader's results decide, so the other nodes wait so many times as long.
+inline constexpr int64_t kFollowerSlowdown = 4;
+// A dead endpoint is probed so many times as often, since its site may have no other line.
+inline constexpr int64_t kDeadLineSpeedup = 4;
+
+// For each line of the site, in 30 days and with the headers of IPv4. A probe interval of 0 means no probes
+// of nodes.
+[[nodiscard]] std::vector<uint64_t> monthly_probe_bytes(const Tables& tables, const Site& site, size_t nodes,
+                                                        Duration probe_interval);
 
 }  // namespace patronus::sdwan

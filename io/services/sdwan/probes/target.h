@@ -34,8 +34,15 @@ struct Target {
   bool is_followed = false;     // it is in FollowUps
   bool awaits_verdict = false;  // it is in the engine's queue of changes
   bool is_first_line = false;   // of its site; for a path: at both ends
+  bool is_metered = false;      // for a path: at either end
+  bool is_idle = false;         // it is metered, and its last turn was skipped
   Tally tally = Tally::kNone;
   size_t follow_ups = 0;  // probes that FollowUps still owes it
+
+  // For metered targets only (engine_metering.cpp).
+  Instant probed_at;
+  size_t busy_turns = 0;       // it is probed in each of its next turns
+  size_t reachable_lines = 0;  // at its sites, in its last turn
 
   // For endpoints only.
   EndpointKey place;

@@ -6,6 +6,7 @@
 
 #include "io/protocols/auth/secret.h"
 #include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/probes/metering.h"
 #include "io/services/sdwan/probes/probe_key.h"
 
 namespace patronus::sdwan {
@@ -96,6 +97,8 @@ void Targets::follow_site(const Site& site, KnownSite& known, Swept& swept) {
   }
   for (const std::shared_ptr<Target>& target : known.lines) {
     target->key = known.key;
+    target->is_metered = is_metered(
+        std::ranges::find(endpoints, target->place.second, &SiteEndpoint::address)->interface_type);
     target->is_first_line = target == known.lines.front();
     std::erase_if(target->paths, [](const auto& path) { return path.expired(); });
   }
@@ -151,6 +154,7 @@ bool Targets::follow_path(const Tables& tables, const std::shared_ptr<Target>& t
     target->source = std::move(source);
     target->destination = std::move(destination);
   }
+  target->is_metered = target->source->is_metered || target->destination->is_metered;
   if (target->is_first_line) --links_;
   target->is_first_line = target->source->is_first_line && target->destination->is_first_line;
   if (target->is_first_line) ++links_;

@@ -55,10 +55,12 @@ TEST_F(EngineWithAgents, AnIdleMeteredLineTakesLittle) {
   apply(PutSiteOp{"s2", false, {"hub", {{"b:1", "fiber", 0}, {"b:2", "dsl", 0}}, 1}, {}});
   add_policy();
   apply(VerdictsOp{{}, {{{"s1", "a:1", "s2", "b:1"}, PathStatus::kUp, 7'000, 0, 0, 99}}});
-  EXPECT_NEAR(static_cast<double>(monthly_probe_bytes(tables_, *tables_.site("s1"), 3).at(1)), 13.9e9, 0.2e9);
+  const std::vector<uint64_t> of_nodes = monthly_probe_bytes(tables_, *tables_.site("s1"), 3, 1s);
+  EXPECT_NEAR(static_cast<double>(of_nodes.at(0)), 13.9e9, 0.2e9);
+  EXPECT_LT(of_nodes.at(1), 50'000'000U);
   join_with_tunnels("s1");
   join_with_tunnels("s2");
-  EXPECT_LT(monthly_probe_bytes(tables_, *tables_.site("s1"), 3).at(1), 30'000'000U);
+  EXPECT_LT(monthly_probe_bytes(tables_, *tables_.site("s1"), 3, 1s).at(1), 30'000'000U);
 }
 
 }  // namespace

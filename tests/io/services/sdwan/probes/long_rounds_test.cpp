@@ -42,7 +42,7 @@ class LongRounds : public ::testing::Test {
   }
   void add_site(int site) {
     PutSiteOp op{
-        id(site), true, {id(site), {{address(site, 1), "fiber", 0}, {address(site, 2), "lte", 0}}, 1}, {}};
+        id(site), true, {id(site), {{address(site, 1), "fiber", 0}, {address(site, 2), "dsl", 0}}, 1}, {}};
     op.details.tags = std::vector<std::string>{"shop"};
     apply(op);
     for (const int line : {1, 2}) {
@@ -152,7 +152,7 @@ TEST_F(LongRounds, TargetsFollowTheTablesOverSeveralTurns) {
   const PathKey last = tables_.paths().rbegin()->first;
   ASSERT_NE((**node_).path_numbered(path_number(last)), nullptr);
   apply(DeleteSiteOp{last.source_site, {}});
-  apply(PutSiteOp{id(0), false, {id(0), {{address(0, 2), "lte", 0}}, 1}, {}});
+  apply(PutSiteOp{id(0), false, {id(0), {{address(0, 2), "dsl", 0}}, 1}, {}});
   world_.run(3s);
   EXPECT_EQ((**node_).figures().paths, 2U * (kMany - 1));
   EXPECT_EQ((**node_).figures().endpoints, (2U * kMany) - 1);

@@ -189,7 +189,7 @@ TEST_F(DetectionTest, QuickProbesKeepToTheRate) {
   for (int site = 0; site < 400; ++site) {
     SiteFields fields{"many " + std::to_string(site), {}, 1};
     for (int i = 0; i < 4; ++i)
-      fields.endpoints.push_back({"10.1." + std::to_string(i) + ".1:" + std::to_string(1 + site), "lte", 0});
+      fields.endpoints.push_back({"10.1." + std::to_string(i) + ".1:" + std::to_string(1 + site), "dsl", 0});
     const std::string id = "many" + std::to_string(site);
     apply(PutSiteOp{id, true, fields, {}});
     VerdictsOp held;

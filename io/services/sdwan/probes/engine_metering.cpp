@@ -1,0 +1,87 @@
+// A metered line is paid by volume. Its targets skip most of their turns unless a policy needs them or their
+// state is in doubt.
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/state/tables/path_selection.h"
+#include "io/services/sdwan/probes/engine.h"
+#include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/probes/metering.h"
+
+namespace patronus::sdwan {
+namespace {
+
+size_t reachable_lines_of(const Tables& tables, const std::string& site_id) {
+  const Site* site = tables.site(site_id);
+  if (site == nullptr) return 0;
+  return static_cast<size_t>(std::ranges::count_if(site->fields.endpoints, [&](const SiteEndpoint& line) {
+    const EndpointState* state = tables.endpoint(site_id, line.address);
+    return state != nullptr && state->reachable;
+  }));
+}
+
+}  // namespace
+
+bool Engine::skips_idle(Target& target, Now now) {
+  target.is_idle = false;
+  if (!target.is_metered || measurer(target) != nullptr) return false;
+  // A line that fails or comes back may mean that its whole site has.
+  const Tables& tables = world_.tables();
+  const size_t lines = reachable_lines_of(tables, target.receiver().place.first) +
+                       (target.is_path ? reachable_lines_of(tables, target.path.destination_site) : 0);
+  const bool has_site_changed = std::exchange(target.reachable_lines, lines) != lines;
+  if (target.is_path && is_needed(target)) {
+    // At the idle pace, the losses of an outage would keep the path out of its policies' limits for hours.
+    target.busy_turns = target.window.loss_ppm() > 0 ? limits::kProbeWindow : 1;
+    target.source->busy_turns = target.destination->busy_turns = 1;
+  }
+  if (target.busy_turns > 0) {
+    --target.busy_turns;
+    return false;
+  }
+  if (has_site_changed || is_in_doubt(target) || now.mono - target.probed_at >= idle_pause(target, now.mono))
+    return false;
+  target.is_idle = true;
+  if (!expects_answer_) last_heard_ = now.mono;
+  if (!is_cut_off_) keep_sample(target, now);
+  return true;
+}
+
+// A doubt ends once this node has its own result, even if the cluster's state goes on saying something else.
+bool Engine::is_in_doubt(Target& target) {
+  if (!target.window.is_full()) return true;
+  if (is_cut_off_) return false;
+  if (!target.is_path) {
+    const EndpointState* held = world_.tables().endpoint(target.place.first, target.place.second);
+    target.judged.follow(held != nullptr ? std::optional(held->reachable) : std::nullopt);
+  } else if (const PathVerdict* held = follow_verdict(target)) {
+    if (target.path_judged.is_contradicted() && target.path_judged.status() == held->status) return true;
+  }
+  const Reachability& reachability = target.reachability();
+  return !reachability.is_ready() || reachability.state() != (reachability.missed_in_a_row() == 0);
+}
+
+// True if a policy uses the path, or has no usable path and might get this path.
+bool Engine::is_needed(const Target& path) const {
+  const Tables& tables = world_.tables();
+  const auto needs_path = [&](const PolicyPair& pair) {
+    if (!pair.policy->fields.enabled) return false;
+    const PathKey* selected = selected_path(tables, pair);
+    return selected != nullptr ? *selected == path.path : !is_cut_off_ && !path.has_dead_end();
+  };
+  return std::ranges::any_of(tables.pairs_of(SiteLink{path.path.source_site, path.path.destination_site}),
+                             needs_path);
+}
+
+Duration Engine::idle_pause(const Target& target, Instant now) const {
+  const auto paths_on = [](const Target& line) { return line.is_metered ? line.paths.size() : 0; };
+  const size_t paths = target.is_path ? std::max(paths_on(*target.source), paths_on(*target.destination)) : 0;
+  const bool decides = now - decided_ <= limits::kVerdictRetry;
+  return node_idle_interval(paths, options_.interval) * (decides || is_cut_off_ ? 1 : kFollowerSlowdown) /
+         (!target.is_path && target.reachability().state() == false ? kDeadLineSpeedup : 1);
+}
+
+}  // namespace patronus::sdwan
