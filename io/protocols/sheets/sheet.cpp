@@ -87,7 +87,14 @@ struct Header {
   std::vector<size_t> outranked = {};  // for each cell: the column for which it is an unused fallback
   size_t known = 0;
   size_t filled = 0;
+  size_t earlier_header_row = 0;  // of a table above this header; 0: none
 
+  // Replaces `best`. A header directly above this header is only a row of group titles.
+  void supersede(Header& best) {
+    const bool has_table = best.known >= kColumnsOfTable && best.row.number + 1 < row.number;
+    earlier_header_row = has_table ? best.row.number : best.earlier_header_row;
+    best = std::move(*this);
+  }
   // A title such as "Site" may name one column too, but it has fewer cells than the header.
   bool is_better_than(const Header& other) const {
     if (known == 0 && other.known == 0) return filled > other.filled;
@@ -163,7 +170,7 @@ Header find_header(const Grid& grid, std::span<const Column> columns, const Choi
   Header best;
   for (const GridRow& row : grid) {
     if (row.number > limits::kSheetTitleRowsMax) break;
-    if (Header header = headings.header_of(row); header.is_better_than(best)) best = std::move(header);
+    if (Header header = headings.header_of(row); header.is_better_than(best)) header.supersede(best);
   }
   return best;
 }
@@ -182,7 +189,10 @@ CsvHeader find_header(std::string_view text, std::span<const Column> columns, co
     Records records(text, separator);
     for (GridRow row; row.number < limits::kSheetTitleRowsMax && records.next(row);) {
       Header header = headings.header_of(row);
-      if (header.is_better_than(best.header)) best = {std::move(header), records, separator};
+      if (!header.is_better_than(best.header)) continue;
+      header.supersede(best.header);
+      best.records = records;
+      best.separator = separator;
     }
   }
   return best;
@@ -200,6 +210,11 @@ std::optional<Fault> header_fault(const Header& header, std::span<const Column> 
     return Fault{0, "",
                  "no header row found with the column" + std::string(needs_several ? "s " : " ") + required +
                      std::string(hint)};
+  }
+  if (header.earlier_header_row != 0) {
+    return Fault{header.row.number, "",
+                 "differs from the header in row " + std::to_string(header.earlier_header_row) +
+                     "; import each table from a separate file"};
   }
   for (size_t i = 0; i < columns.size(); ++i) {
     const auto count = std::ranges::count(header.columns, i);
@@ -239,8 +254,9 @@ class SheetBuilder {
     for (size_t i = 0; i < header.columns.size(); ++i) {
       const std::string text = header.row.cells[i].text.substr(0, limits::kSheetCellBytesMax);
       sheet.headings.push_back({text, essence_of(text), header.columns[i], header.outranked[i]});
+      sheet.headings.back().is_confirmed = !text.empty() && choices.columns.contains(heading_key(text));
     }
-    note_ignored_columns(choices);
+    note_ignored_columns();
   }
 
   // True for an empty row and for a repeated header.
@@ -256,18 +272,17 @@ class SheetBuilder {
     return {0, "", "exceeds the limit of " + std::to_string(rows_max_) + " rows"};
   }
 
-  // False once there are enough.
+  // False once there are enough for a preview.
   bool take_samples(const GridRow& row) {
-    if (sampled_ == kSampledRows) return false;
-    ++sampled_;
-    for (size_t i = 0; i < std::min(row.cells.size(), sheet.headings.size()); ++i) {
+    if (row.cells.size() > sheet.headings.size()) sheet.headings.resize(row.cells.size());
+    for (size_t i = 0; i < row.cells.size(); ++i) {
       const std::string& text = row.cells[i].text;
       std::vector<std::string>& samples = sheet.headings[i].samples;
       if (!text.empty() && text.size() <= kSampleBytesMax && samples.size() < kSamplesMax &&
           std::ranges::count(samples, text) == 0)
         samples.push_back(text);
     }
-    return true;
+    return ++sampled_ < kSampledRows;
   }
 
   // Takes the texts out of the row.
@@ -291,19 +306,16 @@ class SheetBuilder {
   Sheet sheet;
 
  private:
-  void note_ignored_columns(const Choices& choices) {
+  void note_ignored_columns() {
     std::vector<std::string> unknown;
-    for (size_t i = 0; i < header_.columns.size(); ++i) {
-      const std::string& heading = header_.row.cells[i].text;
-      if (header_.columns[i] != kNowhere || heading.empty()) continue;
-      if (choices.columns.contains(heading_key(sheet.headings[i].text))) continue;
-      const auto used = std::ranges::find(header_.columns, header_.outranked[i]);
-      if (header_.outranked[i] == kNowhere || used == header_.columns.end()) {
-        unknown.push_back(shown(heading));
+    for (const Heading& heading : sheet.headings) {
+      if (heading.column != kNowhere || heading.text.empty() || heading.is_confirmed) continue;
+      const Heading* rival = heading.outranked == kNowhere ? nullptr : sheet.heading_of(heading.outranked);
+      if (rival == nullptr) {
+        unknown.push_back(shown(heading.text));
       } else if (sheet.notes.size() < kHeadingsShown) {
-        const GridCell& rival = header_.row.cells[static_cast<size_t>(used - header_.columns.begin())];
-        sheet.notes.push_back("ignored column " + shown(heading) + " because " + shown(rival.text) +
-                              " was read as " + std::string(columns_[*used].name));
+        sheet.notes.push_back("ignored column " + shown(heading.text) + " because " + shown(rival->text) +
+                              " was read as " + std::string(columns_[rival->column].name));
       }
     }
     if (unknown.size() == 1) sheet.notes.push_back("ignored unknown column " + unknown[0]);

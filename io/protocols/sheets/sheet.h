@@ -40,6 +40,7 @@ struct Heading {
   size_t column = kNoColumn;
   size_t outranked = kNoColumn;           // the column that it would be without another heading
   std::vector<std::string> samples = {};  // the first different values
+  bool is_confirmed = false;              // Choices::columns has this heading
 };
 
 struct Fault {
@@ -62,11 +63,14 @@ struct Sheet {
   std::vector<std::string> notes;  // what was assumed or ignored
   std::vector<size_t> number_columns = {};
   size_t header_row = 0;
-  std::vector<Heading> headings = {};  // one for each cell of the header
+  std::vector<Heading> headings = {};  // one for each column of the file; their text may be empty
 
   // Null if the sheet lacks the column.
   [[nodiscard]] const Heading* heading_of(size_t column) const;
 };
+
+// A row that names so many columns is a header, not a title or the header of another kind of table.
+inline constexpr size_t kColumnsOfTable = 3;
 
 // kFormula: a formula whose result isn't in the file.
 enum class CellKind : uint8_t { kText, kNumber, kDate, kError, kFormula };

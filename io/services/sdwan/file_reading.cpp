@@ -1,7 +1,6 @@
 #include "io/services/sdwan/file_reading.h"
 
 #include <cmath>
-#include <map>
 #include <sstream>
 #include <utility>
 #include <variant>
@@ -11,6 +10,7 @@
 #include "io/base/text.h"
 #include "io/contract/limits.h"
 #include "io/protocols/sheets/xlsx/workbook.h"
+#include "io/services/sdwan/ignored_columns.h"
 
 namespace patronus::api {
 namespace {
@@ -72,57 +72,11 @@ sheets::Choices choices_in(std::string_view text, std::span<const sheets::Column
   return choices;
 }
 
-// A cell such as 10.1.0.5/24 under the heading "networks" is a mistake, and not something else.
-bool has_other_meaning(const sheets::Sheet& sheet, const FileForm& form, const sheets::Choices& chosen,
-                       size_t row, size_t column) {
-  const sheets::Heading* heading =
-      column < form.first_later_column || column == sheets::kNoColumn ? nullptr : sheet.heading_of(column);
-  const auto cells = std::ranges::lower_bound(sheet.rows, row, {}, &sheets::SheetRow::number);
-  if (heading == nullptr || cells == sheet.rows.end() ||
-      chosen.columns.contains(sheets::heading_key(heading->text)))
-    return false;
-  const std::string& cell = cells->cells[column];
-  const bool is_numeric =
-      cell.find_first_of("0123456789") != std::string::npos &&
-      cell.find_first_not_of(!cell.contains(':') ? "0123456789./,; -" : "0123456789abcdefABCDEF:./,; ") ==
-          std::string::npos;
-  const auto is_early = [&](const sheets::Heading& one) {
-    return one.column >= form.first_later_column || one.essence == "interface" ||
-           std::ranges::count(list_items(form.columns[one.column].fallbacks), one.essence) == 0;
-  };
-  return !is_numeric ||
-         (heading->essence != form.columns[column].name && std::ranges::all_of(sheet.headings, is_early));
-}
-
-// If only later columns with another meaning are wrong, the sheet is read without them.
-void read_rows(sheets::Sheet& sheet, const FileForm& form, const sheets::Choices& chosen,
-               FileFindings& file) {
-  std::vector<std::string> notes;
-  while (true) {
-    file.errors.clear();
-    SheetErrors found(form.columns, file.errors);
-    form.read_rows(sheet, found);
-    std::map<size_t, std::string> dropped;  // the first error of each column
-    for (size_t i = 0; i < found.count(); ++i) {
-      const auto [row, column] = found.places()[i];
-      if (has_other_meaning(sheet, form, chosen, row, column))
-        dropped.try_emplace(column, file.errors[i].field + " " + file.errors[i].reason);
-    }
-    if (dropped.empty()) break;
-    for (const auto& [column, why] : dropped) {
-      sheets::Heading& heading = *std::ranges::find(sheet.headings, column, &sheets::Heading::column);
-      notes.push_back("ignored column " + sheets::shown(heading.text) +
-                      " because its values are not valid for " + std::string(form.columns[column].name) +
-                      "; " + why);
-      heading.column = sheets::kNoColumn;
-      sheet.has_column[column] = false;
-      for (sheets::SheetRow& row : sheet.rows) row.cells[column].clear();
-    }
-  }
-  file.notes.insert(file.notes.end(), notes.begin(), notes.end());
-}
-
 }  // namespace
+
+std::string mapping_advice(std::string_view heading, std::string_view field) {
+  return "use the column mapping '" + sheets::heading_key(heading) + "=" + std::string(field) + "'";
+}
 
 void SheetErrors::add(size_t row, size_t column, std::string reason) {
   add(row, columns_[column].name, std::move(reason));
@@ -131,9 +85,6 @@ void SheetErrors::add(size_t row, size_t column, std::string reason) {
 void SheetErrors::add(size_t row, std::string_view field, std::string reason) {
   const std::string column(field.substr(field.rfind('.') + 1));
   errors_.push_back(error_of_file({row, column, std::move(reason)}));
-  const auto at = std::ranges::find(columns_, column, &sheets::Column::name);
-  places_.emplace_back(row,
-                       at == columns_.end() ? sheets::kNoColumn : static_cast<size_t>(at - columns_.begin()));
 }
 
 std::optional<int64_t> SheetErrors::number(const sheets::SheetRow& row, size_t column,
@@ -171,27 +122,31 @@ void read_file(std::string_view bytes, const FileForm& form, const FileOptions& 
     }
   }
   WorkMeter unused;
-  sheets::Choices choices = chosen;
   std::span<const sheets::Column> columns = form.columns;
   const auto read_sheet = [&] {
     return is_workbook
                ? sheets::read_workbook(bytes, options.sheet, columns, form.rows_max,
-                                       options.meter != nullptr ? *options.meter : unused, choices)
-               : sheets::read_sheet(std::get<sheets::FileText>(decoded), columns, form.rows_max, choices);
+                                       options.meter != nullptr ? *options.meter : unused, chosen)
+               : sheets::read_sheet(std::get<sheets::FileText>(decoded), columns, form.rows_max, chosen);
   };
   std::variant<sheets::Sheet, sheets::Fault> read = read_sheet();
-  if (const auto* first = std::get_if<sheets::Sheet>(&read); first != nullptr && form.revise) {
-    file.notes = form.revise(*first, choices, columns);
-    if (!file.notes.empty()) read = read_sheet();
+  if (const auto* first = std::get_if<sheets::Sheet>(&read); first != nullptr && form.columns_for) {
+    columns = form.columns_for(*first);
+    if (columns.size() != form.columns.size()) read = read_sheet();
   }
   if (const auto* fault = std::get_if<sheets::Fault>(&read)) return refuse(*fault);
   auto& sheet = std::get<sheets::Sheet>(read);
-  file.notes.insert(file.notes.begin(), sheet.notes.begin(), sheet.notes.end());
-  if (!options.is_preview) read_rows(sheet, form, chosen, file);
+  file.notes = std::move(sheet.notes);
+  if (!options.is_preview) {
+    for (const sheets::Fault& fault : check_ignored_columns(sheet, columns)) refuse(fault);
+    SheetErrors errors(form.columns, file.errors);
+    if (file.errors.empty()) form.read_rows(sheet, errors);
+  }
   for (sheets::Heading& heading : sheet.headings) {
     if (heading.text.empty()) continue;
     if (!chosen.columns.empty()) chosen.columns.erase(sheets::heading_key(heading.text));
     const std::string_view meaning = heading.column == sheets::kNoColumn ? "" : columns[heading.column].name;
+    if (!heading.is_confirmed) file.unconfirmed_headings.emplace(meaning, heading.text);
     file.columns.push_back({std::move(heading.text), std::string(meaning), std::move(heading.samples)});
   }
   for (const auto& [heading, column] : chosen.columns)

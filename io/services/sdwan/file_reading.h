@@ -9,7 +9,6 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "io/base/json/fields.h"
@@ -18,6 +17,9 @@
 #include "io/services/sdwan/table_files.h"
 
 namespace patronus::api {
+
+// Ends an error that a column mapping resolves. `field` may be none.
+[[nodiscard]] std::string mapping_advice(std::string_view heading, std::string_view field);
 
 // Collects the errors of a sheet.
 class SheetErrors {
@@ -29,8 +31,6 @@ class SheetErrors {
   // The column is the end of the fault's field.
   void add(size_t row, std::string_view field, std::string reason);
   [[nodiscard]] size_t count() const { return errors_.size(); }
-  // The row and column of each error; the column may be sheets::kNoColumn.
-  [[nodiscard]] const std::vector<std::pair<size_t, size_t>>& places() const { return places_; }
 
   struct Range {
     double factor = 1;  // to the unit of the state
@@ -44,7 +44,6 @@ class SheetErrors {
  private:
   std::span<const sheets::Column> columns_;
   std::vector<json::FieldError>& errors_;
-  std::vector<std::pair<size_t, size_t>> places_;
 };
 
 struct FileForm {
@@ -53,15 +52,9 @@ struct FileForm {
   std::span<const sheets::Column> columns;
   size_t rows_max = 0;
   std::function<void(json::Fields&)> read_item;
-  // It may be called again, and then begins anew.
   std::function<void(const sheets::Sheet&, SheetErrors&)> read_rows;
-  // Release 0.2.0 ignored the columns from this one on, so its files may have such a heading over other
-  // things.
-  size_t first_later_column = 0;
-  // Looks at a sheet's headings and samples, and may add choices or change the columns. Returns why it has.
-  std::function<std::vector<std::string>(const sheets::Sheet&, sheets::Choices&,
-                                         std::span<const sheets::Column>&)>
-      revise = {};
+  // Returns the columns with which to read the sheet again, if its headings need more than `columns`.
+  std::function<std::span<const sheets::Column>(const sheets::Sheet&)> columns_for = {};
 };
 // Calls read_item() or read_rows().
 void read_file(std::string_view bytes, const FileForm& form, const FileOptions& options, FileFindings& file);

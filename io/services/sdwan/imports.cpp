@@ -21,6 +21,7 @@
 #include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/protocols/sheets/cells.h"
 #include "io/services/sdwan/entity_writes.h"
+#include "io/services/sdwan/file_reading.h"
 #include "io/services/sdwan/service.h"
 #include "io/services/sdwan/site_json.h"
 #include "io/services/sdwan/table_files.h"
@@ -106,19 +107,26 @@ std::vector<contract::ImportChange> changes_of(const Tables& tables, const Impor
 }
 
 // A new name that differs from another one only in case, or in how its accents are encoded, is probably meant
-// to be that one.
+// to be that one. In a sheet, it needs a confirmed name column.
 template <typename Rows, typename Fields>
-void note_similar_names(const Rows& present, const ImportPlan<Fields>& plan,
-                        std::vector<std::string>& notes) {
+void check_similar_names(const Rows& present, const ImportPlan<Fields>& plan, FileFindings& file) {
   if (plan.created == 0) return;
+  const auto heading = file.unconfirmed_headings.find("name");
   const auto folded = normal_email;  // in lower case, and composed
   std::unordered_map<std::string, const std::string*> names;
   for (const auto& [id, row] : present) names.emplace(folded(row.fields.name), &row.fields.name);
   for (const auto& step : plan.steps) {
     const auto [other, is_new] = names.emplace(folded(step.fields.name), &step.fields.name);
-    if (step.before == nullptr && !is_new && notes.size() < limits::kImportItemsShown)
-      notes.push_back("'" + step.fields.name + "' is treated as a new name, although it closely resembles '" +
-                      *other->second + "'");
+    if (step.before != nullptr || is_new) continue;
+    if (heading != file.unconfirmed_headings.end()) {
+      file.errors.push_back({"name '" + step.fields.name + "':",
+                             "is new, but closely resembles '" + *other->second + "'; to keep both, " +
+                                 mapping_advice(heading->second, "name")});
+    } else if (file.notes.size() < limits::kImportItemsShown) {
+      file.notes.push_back("'" + step.fields.name +
+                           "' is treated as a new name, although it closely resembles '" + *other->second +
+                           "'");
+    }
   }
 }
 
@@ -161,7 +169,8 @@ Step import_file(SdwanService& node, const Call& call, const std::string& what, 
   if constexpr (std::is_same_v<Op, ImportPoliciesOp>) {
     if (std::optional<Problem> overlap = overlap_problem(node, plan)) return std::move(*overlap);
   }
-  note_similar_names(present, plan, file.notes);
+  check_similar_names(present, plan, file);
+  if (!file.errors.empty()) return file_problem(std::move(file.errors));
   const auto harmless = std::ranges::stable_partition(plan.steps, [&](const auto& step) {
     return step.before != nullptr && removes_something(node.state.tables(), step.before->fields, step.fields);
   });
@@ -296,8 +305,9 @@ Step export_response(SdwanService& node, const http::Request& request, const Rea
 constexpr Parameter kFileFormat{"format", one_of("json csv"), "File format. Defaults to json."};
 constexpr Parameter kSheetName{"sheet", kText,
                                "The worksheet to import. Defaults to the sheet whose header matches best."};
-constexpr Parameter kChosenColumns{
-    "columns", kText, "Column mappings, one HEADING=COLUMN per line. Map a heading to none to ignore it."};
+constexpr Parameter kChosenColumns{"columns", kText,
+                                   "Column mappings, one HEADING=COLUMN per line. Map a heading to none to "
+                                   "ignore it. A mapping also confirms a column with implausible values."};
 constexpr Parameter kOnlyColumns{
     "only_columns", kFlag, "If 1, list the columns without importing anything, even if the file has errors."};
 constexpr Parameter kAddsLines{

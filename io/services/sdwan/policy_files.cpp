@@ -165,8 +165,6 @@ TableFile<ImportPoliciesOp> read_policies_file(std::string_view bytes, const Tab
       in.error(fault.field, fault.reason);
   };
   const auto read_rows = [&](const sheets::Sheet& sheet, SheetErrors& errors) {
-    file.op = {};
-    names.clear();
     if (!sheet.has_column[policy_sheet::kSource] && !sheet.has_column[policy_sheet::kTag]) {
       errors.add(sheet.header_row, policy_sheet::kSource,
                  "this column is required unless the file has a source_tag column");
@@ -182,7 +180,7 @@ TableFile<ImportPoliciesOp> read_policies_file(std::string_view bytes, const Tab
   };
   read_file(bytes,
             {"policies", limits::kWidePoliciesMax, policy_sheet::kColumns, limits::kWidePoliciesMax,
-             read_item, read_rows, policy_sheet::kTag},
+             read_item, read_rows},
             options, file);
   return file;
 }

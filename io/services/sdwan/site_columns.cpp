@@ -4,11 +4,11 @@
 #include <array>
 #include <cstddef>
 #include <deque>
+#include <string>
 #include <string_view>
+#include <vector>
 
-#include "core/base/number_text.h"
 #include "io/base/text.h"
-#include "io/contract/sdwan/site_texts.h"
 #include "io/protocols/sheets/cells.h"
 
 namespace patronus::api::site_sheet {
@@ -33,7 +33,6 @@ constexpr sheets::Column kColumns[] = {
     {"port", false, "", false, "udpport probeport"}};
 constexpr size_t kPlainColumns = std::size(kColumns);
 constexpr size_t kGroups = 4;
-constexpr int64_t kRouterPortMax = 64;
 
 struct Grouped {
   size_t column;
@@ -70,59 +69,30 @@ std::span<const sheets::Column> grouped_columns() {
 }
 
 bool names_a_groups_address(const sheets::Heading& heading) {
-  for (size_t group = 0; heading.column == sheets::kNoColumn && group < kGroups; ++group) {
+  if (heading.is_confirmed) return false;
+  for (size_t group = 0; group < kGroups; ++group) {
     const sheets::Column& address = grouped_columns()[kPlainColumns + group * kGrouped.size()];
     if (std::ranges::count(list_items(address.fallbacks), heading.essence) > 0) return true;
   }
   return false;
 }
 
-bool has_only(const sheets::Heading& heading, bool (*holds)(const std::string&)) {
-  return !heading.samples.empty() && std::ranges::all_of(heading.samples, holds);
-}
-
 }  // namespace
 
 std::span<const sheets::Column> columns() { return kColumns; }
 
-std::vector<std::string> revise(const sheets::Sheet& sheet, sheets::Choices& choices,
-                                std::span<const sheets::Column>& wanted, bool has_default_port) {
-  std::vector<std::string> notes;
-  const auto ignore = [&](const sheets::Heading* heading, const char* what) {
-    if (!choices.columns.emplace(sheets::heading_key(heading->text), sheets::kNoColumn).second) return false;
-    notes.push_back("ignored column " + sheets::shown(heading->text) + " because it appears to contain " +
-                    what + " such as " + sheets::shown(heading->samples.front()));
-    return true;
-  };
-  const bool has_groups = std::ranges::any_of(sheet.headings, names_a_groups_address);
+std::span<const sheets::Column> columns_for(const sheets::Sheet& sheet) {
   const sheets::Heading* address = sheet.heading_of(kAddress);
-  const bool has_rival =
-      has_groups || std::ranges::count(sheet.headings, size_t{kAddress}, &sheets::Heading::outranked) > 0;
-  const auto is_postal = [](const std::string& cell) {
-    return sheets::cleaned(cell).find_first_of(" \n") != std::string::npos;
-  };
-  if (address != nullptr && has_rival && std::ranges::any_of(address->samples, is_postal) &&
-      ignore(address, "postal addresses"))
-    address = nullptr;
-  const sheets::Heading* port = sheet.heading_of(kPort);
-  const auto is_small = [](const std::string& cell) {
-    return exact_number(sheets::cleaned(cell)).value_or(INT64_MAX) <= kRouterPortMax;
-  };
-  const auto has_port = [](const std::string& cell) { return !typed::with_port(sheets::cleaned(cell), 0); };
-  if (port != nullptr && port->essence == "port" && has_only(*port, is_small)) {
-    if (has_default_port || address == nullptr || has_only(*address, has_port)) {
-      ignore(port, "router ports");
-    } else if (!choices.columns.contains(sheets::heading_key(port->text))) {
-      notes.push_back("column " + sheets::shown(port->text) + " is treated as the UDP probe port, but " +
-                      sheets::shown(port->samples.front()) +
-                      " looks like a router port; if so, specify a default port");
-    }
+  if (address != nullptr && address->is_confirmed) return kColumns;
+  return std::ranges::any_of(sheet.headings, names_a_groups_address) ? grouped_columns() : columns();
+}
+
+const sheets::Heading* ungrouped_uplink_column(const sheets::Sheet& sheet) {
+  if (sheet.has_column.size() == kPlainColumns) return nullptr;
+  for (const Grouped& grouped : kGrouped) {
+    if (const sheets::Heading* heading = sheet.heading_of(grouped.column)) return heading;
   }
-  if (address == nullptr && has_groups) {
-    wanted = grouped_columns();
-    notes.emplace_back("each numbered group of columns is treated as one uplink of the site");
-  }
-  return notes;
+  return nullptr;
 }
 
 std::optional<sheets::Sheet> unfolded(const sheets::Sheet& sheet) {
@@ -139,9 +109,9 @@ std::optional<sheets::Sheet> unfolded(const sheets::Sheet& sheet) {
     const sheets::SheetRow site{row.number, {row.cells.begin(), row.cells.begin() + kPlainColumns}};
     for (size_t group = 0; group < kGroups; ++group) {
       const size_t first = kPlainColumns + group * kGrouped.size();
-      if (sheets::cleaned(row.cells[first]).empty()) continue;
+      const auto is_empty = [](const std::string& cell) { return sheets::cleaned(cell).empty(); };
+      if (std::ranges::all_of(std::span(row.cells).subspan(first, kGrouped.size()), is_empty)) continue;
       std::vector<std::string>& cells = plain.rows.emplace_back(site).cells;
-      // A plain column of a line, such as Type, can't be that of each one.
       for (size_t i = 0; i < kGrouped.size(); ++i) cells[kGrouped[i].column] = row.cells[first + i];
       if (cells[kType].empty()) cells[kType] = "wan" + std::to_string(group + 1);
     }

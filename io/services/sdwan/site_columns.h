@@ -4,8 +4,6 @@
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <string>
-#include <vector>
 
 #include "io/protocols/sheets/sheet.h"
 
@@ -28,10 +26,11 @@ enum : uint8_t {
 
 [[nodiscard]] std::span<const sheets::Column> columns();
 
-// For FileForm::revise. It finds a postal address beside an IP address, a router's port, and a group of
-// columns for each line, such as WAN1 IP and WAN2 IP.
-[[nodiscard]] std::vector<std::string> revise(const sheets::Sheet& sheet, sheets::Choices& choices,
-                                              std::span<const sheets::Column>& wanted, bool has_default_port);
+// For FileForm::columns_for. It finds a group of columns for each uplink, such as WAN1 IP and WAN2 IP.
+[[nodiscard]] std::span<const sheets::Column> columns_for(const sheets::Sheet& sheet);
+// The first column that describes a single uplink, such as Type, in a sheet with such groups; null if none
+// does.
+[[nodiscard]] const sheets::Heading* ungrouped_uplink_column(const sheets::Sheet& sheet);
 // A sheet with such groups as one with a row for each line; nullopt for any other.
 [[nodiscard]] std::optional<sheets::Sheet> unfolded(const sheets::Sheet& sheet);
 

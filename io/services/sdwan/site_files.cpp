@@ -1,7 +1,6 @@
 // Files of sites, as JSON or as a sheet (site_sheet.h).
 #include <optional>
 #include <set>
-#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -68,17 +67,11 @@ TableFile<ImportSitesOp> read_sites_file(std::string_view bytes, const FileOptio
     if (!site.name().empty() && !names.insert(site.name()).second) in.error("name", "appears more than once");
   };
   const auto read_rows = [&](const sheets::Sheet& sheet, SheetErrors& errors) {
-    file.op = {};
-    lines = {true, options.default_port};
     notes = site_sheet::read(sheet, errors, lines, file.op);
-  };
-  const auto revise = [&](const sheets::Sheet& sheet, sheets::Choices& choices,
-                          std::span<const sheets::Column>& wanted) {
-    return site_sheet::revise(sheet, choices, wanted, options.default_port.has_value());
   };
   read_file(bytes,
             {"sites", limits::kSitesMax, site_sheet::columns(), limits::kWideEndpointsMax + limits::kSitesMax,
-             read_item, read_rows, site_sheet::kNetworks, revise},
+             read_item, read_rows, site_sheet::columns_for},
             options, file);
   file.notes.insert(file.notes.end(), notes.begin(), notes.end());
   if (lines.costs == std::set{false}) file.op.has_costs = false;

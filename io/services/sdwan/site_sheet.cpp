@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -27,7 +28,10 @@ namespace {
 constexpr std::string_view kNoAddress = "none";
 constexpr std::string_view kDynamicWords = "dhcp dynamic dyn auto automatic pppoe nat cgnat";
 constexpr std::string_view kUnknownWords = "tbd tba tbc todo pending unknown n/a na null - ?";
+// Values that a vague heading such as Cost, Port or Subnet is unlikely to mean.
 constexpr uint64_t kImplausibleCostMicros = 20'000'000;
+constexpr uint16_t kRouterPortMax = 64;
+constexpr uint8_t kTransferNetworkLengthMin = 29;
 
 bool is_one_of(const std::string& word, std::string_view words) {
   return word.size() < 10 && word.find_first_of(". :") == std::string::npos &&
@@ -49,7 +53,6 @@ class Reader {
     for (const sheets::SheetRow& row : sheet_.rows) {
       if (errors_.count() < limits::kImportErrorsMax) add(row);
     }
-    question_costs();
     return std::move(notes_);
   }
 
@@ -96,13 +99,21 @@ class Reader {
     return last_name_ = name;
   }
 
-  // Beside "Cost per GB", a plain "Cost" is more often the price of a month.
-  void question_costs() {
-    const sheets::Heading* heading = sheet_.heading_of(kCost);
-    if (heading == nullptr || heading->essence != "cost" || highest_cost_ < kImplausibleCostMicros) return;
-    notes_.push_back("column " + sheets::shown(heading->text) + " is treated as the cost per GB, but " +
-                     std::to_string(highest_cost_ / 1'000'000) +
-                     " looks like a monthly price; if so, ignore the column");
+  bool has_heading(size_t column, std::string_view essence) const {
+    const sheets::Heading* heading = sheet_.heading_of(column);
+    return heading != nullptr && heading->essence == essence;
+  }
+
+  // An implausible cell is an error unless the user has confirmed its column. Only the first is reported.
+  void require_confirmation(const sheets::SheetRow& row, size_t column, const std::string& doubt) {
+    const sheets::Heading* heading = sheet_.heading_of(column);
+    if ((heading != nullptr && heading->is_confirmed) || !doubted_columns_.insert(column).second) return;
+    std::string reason = sheets::shown(row.cells[column]) + " " + doubt;
+    if (heading != nullptr) {
+      reason += "; to confirm the column, " + mapping_advice(heading->text, columns()[column].name) +
+                ", or map it to none to ignore it";
+    }
+    errors_.add(row.number, column, std::move(reason));
   }
 
   // Why the cell names no host; empty if it may.
@@ -122,9 +133,9 @@ class Reader {
   std::string address_with_port(const sheets::SheetRow& row, const std::string& address) {
     const bool has_port = !sheets::cleaned(row.cells[kPort]).empty();
     const Result<uint16_t> read = has_port ? typed::port_in(row.cells[kPort]) : uint16_t{0};
-    // Beside whole addresses, the column may name a router's port, such as ge-0/0/1.
-    if (!read.ok() && !typed::with_port(address, 0)) return address;
     const uint16_t port = value_of(row, kPort, read);
+    if (port != 0 && port <= kRouterPortMax && has_heading(kPort, "port"))
+      require_confirmation(row, kPort, "looks like a router port, not a UDP port for probes");
     const std::optional<std::string> whole =
         typed::with_port(address, has_port ? port : lines_.default_port.value_or(0));
     const std::string shown = sheets::shown(address);
@@ -133,7 +144,7 @@ class Reader {
         errors_.add(row.number, kPort, "does not match the port in the address " + shown);
     } else if (address.contains(' ')) {
       errors_.add(row.number, kAddress,
-                  shown + " must be host:port; if the column contains postal addresses, rename or remove it");
+                  shown + " must be host:port; if the column contains postal addresses, map it to none");
     } else if (address.find_first_not_of("0123456789,") == std::string::npos) {
       errors_.add(row.number, kAddress,
                   shown + " is a number; format the column as text and re-enter the address");
@@ -149,7 +160,10 @@ class Reader {
     if (const auto mixed = lines_.currency.check(row.cells[kCost]).failure())
       errors_.add(row.number, kCost, mixed->message);
     constexpr SheetErrors::Range kRange{kMicros, 0, static_cast<double>(limits::kCostMicrosMax) / kMicros};
-    return static_cast<uint64_t>(errors_.number(row, kCost, costs_, kRange).value_or(0));
+    const auto cost = static_cast<uint64_t>(errors_.number(row, kCost, costs_, kRange).value_or(0));
+    if (cost >= kImplausibleCostMicros && has_heading(kCost, "cost"))
+      require_confirmation(row, kCost, "looks like a monthly price, not a cost per GB");
+    return cost;
   }
 
   void read_line(const sheets::SheetRow& row, SiteContent& content) {
@@ -163,13 +177,12 @@ class Reader {
       address = std::string(kAutomaticLine) + std::exchange(device, "");
     if (const std::string doubt = doubt_about(address); !doubt.empty())
       return errors_.add(row.number, kAddress, sheets::shown(address) + doubt);
-    if (address.find_first_of(".:@") == std::string::npos && !std::exchange(has_bare_name_, true))
-      notes_.push_back("row " + std::to_string(row.number) + ": " + sheets::shown(address) +
-                       " has no domain but is treated as a host name (only the first such row is reported)");
+    const size_t known = errors_.count();
     const SiteEndpoint& line = content.endpoints.emplace_back(
         SiteEndpoint{is_automatic(address) ? address : address_with_port(row, address),
                      lines_.type_in(sheets::text_in(row.cells[kType])), cost_in(row)});
-    highest_cost_ = std::max(highest_cost_, line.cost_or_zero());
+    if (address.find_first_of(".:@") == std::string::npos && errors_.count() == known)
+      require_confirmation(row, kAddress, "has neither a domain nor a port, so it may not be a host name");
     LineExit exit{line.address,
                   value_of(row, kGateway, typed::gateway_in(sheets::text_in(row.cells[kGateway]))),
                   std::move(device)};
@@ -192,6 +205,11 @@ class Reader {
     if (has(kAddress)) read_line(row, content);
     content.details.networks =
         value_of(row, kNetworks, typed::networks_in(sheets::text_in(row.cells[kNetworks])));
+    const auto is_tiny = [](const Network& one) {
+      return !one.is_v6 && one.length >= kTransferNetworkLengthMin;
+    };
+    if (!has_heading(kNetworks, "networks") && std::ranges::any_of(content.details.networks, is_tiny))
+      require_confirmation(row, kNetworks, "looks like the subnet of an uplink, not a local network");
     const size_t known = errors_.count();
     const std::optional<int64_t> latitude = degrees_in(row, kLatitude, typed::Axis::kLatitude, 90);
     const std::optional<int64_t> longitude = degrees_in(row, kLongitude, typed::Axis::kLongitude, 180);
@@ -271,8 +289,7 @@ class Reader {
   size_t last_row_ = 0;
   std::string last_name_;
   bool has_nameless_row_ = false;
-  bool has_bare_name_ = false;
-  uint64_t highest_cost_ = 0;
+  std::set<size_t> doubted_columns_;
 };
 
 void add_rows(sheets::SheetWriter& out, const SiteContent& site, size_t width) {
@@ -305,8 +322,18 @@ void add_rows(sheets::SheetWriter& out, const SiteContent& site, size_t width) {
 
 std::vector<std::string> read(const sheets::Sheet& sheet, SheetErrors& errors, LinesRead& lines,
                               ImportSitesOp& op) {
+  if (const sheets::Heading* heading = ungrouped_uplink_column(sheet)) {
+    errors.add(sheet.header_row, heading->column,
+               "column " + sheets::shown(heading->text) +
+                   " has no uplink number, unlike other columns; add one, as in 'WAN1 Type', or to ignore "
+                   "the column, " +
+                   mapping_advice(heading->text, "none"));
+    return {};
+  }
   const std::optional<sheets::Sheet> plain = unfolded(sheet);
-  return Reader(plain ? *plain : sheet, errors, lines, op).read();
+  std::vector<std::string> notes = Reader(plain ? *plain : sheet, errors, lines, op).read();
+  if (plain) notes.emplace_back("each numbered group of columns is treated as one uplink of the site");
+  return notes;
 }
 
 std::string csv_of(const Tables& tables) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,6 +20,7 @@ struct FileFindings {
   std::vector<json::FieldError> errors;  // their `field` names the row and column
   std::vector<std::string> notes;        // what was assumed or ignored
   std::vector<contract::ImportColumn> columns;
+  std::map<std::string, std::string> unconfirmed_headings;  // by the fields that they were mapped to
 };
 // If there are errors, the operation is incomplete.
 template <typename Op>

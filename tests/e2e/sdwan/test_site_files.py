@@ -68,7 +68,7 @@ class SiteFiles(SiteFilesCase):
         ctl = self.user.ctl
         shops = "".join(f"Shop {n},127.0.0.{n},DSL,shop\n" for n in (10, 2, 1))
         (self.home / "shops.csv").write_text("Site,IP Address,Type,Tags\n" + shops)
-        (self.home / "more.csv").write_text("Site,IP Address,Port,Type\nShop 2,127.0.1.2,9,4G/LTE\n")
+        (self.home / "more.csv").write_text("Site,IP Address,Port,Type\nShop 2,127.0.1.2,7700,4G/LTE\n")
         ctl("site", "import", "shops.csv", "--default-port", "9")
         ctl("site", "import", "more.csv", "--add")
         ctl("site", "add", "Hub", "--uplink", "127.0.0.99:9,Dark Fiber,0,15 €,gateway=127.0.0.254", "--networks", "10.1.0.0 255.255.0.0")
@@ -86,6 +86,12 @@ class SiteFiles(SiteFilesCase):
 
     def test_a_file_is_imported_whole_or_not_at_all(self):
         (self.home / "sites.json").write_text(json.dumps(many_sites(10_000)))
+        self.refused(1, "site", "export", "sites.json")  # An empty export doesn't replace a file with sites.
+        (self.home / "typo.csv").write_text("Site,Networks\nBern,10.1.0.0/24\nOslo,1O.2.0.0/24\n")
+        self.assertIn("row 3, networks", self.refused(1, "site", "import", "typo.csv"))
+        (self.home / "cost.csv").write_text("Site,IP,Type,Cost\nBern,127.0.0.1:9,fiber,450\n")
+        self.refused(1, "site", "import", "cost.csv", "--yes")
+        self.assertEqual(self.shown("site", "import", "cost.csv", "--column", "cost=cost_per_gb", "--dry-run")["created"], 1)
         self.assertGreater((self.home / "sites.json").stat().st_size, 2_200_000, "more than other requests may have")
         self.assertEqual(self.shown("site", "import", "sites.json")["created"], 10_000)
         self.user.ctl("site", "export", "sites.csv")

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include "core/base/result.h"
@@ -63,7 +65,8 @@ void print_columns(const contract::TableImport& preview) {
   if (rows.empty()) return;
   print_table({"COLUMN", "READ AS", "SAMPLES"}, rows);
   print_line(
-      "To map a column differently, use --column 'HEADING=MEANING'; use none as the meaning to ignore it.");
+      "To confirm a column or map it differently, use --column 'HEADING=MEANING'; the meaning none ignores "
+      "it.");
   print_line("");
 }
 
@@ -129,6 +132,16 @@ int import_table(Cluster& cluster, const TableFileGiven& given) {
                   tense + " changed, " + shown(done->unchanged) + " unchanged");
 }
 
+// An empty export, such as that of a wrong cluster, must not replace an earlier export.
+void stop_if_emptying(const Cluster& cluster, const TableFileGiven& given, std::string_view exported) {
+  // Each row is one line. CSV also has a header line, and JSON an opening and a closing line.
+  if (cluster.yes() || std::ranges::count(exported, '\n') > (exported.starts_with('{') ? 2 : 1)) return;
+  std::error_code error;
+  if (std::filesystem::file_size(given.file, error) <= exported.size() || error) return;
+  throw Stop{kError, "this cluster has no " + given.kind.plural + ", so " + given.file +
+                         " was not replaced; use --yes to replace it with an empty export"};
+}
+
 int export_table(Cluster& cluster, const TableFileGiven& given) {
   const std::string name = ascii_lower(given.file);
   std::string format = given.format;
@@ -143,6 +156,7 @@ int export_table(Cluster& cluster, const TableFileGiven& given) {
     print_data(reply.body);
     return kOk;
   }
+  stop_if_emptying(cluster, given, reply.body);
   or_stop(write_file(given.file, reply.body, kPublic, IfThere::kReplace));
   return print_done(cluster, "exported", "exported " + given.kind.plural + " to " + given.file);
 }
@@ -245,7 +259,7 @@ void add_shared_table_verbs(const Verb& group, const TableKind& kind) {
                  {"--sheet", given.sheet,
                   "worksheet to read from an .xlsx file [the sheet with the best-matching header]"},
                  Option("--column", given.columns,
-                        "map a column heading, such as 'WAN=address'; 'Cost=none' ignores the column")
+                        "map or confirm a column, such as 'WAN=address'; 'Cost=none' ignores the column")
                      .repeated()
                      .type_name("HEADING=MEANING")});
   if (kind.noun == "site") {

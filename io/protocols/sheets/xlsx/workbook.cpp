@@ -87,14 +87,17 @@ std::string tab_names(const SheetTabs& tabs) {
   return names;
 }
 
-// The visible sheets whose headers name the most columns. If none has a header, it is the first sheet.
+// The visible sheets that have a table with these columns, or else those whose headers name the most columns.
+// If none has a header, it is the first sheet.
 SheetTabs fitting_tabs(Worksheets& book, const SheetTabs& tabs, std::span<const Column> columns,
                        const Choices& choices) {
   SheetTabs best{tabs.front()};
   size_t most = 0;
   for (const SheetTab& tab : tabs) {
     if (tab.is_hidden || tabs.size() == 1) continue;
-    const size_t known = columns_in_header(book.read(tab.part, limits::kSheetTitleRowsMax), columns, choices);
+    const size_t known =
+        std::min(kColumnsOfTable,
+                 columns_in_header(book.read(tab.part, limits::kSheetTitleRowsMax), columns, choices));
     if (known > most) best.clear();
     if (known >= most && known > 0) best.push_back(tab);
     most = std::max(most, known);

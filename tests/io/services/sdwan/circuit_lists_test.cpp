@@ -1,4 +1,4 @@
-// Lists of circuits as providers and network teams keep them, and files that release 0.2.0 imported.
+// Lists of circuits as providers and network teams keep them.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -34,22 +34,45 @@ TEST(CircuitLists, AreReadAsMeantOrQuestioned) {
            {"Site,IP,Type\nA,TBD,fiber\n", "row 2, address: 'TBD' is not a valid address"},
            {"Site,IP,Type\nA,192.0.2.0/30,fiber\n", "row 2, address: '192.0.2.0/30' is a network"},
            {"Site,IP,Type\nA,192.0.2.0/31,fiber\n", "192.0.2.0:7700 fiber; "},
-           {"Site,IP,Type\nA,ordered,fiber\n",
-            "ordered:7700 fiber; row 2: 'ordered' has no domain but is treated"},
-           {"Site,IP,Type,Port\nA,192.0.2.1,fiber,1\n", "192.0.2.1:7700 fiber; ignored column 'Port'"},
-           {"Site,IP,Type,Cost\nA,192.0.2.1,fiber,450\n",
-            "192.0.2.1:7700 fiber; column 'Cost' is treated as the cost per GB, but 450"},
-           {"Site,Address,IP Address,Type\nA,1 Main St,192.0.2.1,dsl\n",
-            "192.0.2.1:7700 dsl; ignored column 'Address'"},
-           {"Site,Address,WAN1 IP,WAN2 IP,WAN2 Type\nA,1 Main "
-            "St,192.0.2.1,192.0.2.5,lte\nB,,,192.0.2.9,\nC,,,,\n",
+           {"Site,IP,Type,Cost per GB,Notes\nA,192.0.2.1,fiber,450,new\n",
+            "192.0.2.1:7700 fiber; ignored unknown column"},
+           {"Site,WAN1 IP,WAN2 IP,WAN2 Type\nA,192.0.2.1,192.0.2.5,lte\nB,,192.0.2.9,\nC,,,\n",
             "192.0.2.1:7700 wan1; 192.0.2.5:7700 lte; 192.0.2.9:7700 wan2; "},
-           {"name,address,interface,Network,Gateway\nA,h:1,dsl,Vodafone,Fritzbox\n",
-            "h:1 dsl; ignored column 'Network'"},
-           {"name,address,interface,Subnet\nA,h:1,dsl,255.255.255.252\n", "h:1 dsl; ignored column 'Subnet'"},
+           {"Site,WAN1 IP,WAN2 IP,WAN2 Type\nA,192.0.2.1,,lte\n", "row 2, address: is empty"},
+           {"Site,IP,Type,\nA,h:1,dsl,10.1.0.0/24\n", "row 1: column 4 has no heading"},
+           {"Site,IP,Type\nA,h:1,dsl\nSite,IP,Type,Tags\nB,h:2,dsl,x\n",
+            "row 3: differs from the header in row 1"},
            {"name,address,interface,networks\nA,h:1,dsl,10.1.0.5/24\n",
             "row 2, networks: '10.1.0.5/24' has host bits set"}}) {
     EXPECT_EQ(reading_of(csv).substr(0, beginning.size()), beginning) << reading_of(csv);
+  }
+}
+
+TEST(CircuitLists, ADoubtfulColumnIsAnErrorUntilItIsMapped) {
+  struct Doubt {
+    std::string csv;
+    std::string place;
+    std::string mapping;
+  };
+  for (const auto& [csv, place, mapping] : std::vector<Doubt>{
+           {"Site,IP,Type,Networks\nA,h:1,dsl,10.1.0.0/24\nB,h:2,dsl,1O.2.0.0/24\n",
+            "row 3, networks:", "Networks=none"},
+           {"Site,IP,Type,Gateway\nA,h:1,dsl,Fritzbox\n", "row 2, gateway:", "Gateway=none"},
+           {"Site,IP,Type,Subnet\nA,h:1,dsl,192.0.2.0/30\n", "row 2, networks:", "Subnet=networks"},
+           {"Site,IP,Type,Cost\nA,h:1,dsl,1\nB,h:2,dsl,450\n", "row 3, cost_per_gb:", "Cost=cost_per_gb"},
+           {"Site,IP,Type,Port\nA,192.0.2.1,dsl,1\n", "row 2, port:", "Port=port"},
+           {"Site,IP,Type,Port\nA,h:1,dsl,ge-0/0/1\n", "row 2, port:", "Port=none"},
+           {"Site,IP,Type\nA,ordered,dsl\n", "row 2, address:", "IP=address"},
+           {"Site,IP,Type,Tasg\nA,h:1,dsl,hub\n", "row 1:", "Tasg=tags"},
+           {"Site,IP,Type,Cost per GB (CHF)\nA,h:1,dsl,1\n", "row 1:", "Cost per GB (CHF)=none"},
+           {"Site,IP,Type,Backup\nA,h:1,dsl,192.0.2.1:7700\n", "row 1:", "Backup=none"},
+           {"Site,Address,IP,Type\nA,1 Main St,h:1,dsl\n", "row 1:", "IP=address"},
+           {"Site,Address,WAN1 IP\nA,1 Main St,h:1\n", "row 1, address:", "Address=none"},
+           {"Site,Type,WAN1 IP\nA,lte,h:1\n", "row 1, interface_type:", "Type=none"}}) {
+    const TableFile<ImportSitesOp> refused = read_sites_file(csv, {.default_port = 7700});
+    EXPECT_EQ(refused.errors.empty() ? "" : refused.errors[0].field, place) << csv;
+    EXPECT_TRUE(read_sites_file(csv, {.default_port = 7700, .columns = mapping}).errors.empty())
+        << reading_of(csv, mapping);
   }
 }
 
@@ -85,10 +108,11 @@ TEST_F(CircuitImports, AFileIsComparedWithTheSitesThatExist) {
   EXPECT_EQ(send("sites/import", "name,address,type\nBern,192.0.2.1:7700,dsl\n").notes,
             std::vector<std::string>{"sites 'Bern' and 'St Gallen' share the uplink address 192.0.2.1:7700"});
   EXPECT_EQ(send("sites/import", R"([{"name":"St\u00a0Gallen","endpoints":[]}])").created, 0U);
-  const contract::TableImport policies =
-      send("policies/import", "name,from,to,Priority\np,Bern,St Gallen,high\n");
-  EXPECT_EQ(policies.created, 1U);
-  EXPECT_TRUE(policies.notes.at(0).starts_with("ignored column 'Priority'"));
+  const std::string policies = "name,from,to,Priority\np,Bern,St Gallen,high\n";
+  EXPECT_EQ(api_.ask("POST /api/v1/policies/import", policies).outcome(), "422 invalid_file");
+  EXPECT_EQ(send("policies/import?columns=Priority%3Dnone", policies).created, 1U);
+  EXPECT_EQ(api_.ask("POST /api/v1/sites/import", "Site\nBERN\n").outcome(), "422 invalid_file");
+  EXPECT_EQ(send("sites/import?columns=Site%3Dname", "Site\nBERN\n").created, 1U);
 }
 
 }  // namespace

@@ -97,8 +97,10 @@ TEST_F(ManySitesApi, AnImportCanAddLines) {
   EXPECT_NE(import("?add=1", more).body.find("would have 9 uplinks"), std::string::npos);
 }
 
-TEST_F(ManySitesApi, AColumnOfRoutersPortsIsIgnoredBesideWholeAddresses) {
-  EXPECT_EQ(import("", "name,address,type,port\na,h:1,dsl,ge-0/0/1\n").status, 200);
+TEST_F(ManySitesApi, AColumnOfRoutersPortsIsIgnoredOnlyOnRequest) {
+  const std::string file = "name,address,type,port\na,h:1,dsl,ge-0/0/1\n";
+  EXPECT_EQ(import("", file).outcome(), "422 invalid_file");
+  EXPECT_EQ(import("?columns=port%3Dnone", file).status, 200);
 }
 
 TEST_F(ManySitesApi, MistakesInAFileNameTheirCause) {
@@ -113,7 +115,8 @@ TEST_F(ManySitesApi, MistakesInAFileNameTheirCause) {
            {header + "a,h:1,dsl,,,router,", "is not a valid IP address"},
            {header + "a,h:1,dsl,,,,10.0.0.0/8\na,h:2,dsl,,,,11.0.0.0/8", "conflicts with an earlier row"},
            {header + "a,h:1,dsl,,,,\n\n,h:2,dsl,,,,", "must not be empty"},
-           {"name,adress,type\n", "but other columns describe uplinks"},
+           {"name,adress,type\n", "resembles address"},
+           {"name,type\n", "but other columns describe uplinks"},
            {"name,source_site,destination_site\n", "a policy file"}})
     EXPECT_NE(import("", file).body.find(message), std::string::npos) << import("", file).body;
   EXPECT_EQ(import("?default_port=0", header).outcome(), "400 bad_parameter");

@@ -98,6 +98,13 @@ TEST(Workbooks, OfEqualSheetsOneMustBeNamed) {
             "the file: sheet 'Mars' not found; available sheets: 'Old', 'Asia', 'Europe'");
 }
 
+TEST(Workbooks, ASheetWithFewerColumnsIsNotLeftOut) {
+  const WorkbookXml book{
+      {{"name='Asia'", xml_row({"Site", "IP", "Type"}) + xml_row({"Osaka", "h:1", "dsl"})},
+       {"name='Europe'", xml_row({"Site", "IP", "Type", "Tags"}) + xml_row({"Bern", "h:2", "dsl"})}}};
+  EXPECT_TRUE(first_error(book.bytes()).starts_with("the file: multiple sheets match"));
+}
+
 TEST(Workbooks, ErrorsNameTheCause) {
   const std::string name = "<c><v>1</v></c>";
   std::string flipped = book_of(row_with(name));

@@ -51,11 +51,14 @@ const listing = (label, heads, rows) =>
     ),
   );
 
-/** @type {(table: Table, columns: FileColumn[], choose: (heading: string, meaning: string) => void) => object | false} */
-const column_choices = (table, columns, choose) =>
+/**
+ * `confirmed` has the headings that the user has mapped. Choosing no meaning takes a mapping back.
+ * @type {(table: Table, columns: FileColumn[], confirmed: Map<string, string>, choose: (heading: string, meaning?: string) => void) => object | false}
+ */
+const column_choices = (table, columns, confirmed, choose) =>
   listing(
     "Columns",
-    ["Column", "Import as", "Sample values"],
+    ["Column", "Import as", "Confirmed", "Sample values"],
     columns.map(({ heading, meaning, samples }) => [
       isolated(heading),
       h(
@@ -67,6 +70,13 @@ const column_choices = (table, columns, choose) =>
         },
         [...new Set(["none", ...MEANINGS[table].split(" "), meaning ?? "none"])].map(value => h("option", { value }, value === "none" ? "ignored" : value)),
       ),
+      (!meaning || `none ${MEANINGS[table]}`.split(" ").includes(meaning)) &&
+        h("input", {
+          type: "checkbox",
+          "aria-label": `Confirm column ${heading}`,
+          checked: confirmed.has(heading),
+          onchange: () => choose(heading, confirmed.has(heading) ? undefined : (meaning ?? "none")),
+        }),
       isolated(samples.join(", ")),
     ]),
   );
@@ -132,7 +142,7 @@ function import_file(table) {
       if (own === chosen) columns = report.columns ?? [];
       Object.assign(own, { shown: preview(table, report), why_not: report.created + report.changed ? "" : "The file contains no changes." });
     } catch (problem) {
-      Object.assign(own, { shown: refusal(/** @type {Error} */ (problem)), why_not: "Fix the errors and choose the file again." });
+      Object.assign(own, { shown: refusal(/** @type {Error} */ (problem)), why_not: "Confirm or map the columns, or fix the errors and choose the file again." });
       update();
       const listed = await send(table, own.bytes, { ...query, dry_run: "1", only_columns: "1" }).catch(() => null);
       if (own === chosen) columns = listed?.columns ?? [];
@@ -151,11 +161,12 @@ function import_file(table) {
     meanings.clear();
     query.columns = "";
   }
-  /** @type {(heading: string, meaning: string) => void} */
+  /** @type {(heading: string, meaning?: string) => void} */
   function choose(heading, meaning) {
     for (const [other, its] of meanings) if (its === meaning && its !== "none") meanings.set(other, "none");
-    meanings.set(heading, meaning);
-    columns = columns.map(column => (column.heading === heading ? { ...column, meaning } : column));
+    if (meaning) meanings.set(heading, meaning);
+    else meanings.delete(heading);
+    columns = columns.map(column => (meaning && column.heading === heading ? { ...column, meaning } : column));
     query.columns = [...meanings].map(([text, its]) => `${text.replaceAll("\n", " ")}=${its}`).join("\n");
     check(chosen.file);
   }
@@ -176,7 +187,7 @@ function import_file(table) {
     fields: [
       { name: "file", label: "Excel workbook (.xlsx), CSV or JSON file", type: "file", hint: `Columns: ${COLUMNS[table]}`, onchange, onclick: forget },
       ...import_options(table).map(option => ({ ...option, oninput })),
-      { name: "columns", view: () => h("div", { key: "columns" }, column_choices(table, columns, choose)) },
+      { name: "columns", view: () => h("div", { key: "columns" }, column_choices(table, columns, meanings, choose)) },
       { name: "preview", view: () => h("div", { class: "stack", key: "preview", role: "status" }, chosen.shown) },
     ],
     why_not: () => chosen.why_not,
