@@ -361,7 +361,7 @@ constexpr Operation kAccountOperations[] = {
     {"DELETE /api/v1/tokens/{id}", revoke_token},
     {"POST /api/v1/tokens/{id}/confirm", confirm_token},
     {"GET /api/v1/tokens", list_tokens},
-    {.action = "GET /api/v1/audit", .run = list_audit, .is_stale = true},
+    {"GET /api/v1/audit", list_audit},
 };
 
 }  // namespace

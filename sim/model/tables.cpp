@@ -292,7 +292,7 @@ constexpr Operation kTableOperations[] = {
     {"PUT /api/v1/sites/{id}", write_site},
     {"DELETE /api/v1/sites/{id}", delete_row},
     {"GET /api/v1/sites/{id}", get_row},
-    {.action = "GET /api/v1/sites", .run = list_rows, .is_stale = true},
+    {"GET /api/v1/sites", list_rows},
     {"GET /api/v1/sites/{id}/probe-key", get_probe_key},
     {"POST /api/v1/sites/import", import_rows},
     {"POST /api/v1/sites/change", change_sites},
@@ -301,8 +301,8 @@ constexpr Operation kTableOperations[] = {
     {"PUT /api/v1/policies/{id}", write_policy},
     {"DELETE /api/v1/policies/{id}", delete_row},
     {"GET /api/v1/policies/{id}", get_row},
-    {.action = "GET /api/v1/policies", .run = list_rows, .is_stale = true},
-    {.action = "GET /api/v1/paths", .run = list_paths, .is_stale = true},
+    {"GET /api/v1/policies", list_rows},
+    {"GET /api/v1/paths", list_paths},
 };
 
 }  // namespace

@@ -89,7 +89,7 @@ const Operation kAuditOperations[] = {
                {"user", kText, "Filter by user id."},
                {"action", kText, "Filter by action, for example site.create."}},
      .results = {{200, "A page of audit records.", {kStaleness}}},
-     .handler = reading(Consistency::kStale, audit_response)},
+     .handler = reading(Consistency::kLinearizable, audit_response)},
 };
 
 }  // namespace

@@ -315,7 +315,7 @@ Step list_namespaces(View& node, Call& call, Now) {
     }
     return page.response();
   };
-  return read_for(call.request, ReachedQuery{}, Consistency::kStale, respond);
+  return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable, respond);
 }
 
 Step list_keys(View& node, Call& call, Now) {

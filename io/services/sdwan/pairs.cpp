@@ -167,7 +167,7 @@ Step list_pairs(SdwanService& node, Call& call, Now now) {
                                                      *given + "'");
   }
   TRY(flag(call.request, "paths"));
-  return reading(Consistency::kStale, pairs_response).run(node, call, now);
+  return reading(Consistency::kLinearizable, pairs_response).run(node, call, now);
 }
 
 const Operation kPairOperations[] = {

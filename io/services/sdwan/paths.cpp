@@ -63,7 +63,7 @@ Step list_paths(SdwanService& node, Call& call, Now now) {
   if (status != nullptr && *status != "up" && *status != "degraded" && *status != "down")
     return Problem::bad_request("bad_parameter",
                                 "status must be up, degraded or down, not '" + *status + "'");
-  return reading(Consistency::kStale, paths_response).run(node, call, now);
+  return reading(Consistency::kLinearizable, paths_response).run(node, call, now);
 }
 
 Step get_path(SdwanService& node, const http::Request& request, const ReadResult&, Now) {

@@ -39,6 +39,12 @@ class Tables(SharedClusterCase):
     def drop(self, path: str) -> None:
         self.assert_status(self.node.ask("DELETE", f"{API}{path}"), 204)
 
+    def test_lists_are_linearizable_unless_a_stale_read_is_requested(self) -> None:
+        for path in ("sites", "policies", "paths", "pairs", "audit", "state"):
+            for query, is_stale in (("", False), ("?consistency=stale", True)):
+                answer = self.assert_status(self.node.ask("GET", f"{API}/{path}{query}"), 200)
+                self.assertEqual("x-patronus-staleness-ms" in answer.headers, is_stale, path + query)
+
     def test_a_site_on_every_node(self) -> None:
         answer = self.node.post(f"{API}/sites", {"name": "Zürich", "endpoints": [endpoint("192.0.2.1:7000", "lte", 2.25)]})
         made = self.assert_status(answer, 201).json()
@@ -50,7 +56,7 @@ class Tables(SharedClusterCase):
         self.assertEqual(made["endpoints"], [{**endpoint("192.0.2.1:7000", "lte", 2.25), "reachable": None}])
         for node in self.cluster.nodes:
             self.assertEqual(self.read(f"/sites/{made['id']}", node), made)
-            listed = self.read(f"/sites?min_revision={made['mod_revision']}&name=Z%C3%BCrich", node)
+            listed = self.read("/sites?name=Z%C3%BCrich", node)
             self.assertEqual(listed["items"], [made])
         changed = put(self.other, f"{API}/sites/{made['id']}", {"name": "Bern", "endpoints": []})
         self.assertEqual(self.assert_status(changed, 200).json()["version"], 2)

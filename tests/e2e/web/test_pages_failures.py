@@ -38,12 +38,15 @@ class Failures(PagesCase):
         second = next(node for node in self.cluster.running() if node is not self._node_of(page))
         second.kill()
         page.wait_text("Writes are unavailable.", leader.name, second.name, "systemctl start patronusd")
+        page.wait_text("Without a majority of the nodes, the data shown may be out of date.")
         page.call("click", "text=Transfer leadership", {"force": True})  # else it waits until the button can be used
         page.wait_text("Writes are unavailable because there is no leader.")
+        page.run("performance.clearResourceTimings()")
         self.go(page, "sites")
         text = page.wait_text("Writes are unavailable.", "View details", "Zurich")  # what was read before stays readable
         self.assertNotIn("permissions can't be verified", text)
         page.wait_text("This data can't be refreshed right now. Last updated", "Zurich")
+        self.assertTrue(page.run("performance.getEntriesByType('resource').some(one => /sites.*consistency=stale/.test(one.name))"))
         self.go(page, "overview")
         page.call("reload")
         page.wait_text("Writes are unavailable.", leader.name, second.name, "systemctl start patronusd")

@@ -111,7 +111,14 @@ async function content_of(response, is_write) {
   }
 }
 
+// The routes that take the parameter `consistency`.
+const REPLICATED = /^(sites|site-agents|policies|paths|pairs|audit|state)\b|^(applications|namespaces)(\/[^/]+)?(\?|$)/;
+// Without a leader, what the node knows is better than nothing.
+export const reads_are_stale = () => app.data.status?.value?.healthy === false && !app.data.status.value.leader;
+
 export async function read(path, options) {
+  if (reads_are_stale() && REPLICATED.test(path) && !path.includes("consistency="))
+    path += `${path.includes("?") ? "&" : "?"}consistency=stale`;
   const content = await content_of(await request("GET", path, options), false);
   return path === "cluster/status" ? with_running_node(content) : content;
 }
@@ -124,14 +131,13 @@ function with_running_node(status) {
   return status;
 }
 
-// All pages of a list. Without a leader, what the node knows is better than nothing, where the API gives it.
-export async function read_all(path, may_be_stale = true) {
+// All pages of a list.
+export async function read_all(path) {
   const all = [];
-  const is_stale = may_be_stale && app.data.status?.value?.healthy === false && !path.includes("consistency=");
   let cursor = null;
   do {
     const page = await read(
-      `${path}${path.includes("?") ? "&" : "?"}limit=1000${is_stale ? "&consistency=stale" : ""}${cursor ? `&cursor=${encodeURIComponent(cursor)}` : ""}`,
+      `${path}${path.includes("?") ? "&" : "?"}limit=1000${cursor ? `&cursor=${encodeURIComponent(cursor)}` : ""}`,
     );
     all.push(...page.items);
     ({ cursor } = page);

@@ -1,7 +1,7 @@
 // Starts the dashboard: routes, the frame of all pages, shortcuts, and the loops that ask for everything.
 import { h, render, visible } from "./view.js";
 import { app, dismiss, notify, on_update, update } from "./state.js";
-import { accepts_logins, contact, log_out, may_have_session, read, refresh, session } from "./api.js";
+import { accepts_logins, contact, log_out, may_have_session, read, reads_are_stale, refresh, session } from "./api.js";
 import { POLL_MS, fetch_one, pause, wake, wakes } from "./poll.js";
 import { keep_open } from "./live.js";
 import { ask, dialog_view } from "./dialog.js";
@@ -243,12 +243,18 @@ const notices = (found, age_ms) =>
         h("span", {}, `The cluster is unreachable. Last updated ${duration(app.age_ms)} ago.`),
       ),
     !app.is_stale &&
-      age_ms > 0 &&
+      (age_ms > 0 || reads_are_stale()) &&
       h(
         "div",
         { class: "note warning", key: "old" },
         icon("warning"),
-        h("span", {}, `This data can't be refreshed right now. Last updated ${duration(age_ms)} ago.`),
+        h(
+          "span",
+          {},
+          age_ms > 0
+            ? `This data can't be refreshed right now. Last updated ${duration(age_ms)} ago.`
+            : "Without a majority of the nodes, the data shown may be out of date.",
+        ),
       ),
     !app.is_stale &&
       found.kind === "critical" &&

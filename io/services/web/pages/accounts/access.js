@@ -304,7 +304,7 @@ const overview = {
     ...own_tokens(),
     ...(may("admin")
       ? [
-          { name: "users", every: 5, load: async () => ({ items: await read_all("users", false) }) },
+          { name: "users", every: 5, load: async () => ({ items: await read_all("users") }) },
           { name: "tokens", path: "tokens", every: 5 },
           all_groups,
         ]

@@ -78,7 +78,7 @@ const WORDS = {
 };
 
 export const name_needs = [
-  { name: "users", every: 60, load: async () => ({ items: await read_all("users", false) }) },
+  { name: "users", every: 60, load: async () => ({ items: await read_all("users") }) },
   { name: "tokens", path: "tokens", every: 60 },
 ];
 

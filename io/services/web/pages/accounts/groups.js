@@ -83,7 +83,7 @@ const remove_group = group =>
     },
   });
 
-export const all_groups = { name: "groups", every: 5, load: () => read_all("groups", false) };
+export const all_groups = { name: "groups", every: 5, load: () => read_all("groups") };
 
 const COLUMNS = [
   { name: "Name", value: (/** @type {Group} */ group) => group.name },

@@ -62,7 +62,7 @@ const only_for_admins = () => card("Access", h("p", { class: "body soft" }, "Onl
 async function read_user(id) {
   const path = `users/${encodeURIComponent(id)}/access`;
   const first = await read(`${path}?limit=1000`);
-  return first.cursor ? { ...first, items: await read_all(path, false) } : first;
+  return first.cursor ? { ...first, items: await read_all(path) } : first;
 }
 
 export const user_needs = () => (may("admin") ? [{ name: "reach", of: app.id, every: 10, load: () => read_user(app.id) }] : []);
@@ -93,7 +93,7 @@ export function user_view() {
 }
 
 export function holder_needs() {
-  const load = async () => ({ items: await read_all(`applications/${encodeURIComponent(app.id)}/access`, false) });
+  const load = async () => ({ items: await read_all(`applications/${encodeURIComponent(app.id)}/access`) });
   return may("admin") ? [{ name: "holders", of: app.id, every: 10, load }] : [];
 }
 

@@ -29,7 +29,7 @@ export const path_of = name => `applications/${encodeURIComponent(name)}`;
 export const application_link = name => h("a", { href: `#/${path_of(name)}` }, name);
 
 /** @type {(every: number) => object} */
-export const all_applications = every => ({ name: "applications", every, load: () => read_all("applications?consistency=stale") });
+export const all_applications = every => ({ name: "applications", every, load: () => read_all("applications") });
 
 /** How often so many keys may be surveyed, in seconds. @type {(keys: number) => number} */
 export const survey_every = keys => 10 + keys / SURVEYED_KEYS_PER_SECOND;

@@ -100,7 +100,7 @@ export const applications = {
   title: () => app.id || "Applications",
   needs: () =>
     app.id
-      ? [{ name: "application", path: `${path_of(app.id)}?consistency=stale`, every: 3, of: app.id }, ...current_part().needs()]
+      ? [{ name: "application", path: path_of(app.id), every: 3, of: app.id }, ...current_part().needs()]
       : list_needs(5),
   view: () => (app.id ? application_view() : list_view()),
 };

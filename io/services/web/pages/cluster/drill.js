@@ -78,7 +78,7 @@ async function run(_, tell) {
 
 // Listed rather than read, since a missing key is no error here.
 export async function last_drill() {
-  const { items } = await read("state/drill?prefix=last&limit=1&consistency=stale");
+  const { items } = await read("state/drill?prefix=last&limit=1");
   return items.length ? JSON.parse(items[0].value) : { never: true };
 }
 
@@ -88,7 +88,7 @@ async function missing(id, written) {
   let cursor = null;
   do {
     const page = await read(
-      `state/drill?prefix=${id}-&limit=1000${cursor ? `&cursor=${encodeURIComponent(cursor)}` : ""}`,
+      `state/drill?prefix=${id}-&limit=1000&consistency=linearizable${cursor ? `&cursor=${encodeURIComponent(cursor)}` : ""}`,
     );
     for (const item of page.items) if (left.get(item.key) === item.value) left.delete(item.key);
     ({ cursor } = page);

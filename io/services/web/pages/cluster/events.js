@@ -23,7 +23,7 @@ const linked_id = () => app.query.get("event");
 const path_of = (/** @type {string} */ id) => `cluster/events/${encodeURIComponent(id)}`;
 
 export const event_needs = () => [
-  { name: "open_events", every: 2, load: () => read_all("cluster/events?state=open", false) },
+  { name: "open_events", every: 2, load: () => read_all("cluster/events?state=open") },
   ...(linked_id() ? [{ name: "event", path: path_of(linked_id()), every: 2 }] : []),
 ];
 

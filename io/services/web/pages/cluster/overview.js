@@ -181,10 +181,10 @@ function tiles() {
 // One of those in the worst state, with the names of its sites.
 async function worst_path() {
   for (const status of ["down", "degraded"]) {
-    const [path] = (await read(`paths?status=${status}&limit=1&consistency=stale`)).items;
+    const [path] = (await read(`paths?status=${status}&limit=1`)).items;
     if (!path) continue;
     const ends = [path.source_site, path.destination_site];
-    const [from, to] = await Promise.all(ends.map(id => read(`sites/${encodeURIComponent(id)}?consistency=stale`)));
+    const [from, to] = await Promise.all(ends.map(id => read(`sites/${encodeURIComponent(id)}`)));
     const end = to.endpoints.find(one => one.address === path.destination_endpoint);
     return { ...path, name: [arrow([from.name, to.name]), " ", named(end?.interface_type ?? "")] };
   }

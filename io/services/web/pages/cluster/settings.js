@@ -55,7 +55,7 @@ async function save(config, method, path, body) {
 /** Namespaces that evict may have half of the quota. @type {(config: Config, value: Value) => Promise<void>} */
 async function confirm_quota(config, value) {
   const quota = parse_size("quota_bytes", String(value ?? "")) ?? Number(config.defaults.quota_bytes);
-  const items = await read_all("namespaces?consistency=stale");
+  const items = await read_all("namespaces");
   confirm_losses(items.flatMap((/** @type {object} */ one) => losses_of(one, quota)));
 }
 

@@ -41,7 +41,7 @@ export async function* matching_pages(search, query) {
  */
 export async function find_keys(search, cursor, goes_on) {
   const { namespace, folder, filter } = search;
-  const query = { consistency: "stale", limit: ROWS, cursor };
+  const query = { limit: ROWS, cursor };
   const details = { meta: 1, value_bytes: PREVIEW_BYTES };
   if (!is_pattern(filter)) {
     const page = await read_page(namespace, { ...query, ...details, prefix: folder + filter, folders: 1 });

@@ -158,7 +158,7 @@ export const keys = {
     if (key) {
       const page = here().cursors.length ? `&cursor=${here().cursors.at(-1)}` : "";
       return [
-        { name: "key", path: `${path_of(namespace, key)}?meta=1&consistency=stale${page}`, every: 1, of: app.id },
+        { name: "key", path: `${path_of(namespace, key)}?meta=1${page}`, every: 1, of: app.id },
         ...(app.data.key?.value?.type === "stream" ? [groups_need(namespace, key)] : []),
       ];
     }

@@ -149,10 +149,10 @@ const chooser = () => [
 
 // A list that takes long to load is loaded less often.
 /** @type {(name: string) => object} */
-const all_of = name => ({ name, every: 2 + (data(name)?.took ?? 0) / 200, load: () => read_all(`cluster/${name}`, false) });
+const all_of = name => ({ name, every: 2 + (data(name)?.took ?? 0) / 200, load: () => read_all(`cluster/${name}`) });
 function some_locks() {
   const [name, path] = [namespace(), `locks/${encodeURIComponent(namespace())}`];
-  const load = async () => (await read_all(path, false)).map(lock => ({ ...lock, namespace: name }));
+  const load = async () => (await read_all(path)).map(lock => ({ ...lock, namespace: name }));
   return { name: "some_locks", path, every: 2, of: app.id, load };
 }
 

@@ -18,16 +18,16 @@ const known = name => /** @type {any} */ (app).data[name]?.value;
 
 const evicts = (/** @type {Namespace} */ one) => (one.eviction ?? "none") !== "none";
 
-export const all_namespaces = { name: "namespaces", every: 3, load: () => read_all("namespaces?consistency=stale") };
+export const all_namespaces = { name: "namespaces", every: 3, load: () => read_all("namespaces") };
 export const namespace_list_needs = () => [all_namespaces, all_applications(5)];
 
 let shows_settings = false;
 /** @type {(name: string) => object[]} */
 export const namespace_needs = name => [
-  { name: "namespace", path: `namespaces/${encodeURIComponent(name)}?consistency=stale`, every: 3, of: app.id },
+  { name: "namespace", path: `namespaces/${encodeURIComponent(name)}`, every: 3, of: app.id },
   ...(shows_settings && may("admin")
     ? [
-        { name: "users", every: 5, load: async () => ({ items: await read_all("users", false) }) },
+        { name: "users", every: 5, load: async () => ({ items: await read_all("users") }) },
         { name: "tokens", path: "tokens", every: 5 },
       ]
     : []),

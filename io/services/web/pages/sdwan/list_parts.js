@@ -16,7 +16,7 @@ const FILTERED_FROM = 10; // rows
  */
 export async function read_excerpt(path, filters, key_of) {
   const page = (/** @type {string} */ filter) =>
-    read(`${path}${path.includes("?") ? "&" : "?"}limit=${EXCERPT}&consistency=stale${filter && `&${filter}`}`);
+    read(`${path}${path.includes("?") ? "&" : "?"}limit=${EXCERPT}${filter && `&${filter}`}`);
   const first = await page("");
   if (!first.cursor) return { items: first.items, is_complete: true };
   const all = [...(await Promise.all(filters.map(page))), first].flatMap(one => one.items);

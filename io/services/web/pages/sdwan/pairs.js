@@ -38,7 +38,7 @@ export const pair_need = (policy, source) => ({
   path: source,
   every: 2,
   load: async () => ({
-    pair: (await read(`${pairs_route(policy.id)}?site=${encodeURIComponent(source)}&paths=true&consistency=stale`)).items[0],
+    pair: (await read(`${pairs_route(policy.id)}?site=${encodeURIComponent(source)}&paths=true`)).items[0],
   }),
 });
 
@@ -75,7 +75,7 @@ export const routing_need = route => ({
   every: 15,
   async load() {
     for (const wanted of ["applied", "differs", "silent"])
-      if ((await read(`${route}?state=${wanted}&limit=1&consistency=stale`)).items.length > 0) return { is_routed: true };
+      if ((await read(`${route}?state=${wanted}&limit=1`)).items.length > 0) return { is_routed: true };
     return { is_routed: false };
   },
 });

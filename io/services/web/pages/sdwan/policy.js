@@ -38,7 +38,7 @@ function charted_paths() {
 
 export function policy_needs() {
   const route = `policies/${encodeURIComponent(app.id.split("/")[0])}`;
-  const needs = [{ name: "policy", path: `${route}?consistency=stale`, every: 2, of: app.id }, all_sites, all_alarms];
+  const needs = [{ name: "policy", path: route, every: 2, of: app.id }, all_sites, all_alarms];
   const policy = app.data.policy?.value;
   if (!policy) return needs;
   const source = source_of(policy);

@@ -48,7 +48,7 @@ function charted_paths() {
 }
 
 export const site_needs = () => [
-  { name: "site", path: `sites/${encodeURIComponent(app.id)}?consistency=stale`, every: 2, of: app.id },
+  { name: "site", path: `sites/${encodeURIComponent(app.id)}`, every: 2, of: app.id },
   all_alarms,
   all_sites,
   all_policies,

@@ -32,7 +32,7 @@ const ROUTING = {
 
 export const all_agents = whole_list("site-agents", 5);
 export const agents_by_site = memoized((/** @type {Agent[] | undefined} */ all) => new Map(all?.map(agent => [agent.site, agent])));
-export const agent_need = () => ({ name: "agent", path: `sites/${encodeURIComponent(app.id)}/agent?consistency=stale`, every: 2, of: app.id });
+export const agent_need = () => ({ name: "agent", path: `sites/${encodeURIComponent(app.id)}/agent`, every: 2, of: app.id });
 /** @param {Agent} agent */
 export const agent_condition = agent => AGENT_STATES[agent.state] ?? ["unknown", agent.state];
 /** @param {Agent} [agent] */
