@@ -161,7 +161,7 @@ TEST_F(CoreRequests, AKeyIsWrittenAsTheRequestSays) {
   EXPECT_EQ(std::get<DeleteOp>(sent({"DELETE" + path}).op), (DeleteOp{"app", "a key", std::nullopt}));
 }
 
-TEST_F(CoreRequests, SingleThingsAreLinearizableByDefaultAndListsOfTablesAreNot) {
+TEST_F(CoreRequests, ObjectsAndListsAreLinearizableByDefaultAndMeasurementsAreNot) {
   api_.fixed_result = ReadResult{};
   const auto expect_default = [&](const std::string& path, Consistency usual) {
     for (const auto& [query, consistency, revision] :
@@ -174,11 +174,10 @@ TEST_F(CoreRequests, SingleThingsAreLinearizableByDefaultAndListsOfTablesAreNot)
       EXPECT_EQ(read.min_revision, Index{revision}) << path << query;
     }
   };
-  for (const char* path :
-       {"state/app/k", "state/app", "sites/s", "sites/s/probe-key", "policies/p", "paths/p"})
+  for (const char* path : {"state/app/k", "state/app", "sites/s", "sites/s/probe-key", "policies/p",
+                           "paths/p", "sites", "policies", "paths", "audit"})
     expect_default(path, Consistency::kLinearizable);
-  for (const char* path :
-       {"paths/p/metrics", "sites", "policies", "paths", "metrics/summary", "audit", "cluster/history"})
+  for (const char* path : {"paths/p/metrics", "metrics/summary", "cluster/history"})
     expect_default(path, Consistency::kStale);
 }
 
