@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/limits.h"
 #include "core/state/tables/path_selection.h"
 #include "io/services/sdwan/probes/engine.h"
 #include "io/services/sdwan/probes/limits.h"
@@ -23,27 +24,47 @@ size_t reachable_lines_of(const Tables& tables, const std::string& site_id) {
   }));
 }
 
+// The paths between the same two sites that are up, without the metered paths.
+size_t unmetered_paths_up(const Tables& tables, const Targets& targets, const PathKey& path) {
+  const Site* source = tables.site(path.source_site);
+  const Site* destination = tables.site(path.destination_site);
+  if (source == nullptr || destination == nullptr) return 0;
+  const auto is_counted = [&](const Tables::PathRow* row) {
+    const Target* target = targets.find(row->first);
+    return target != nullptr && !target->is_metered && row->second &&
+           row->second->verdict.status == PathStatus::kUp;
+  };
+  return static_cast<size_t>(std::ranges::count_if(tables.paths_of(*source, *destination), is_counted));
+}
+
+// A number that changes when the target's results may have become outdated. A line that fails or comes back
+// may mean that its whole site has, and a path's losses may have ended with those of another path.
+size_t surroundings_of(const Tables& tables, const Targets& targets, const Target& target) {
+  const size_t lines = reachable_lines_of(tables, target.receiver().place.first);
+  if (!target.is_path) return lines;
+  const size_t paths =
+      target.window.loss_ppm() > 0 ? 1 + unmetered_paths_up(tables, targets, target.path) : 0;
+  return lines + reachable_lines_of(tables, target.path.destination_site) +
+         paths * (2 * limits::kSiteEndpointsMax + 1);
+}
+
 }  // namespace
 
 bool Engine::skips_idle(Target& target, Now now) {
   target.is_idle = false;
   if (!target.is_metered || measurer(target) != nullptr) return false;
-  // A line that fails or comes back may mean that its whole site has.
-  const Tables& tables = world_.tables();
-  const size_t lines = reachable_lines_of(tables, target.receiver().place.first) +
-                       (target.is_path ? reachable_lines_of(tables, target.path.destination_site) : 0);
-  const bool has_site_changed = std::exchange(target.reachable_lines, lines) != lines;
-  if (target.is_path && is_needed(target)) {
-    // At the idle pace, the losses of an outage would keep the path out of its policies' limits for hours.
-    target.busy_turns = target.window.loss_ppm() > 0 ? limits::kProbeWindow : 1;
-    target.source->busy_turns = target.destination->busy_turns = 1;
-  }
+  const size_t surroundings = surroundings_of(world_.tables(), targets_, target);
+  const bool has_changed = std::exchange(target.surroundings, surroundings) != surroundings;
+  const bool is_needed_path = target.is_path && is_needed(target);
+  if (is_needed_path) target.source->busy_turns = target.destination->busy_turns = 1;
+  // At the idle pace, the losses of an outage would keep a path out of its policies' limits for hours.
+  if (is_needed_path || has_changed)
+    target.busy_turns = target.is_path && target.window.loss_ppm() > 0 ? limits::kProbeWindow : 1;
   if (target.busy_turns > 0) {
     --target.busy_turns;
     return false;
   }
-  if (has_site_changed || is_in_doubt(target) || now.mono - target.probed_at >= idle_pause(target, now.mono))
-    return false;
+  if (is_in_doubt(target) || now.mono - target.probed_at >= idle_pause(target, now.mono)) return false;
   target.is_idle = true;
   if (!expects_answer_) last_heard_ = now.mono;
   if (!is_cut_off_) keep_sample(target, now);

@@ -41,8 +41,8 @@ struct Target {
 
   // For metered targets only (engine_metering.cpp).
   Instant probed_at;
-  size_t busy_turns = 0;       // it is probed in each of its next turns
-  size_t reachable_lines = 0;  // at its sites, in its last turn
+  size_t busy_turns = 0;    // it is probed in each of its next turns
+  size_t surroundings = 0;  // surroundings_of() in its last turn
 
   // For endpoints only.
   EndpointKey place;

@@ -65,6 +65,7 @@ TEST_F(MeteredLine, CostsWhatIsEstimatedWhileIdleAndLittleWhileDead) {
   cut_ = {kLte};
   world_.run(240s);
   EXPECT_FALSE(is_lte_up());
+  world_.run(120s);  // The paths are measured again first.
   EXPECT_LT(monthly_bytes(), kMonthBytesMax);
   cut_ = {};
   world_.run(60s);
@@ -84,6 +85,18 @@ TEST_F(MeteredLine, IsProbedFullyWhileInUse) {
   world_.run(400s);
   EXPECT_EQ(line_in_use(), place(1).text());
   EXPECT_LT(monthly_bytes(), kMonthBytesMax);
+}
+
+TEST_F(MeteredLine, AnIdlePathRecoversFromTheLossesOfItsOtherEnd) {
+  settle();
+  for (int second = 0; second < 400; ++second) {
+    cut_ = second % 3 != 0 ? std::set<uint8_t>{kSecondOfHub} : std::set<uint8_t>{};
+    world_.run(1s);
+  }
+  cut_ = {};
+  world_.run(240s);
+  const PathKey idle{"s1", place(kLte).text(), "s2", place(kSecondOfHub).text()};
+  EXPECT_LT(tables_.paths().at(idle).value().verdict.loss_ppm, limits::kLossChangeFollowed);
 }
 
 TEST_F(MeteredLine, FailsTogetherWithItsSite) {
