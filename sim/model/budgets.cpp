@@ -9,8 +9,9 @@
 namespace patronus::sim::model {
 namespace {
 
-constexpr int64_t kItemBytes = 192;       // of a key or a change, besides its texts
-constexpr int64_t kHeldBytesMax = 1'024;  // of a lock or a lease
+constexpr int64_t kItemBytes = 192;         // of a key or a change, besides its texts
+constexpr int64_t kHeldBytesMax = 1'024;    // of a lock or a lease
+constexpr int64_t kEvictedLastMs = 60'000;  // a key with at most this much time to live is evicted last
 
 int64_t key_bytes(const State& state, const std::string& space) {
   int64_t bytes = 0;
@@ -52,17 +53,20 @@ int64_t count_evicted(const LogEntry& entry, const Budget& budget) {
 
 // False if no key may go.
 bool evict_one(Execution& run, const Budget& budget) {
-  std::optional<std::tuple<int64_t, std::string, std::string>> first;
+  std::optional<std::tuple<bool, int64_t, std::string, std::string>> first;
   for (const std::string& space : budget.spaces) {
     const Json rule = run.state.setting(space, "eviction");
     if (rule == Json("none")) continue;
     for (const auto& [name, key] : run.state.spaces.at(space)) {
       const int64_t rank = rule != Json("oldest") ? key.expires_ms : key.lease == 0 ? key.modified : 0;
-      if (rank != 0 && key.modified != run.revision && (!first || std::tie(rank, name, space) < *first))
-        first = {rank, name, space};
+      const bool is_last =
+          run.state.is_closed && key.expires_ms != 0 && key.expires_ms <= run.lease_ms + kEvictedLastMs;
+      if (rank != 0 && key.modified != run.revision &&
+          (!first || std::tie(is_last, rank, name, space) < *first))
+        first = {is_last, rank, name, space};
     }
   }
-  return first && run.erase(std::get<2>(*first), std::get<1>(*first));
+  return first && run.erase(std::get<3>(*first), std::get<2>(*first));
 }
 
 int64_t change_bytes(const Change& change) {

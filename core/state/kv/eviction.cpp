@@ -16,16 +16,39 @@ struct Victim {
   Item item;
 };
 
+// Which keys a pass takes, by their TTL (kShortTtlMs).
+enum class Ttls : uint8_t { kAll, kLongOrNone, kShort };
+
 struct EvictionGoal {
-  size_t bytes = 0;
+  size_t bytes = 0;  // that are still to be freed
   size_t count_max = 0;
   Index spared;  // the keys of this entry stay
 };
 
-// Merges the namespaces' lists, which are each in the order of eviction.
+// These two return the position after the keys with a short TTL at the beginning of a list.
+auto skip_short_ttls(const Keys& keys, const Space& space, const SortedList<Item, Space::ByExpiry>& list,
+                     Index) {
+  return list.lower_bound({space.short_ttl_end(keys.lease_ms()) + 1, ""});
+}
+
+auto skip_short_ttls(const Keys& keys, const Space& space, const SortedList<Item, Space::ByAge>& list,
+                     Index spared) {
+  auto at = list.lower_bound(space.short_ttls_until);
+  const Item* last = nullptr;
+  for (; at != list.end() && at->mod_revision() != spared && space.has_short_ttl(*at, keys.lease_ms());
+       ++at) {
+    keys.meter().add(limits::kLookedKeyWork);
+    last = &*at;
+  }
+  if (last != nullptr) space.short_ttls_until = Space::ByAge::of(*last);
+  // Only this entry's own keys may follow.
+  return at != list.end() && at->mod_revision() == spared ? list.end() : at;
+}
+
+// Merges the namespaces' lists, which are each in the order of eviction, and appends to `chosen`.
 template <typename Order>
-std::vector<Victim> choose_victims(const Keys& keys, const Budget& budget,
-                                   SortedList<Item, Order> Space::* list, const EvictionGoal& wanted) {
+void choose_victims(const Keys& keys, const Budget& budget, SortedList<Item, Order> Space::* list, Ttls ttls,
+                    EvictionGoal& wanted, std::vector<Victim>& chosen) {
   struct Cursor {
     std::string_view ns;
     const Space* space = nullptr;
@@ -36,13 +59,16 @@ std::vector<Victim> choose_victims(const Keys& keys, const Budget& budget,
   const bool is_long_write = std::ranges::any_of(
       keys.holds(), [&](const auto& one) { return one.second.revision == wanted.spared; });
   keys.for_each_space(budget, [&](std::string_view ns, const Space& space) {
+    const auto& all = space.*list;
     const bool is_others = space.hold ? space.hold->revision != wanted.spared : is_long_write;
-    if (!(space.*list).empty() && !is_others &&
-        (!budget.is_shared() || keys.registry().settings(ns).eviction != Eviction::kNone))
-      cursors.push_back({ns, &space, (space.*list).begin()});
+    if (all.empty() || is_others ||
+        (budget.is_shared() && keys.registry().settings(ns).eviction == Eviction::kNone))
+      return;
+    const bool skips = ttls == Ttls::kLongOrNone && space.has_short_ttl(*all.begin(), keys.lease_ms());
+    const auto first = skips ? skip_short_ttls(keys, space, all, wanted.spared) : all.begin();
+    if (first != all.end()) cursors.push_back({ns, &space, first});
   });
-  std::vector<Victim> chosen;
-  for (size_t freed = 0; !cursors.empty() && freed < wanted.bytes && chosen.size() < wanted.count_max;) {
+  while (!cursors.empty() && wanted.bytes > 0 && chosen.size() < wanted.count_max) {
     const auto next =
         std::ranges::min_element(cursors, {}, [](const Cursor& one) { return Order::of(*one.at); });
     const auto& all = next->space->*list;
@@ -51,13 +77,14 @@ std::vector<Victim> choose_victims(const Keys& keys, const Budget& budget,
     keys.meter().add(cursors.size() * limits::kLookedKeyWork);
     const bool is_chosen =
         !chosen.empty() && chosen.front().ns == next->ns && chosen.front().item.key() == one.key;
-    if (one.mod_revision != wanted.spared && !is_chosen) {
+    const bool is_in_pass =
+        ttls == Ttls::kAll || next->space->has_short_ttl(item, keys.lease_ms()) == (ttls == Ttls::kShort);
+    if (one.mod_revision != wanted.spared && !is_chosen && is_in_pass) {
       chosen.push_back({next->ns, item});
-      freed += next->space->is_cleared(one) ? 0 : cost_of(one);
+      wanted.bytes -= next->space->is_cleared(one) ? 0 : std::min(wanted.bytes, cost_of(one));
     }
     if (++next->at == all.end()) cursors.erase(next);
   }
-  return chosen;
 }
 
 }  // namespace
@@ -66,10 +93,16 @@ size_t Transaction::evict(const Budget& budget, size_t bytes, size_t count_max) 
   if (bytes == 0 || budget.eviction == Eviction::kNone) return 0;
   // A node has done this between the entries.
   while (keys_.is_unordered()) keys_.order_some(keys_.meter());
-  const EvictionGoal wanted{bytes, count_max, terms_.at};
-  const std::vector<Victim> chosen = budget.eviction == Eviction::kOldest
-                                         ? choose_victims(keys_, budget, &Space::by_age, wanted)
-                                         : choose_victims(keys_, budget, &Space::expiring, wanted);
+  EvictionGoal wanted{bytes, count_max, terms_.at};
+  std::vector<Victim> chosen;
+  const auto choose = [&](Ttls ttls) {
+    budget.eviction == Eviction::kOldest
+        ? choose_victims(keys_, budget, &Space::by_age, ttls, wanted, chosen)
+        : choose_victims(keys_, budget, &Space::expiring, ttls, wanted, chosen);
+  };
+  const bool has_two_passes = terms_.version >= protocol::kShortTtlsLast;
+  choose(has_two_passes ? Ttls::kLongOrNone : Ttls::kAll);
+  if (has_two_passes && wanted.bytes > 0) choose(Ttls::kShort);
   for (const auto& [ns, item] : chosen) {
     remove(ns, item.key());
     steps_.back().event = kEvictedEvent;

@@ -182,6 +182,10 @@ void Keys::exchange(const Slot& slot, std::string_view key, const Item& after, c
   if (after) {
     if (made.expires_lease_ms != 0) expiring.insert(after);
     if (space->second.keeps_ages && !made.lease) by_age.insert(after);
+    // A rollback brings back keys with earlier revisions.
+    if (auto& until = space->second.short_ttls_until;
+        made.mod_revision <= until.first && !space->second.has_short_ttl(after, lease_ms_))
+      until = {made.mod_revision, ""};
     count_in(space, after, made, true);
     if (made.blob == nullptr || made.value.data() != old.value.data())
       meter_.add(work_of_bytes(made.value.size()));

@@ -65,6 +65,9 @@ struct Space {
   SortedList<Item, ByFieldEnd> by_field_end;  // hashes with fields that expire
   SortedList<Item, ByAge> by_age;             // those without a lease, only for Eviction::kOldest
   bool keeps_ages = false;                    // writes add to that
+  // Not part of the state: all keys before this position of `by_age` have a short TTL, so eviction needn't
+  // pass them again. A TTL stays short until its key is written again.
+  mutable std::pair<Index, std::string> short_ttls_until;
   size_t leased_count = 0;
   size_t bytes = 0;        // in the quota
   size_t lease_bytes = 0;  // of its locks, and of the leases of those who write only there
@@ -76,6 +79,13 @@ struct Space {
 
   [[nodiscard]] bool is_cleared(const KeyView& one) const {
     return clearing && one.mod_revision <= clearing->revision;
+  }
+  // The latest expiry of a key with a short TTL, at this lease time.
+  [[nodiscard]] int64_t short_ttl_end(int64_t now_ms) const {
+    return (hold ? hold->lease_ms : now_ms) + kShortTtlMs;
+  }
+  [[nodiscard]] bool has_short_ttl(const Item& item, int64_t now_ms) const {
+    return item.expires_lease_ms() != 0 && item.expires_lease_ms() <= short_ttl_end(now_ms);
   }
   [[nodiscard]] size_t count() const { return items.size() - cleared_count; }
   // What counts in its own quota.

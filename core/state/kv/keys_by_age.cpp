@@ -12,6 +12,7 @@ void Keys::order_some(WorkMeter& meter) {
   if (found == spaces_.end()) return void(unordered_.erase(unordered_.begin()));
   Space& keys = found->second;
   if (std::exchange(keys.keeps_ages, evicts_oldest(ns)) != evicts_oldest(ns)) next.clear();
+  keys.short_ttls_until = {};
   if (!keys.keeps_ages && !keys.by_age.empty())
     return meter.add(keys.by_age.drop_some() * limits::kLookedKeyWork);
   const bool is_done = !keys.keeps_ages || keys.by_age.size() + keys.leased_count == keys.items.size();

@@ -36,6 +36,13 @@ struct Grant {
   friend bool operator==(const Grant&, const Grant&) = default;
 };
 
+namespace protocol {
+// Both policies evict keys with a short TTL last, since Redis clients use such keys as locks.
+inline constexpr Version kShortTtlsLast = 5;
+}  // namespace protocol
+// A TTL is short if at most this much of it is left. It determines what an entry does.
+inline constexpr int64_t kShortTtlMs = 60'000;
+
 enum class Eviction : uint8_t {
   kNone = 1,      // a write that doesn't fit is refused
   kExpiring = 2,  // it removes keys that have a time to live, the nearest expiry first

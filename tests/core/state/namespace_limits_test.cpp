@@ -346,6 +346,54 @@ TEST_P(NamespaceLimits, EvictionOfTheOldestSparesAFreshLockAndKeysWithALease) {
   EXPECT_EQ(keys_in("n"), Texts{"leased"});
 }
 
+TEST_P(NamespaceLimits, EvictionTakesKeysWithAShortTtlLast) {
+  const auto keys_after_pages = [&](const std::string& ns, Eviction eviction) {
+    set(ns, {.quota_bytes = 3'000, .eviction = eviction});
+    put(ns, "lock", 1, kShortTtlMs);
+    put(ns, "longer", 1, kShortTtlMs + 10'000);
+    for (const char* key : {"a", "b", "c", "d"}) EXPECT_EQ(put(ns, key, kValue, 3'600'000), Outcome::kOk);
+    return keys_in(ns);
+  };
+  write(RaiseVersionOp{protocol::kShortTtlsLast - 1});
+  EXPECT_EQ(keys_after_pages("oldest-4", Eviction::kOldest), (Texts{"c", "d"}));
+  EXPECT_EQ(keys_after_pages("expiring-4", Eviction::kExpiring), (Texts{"c", "d"}));
+  write(RaiseVersionOp{protocol::kShortTtlsLast});
+  EXPECT_EQ(keys_after_pages("oldest", Eviction::kOldest), (Texts{"c", "d", "lock"}));
+  EXPECT_EQ(keys_after_pages("expiring", Eviction::kExpiring), (Texts{"c", "d", "lock"}));
+  // If nothing else is left, they go in the policy's order.
+  for (const char* ns : {"oldest", "expiring"}) {
+    put(ns, "x", kValue, 30'000);
+    put(ns, "y", kValue, 20'000);
+    EXPECT_EQ(keys_in(ns), (Texts{"lock", "x", "y"}));
+    put(ns, "z", kValue, 10'000);
+  }
+  EXPECT_EQ(keys_in("oldest"), (Texts{"y", "z"}));
+  EXPECT_EQ(keys_in("expiring"), (Texts{"lock", "x", "z"}));
+}
+
+TEST_P(NamespaceLimits, ARefusedWriteDoesNotChangeTheOrderOfEviction) {
+  write(RaiseVersionOp{protocol::kShortTtlsLast});
+  set("n", {.quota_bytes = 3'000, .eviction = Eviction::kOldest});
+  put("n", "a", kValue);
+  put("n", "lock", 1, 30'000);
+  put("n", "b", kValue);
+  EXPECT_EQ(put("n", "a", 5'000), Outcome::kQuotaExceeded);
+  put("n", "c", kValue);
+  EXPECT_EQ(keys_in("n"), (Texts{"b", "c", "lock"}));
+}
+
+TEST_P(NamespaceLimits, EvictionPassesAKeyWithAShortTtlOnlyOnce) {
+  restarts_after_each_entry = false;  // a restart resets the meter
+  write(RaiseVersionOp{protocol::kShortTtlsLast});
+  fill("n", 4'000, 30'000);
+  set("n", {.quota_bytes = used("n") + 1'000, .eviction = Eviction::kOldest});
+  for (const char* key : {"a", "b"}) put("n", key, kValue);
+  const Work before = store.meter().done();
+  put("n", "c", kValue);
+  EXPECT_LT(store.meter().done() - before, 1'000 * limits::kLookedKeyWork);
+  EXPECT_EQ(store.kv().count("n"), 4'001U);
+}
+
 TEST_P(NamespaceLimits, AChangeOfTheClustersSettingsCountsWorkForEachNamespace) {
   restarts_after_each_entry = false;  // a restart resets the meter
   constexpr size_t kNamespaces = 500;
