@@ -103,6 +103,12 @@ struct Connection {
     client.library = &session.library;
   }
 
+  void unwatch() {
+    watched = std::vector<Watched>();
+    watched_bytes = 0;
+    watch_set.reset();
+  }
+
   // Its next command must wait for another one.
   [[nodiscard]] bool is_occupied() const {
     return is_busy || blocked || subscribing || listing || lookup || gathering || long_output;
@@ -137,7 +143,7 @@ struct Connection {
 
   std::vector<Watched> watched;
   size_t watched_bytes = 0;
-  bool is_watch_broken = false;
+  std::shared_ptr<WatchSet> watch_set;  // has the keys of `watched`
   std::optional<Blocked> blocked;
   std::vector<Waiter> undelivered;                              // the output has what was popped for them
   std::set<std::pair<ChannelKind, std::string>> subscriptions;  // that it was told of

@@ -81,7 +81,6 @@ void Server::ended(ConnId conn) {
   }
   for (const Waiter& waiter : one.undelivered) holder_.end_wait(waiter, false);
   unblock(conn, one);
-  unwatch(conn, one);
   end_subscriptions(conn, one, ports_.now());
   end_monitor(conn, one);
   end_long_reply(one);
@@ -130,6 +129,7 @@ void Server::flush(Now now) {
   follow_holder(now);
   if (!failovers_.listeners.empty() && now.mono >= failovers_.next_look) announce_failover(now);
   serve_messages(now);
+  take_key_changes(now);
   tracker_.serve(now);
   wake_blocked(now);
   if (has_monitoring() && now.mono >= next_monitor_look_) serve_monitors(now);
@@ -148,7 +148,7 @@ void Server::flush(Now now) {
 
 Instant Server::deadline() const {
   if (!touched_.empty() || !held_.empty() || !postponed_.empty() || !to_offer_.empty() ||
-      !messages_.empty() || !long_outputs_.empty())
+      !messages_.empty() || !long_outputs_.empty() || !gateway_.store().change_log().feed().empty())
     return Instant{};
   Instant next = std::min(holder_.deadline(), tracker_.deadline());
   if (!failovers_.listeners.empty()) next = std::min(next, failovers_.next_look);

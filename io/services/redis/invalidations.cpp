@@ -97,9 +97,9 @@ bool Tracker::holds_back(const Connection& one) const {
   return listener.last_own_change > (backlog.empty() ? last_taken_ : backlog.front().number - 1);
 }
 
-void Tracker::take_changes(Now now) {
+void Tracker::note_changes(std::span<const KeyFeed::Change> changes, Now now) {
   last_taken_ = feed().last();
-  for (const KeyFeed::Change& change : feed().take()) {
+  for (const KeyFeed::Change& change : changes) {
     if (MUTANT(kForgetInvalidation) && gateway_.leader() != gateway_.self()) continue;
     const auto [begin, end] = databases_.equal_range(change.ns);
     for (auto place = begin; place != end; ++place) {
@@ -127,7 +127,6 @@ void Tracker::collapse(Group& group) {
 }
 
 void Tracker::serve(Now now) {
-  if (!feed().empty()) take_changes(now);
   if (!listeners_.empty() && now.mono >= next_look_) look(now);
   budget_.renew();
   if ((due_.empty() && retired_.empty()) || budget_.is_spent()) return;
@@ -147,7 +146,7 @@ void Tracker::serve(Now now) {
 }
 
 Instant Tracker::deadline() const {
-  if (!due_.empty() || !retired_.empty() || !feed().empty()) return Instant{};
+  if (!due_.empty() || !retired_.empty()) return Instant{};
   return listeners_.empty() ? Instant::never() : next_look_;
 }
 

@@ -89,7 +89,7 @@ void Server::work(ConnId conn, Conn& one, Now now) {
       continue_lookup(one);
     } else if (one.gathering) {
       finish_gathering(one, now);
-    } else if (std::optional<Task> task = next_task(conn, one, now)) {
+    } else if (std::optional<Task> task = next_task(one, now)) {
       begin(conn, one, std::move(*task), now);
     } else {
       one.refusal = {};
@@ -129,7 +129,7 @@ void Server::begin_group(ConnId conn, Conn& one, Task&& first, Now now) {
   one.group.reserve(one.last_group_size);
   one.group.push_back(std::move(first));
   while (one.group.size() < count_max && !stands_alone(one.group.front())) {
-    std::optional<Task> more = next_task(conn, one, now);
+    std::optional<Task> more = next_task(one, now);
     if (!more) break;
     bytes += more->bytes;
     if (more->kind != kind || bytes > limits::kRedisCommandBytesMax || stands_alone(*more)) {
@@ -139,8 +139,10 @@ void Server::begin_group(ConnId conn, Conn& one, Task&& first, Now now) {
     one.group.push_back(std::move(*more));
   }
   one.last_group_size = one.group.size();
-  if (is_idle_poll(one, now)) return begin_reads(conn, false, now);
-  kind == TaskKind::kRead ? begin_reads(conn, true, now) : begin_writes(conn, one, now);
+  if (kind == TaskKind::kRead) return begin_reads(conn, true, now);
+  // Another node may have acknowledged changes of a watched key that this node hasn't applied yet.
+  const bool must_catch_up = one.group.front().watch_set || is_idle_poll(one, now);
+  must_catch_up ? begin_reads(conn, false, now) : begin_writes(conn, one, now);
 }
 
 void Server::begin_reads(ConnId conn, bool may_be_stale, Now now) {
@@ -308,6 +310,13 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
   }
   // The token may have been revoked since the commands came. Each checks its own rights.
   if (!gateway_.confirm(one.session.caller, now)) return refuse_all(conn, one, group, kNoAuthentication);
+  if (group.front().watch_set) {
+    check_watched(group.front(), now);
+    if (group.front().kind != TaskKind::kRead) {
+      one.group = std::move(group);
+      return begin_writes(conn, one, now);
+    }
+  }
   if (group.front().kind == TaskKind::kWrite) return finish_poll(conn, one, std::move(group), now);
   const StateView& store = gateway_.store();
   Context context = context_of(one, now);
@@ -346,7 +355,7 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
     } else if (const auto refusal = obstacle(gateway_, one.session, *task.info, one.session.database, now)) {
       run(conn, one, Task::failed(task.info, *refusal), true, now);
     } else if (task.is(Handling::kWatch)) {
-      watch(conn, one, task);
+      watch(one, task);
     } else {
       one.listing =
           std::make_unique<Listing>(Listing{{store, one.session.ns(), task.words[1]}, std::move(task)});

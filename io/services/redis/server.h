@@ -36,6 +36,7 @@
 #include "io/services/redis/memory_peaks.h"
 #include "io/services/redis/sentinel.h"
 #include "io/services/redis/tracker.h"
+#include "io/services/redis/watched_keys.h"
 
 namespace patronus::redis {
 
@@ -101,11 +102,10 @@ class Server final : public ClientServer, private Gateway::Codec {
     std::optional<Stall> stall;
   };
   struct Interest {
-    std::map<ConnId, Index> watchers;    // and since when
     std::map<uint64_t, ConnId> blocked;  // in the order of arrival
     std::map<std::string, Consumers> groups;
 
-    [[nodiscard]] bool empty() const { return watchers.empty() && blocked.empty() && groups.empty(); }
+    [[nodiscard]] bool empty() const { return blocked.empty() && groups.empty(); }
   };
   // Of one application's subscribers.
   struct Listening {
@@ -152,11 +152,10 @@ class Server final : public ClientServer, private Gateway::Codec {
   // tasks.cpp: from words to tasks, and those that need no other node.
   // These two fill in an empty task.
   void understand(const Request& request, Conn& one, Task& task, Now now);
-  void read_task(ConnId conn, const Request& request, Conn& one, Task& task, Now now);
-  std::optional<Task> next_task(ConnId conn, Conn& one, Now now);
+  void read_task(const Request& request, Conn& one, Task& task, Now now);
+  std::optional<Task> next_task(Conn& one, Now now);
   void make_unit(Conn& one, Task& task);
   void complete_transaction(Conn& one, Task& task, Now now);
-  void add_watched(Conn& one, Task& task);
   Context context_of(const Conn& one, Now now) const;
   // Unless it `may_wait`, a command about all nodes covers only this one.
   void answer_own(Conn& one, const NodeCommand& command, Words words, ReplyWriter out, bool may_wait,
@@ -237,8 +236,11 @@ class Server final : public ClientServer, private Gateway::Codec {
   void send_piece(ConnId conn, Conn& one);
 
   // waits.cpp: WATCH, and blocking commands.
-  void watch(ConnId conn, Conn& one, const Task& task);
-  void unwatch(ConnId conn, Conn& one);
+  void watch(Conn& one, const Task& task);
+  // Passes the changes in the KeyFeed to the watched keys and to client tracking.
+  void take_key_changes(Now now);
+  // This node has caught up. If a watched key has changed, the transaction becomes a read that is aborted.
+  void check_watched(Task& task, Now now);
   void block(ConnId conn, Conn& one, Task&& task, const UnitResult& result, Now now);
   void unblock(ConnId conn, Conn& one);
   // Its time is over.
@@ -306,6 +308,7 @@ class Server final : public ClientServer, private Gateway::Codec {
   std::unordered_map<const char*, std::array<uint64_t*, 2>> command_counts_;
   ScanCursors cursors_;
   MemoryPeaks peaks_;
+  WatchedKeys watched_keys_{gateway_};  // outlives the connections
   std::unordered_map<ConnId, std::unique_ptr<Conn>> conns_;
   size_t unanswered_ = 0;  // groups, also of clients that have left
   std::vector<ConnId> touched_;

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +14,8 @@
 #include "io/services/redis/command_table.h"
 
 namespace patronus::redis {
+
+class WatchSet;
 
 enum class TaskKind : uint8_t {
   kLocal,  // needs no other node
@@ -30,6 +33,8 @@ struct Task {
   Words read = {};                      // they point into the reader, until next_task() packs or copies them
   std::vector<std::string> words = {};  // of a command that has no unit
   Unit unit = {};
+  // Of a transaction that has watched a missing key, until Server::check_watched().
+  std::shared_ptr<WatchSet> watch_set = {};
 
   std::optional<int64_t> selects = {};          // the database after a transaction
   std::optional<uint64_t> foreign_cursor = {};  // of a SCAN, whose place this node must find first

@@ -80,19 +80,19 @@ void Server::understand(const Request& request, Conn& one, Task& task, Now now) 
   task.read = words;
 }
 
-std::optional<Task> Server::next_task(ConnId conn, Conn& one, Now now) {
+std::optional<Task> Server::next_task(Conn& one, Now now) {
   std::optional<Task> task;
   if (!one.tasks.empty()) {
     task.emplace(std::move(one.tasks.front()));
     one.tasks.pop_front();
   } else if (const std::optional<Request> request = one.reader.next()) {
-    read_task(conn, *request, one, task.emplace(), now);
+    read_task(*request, one, task.emplace(), now);
     one.reader.release();
   }
   return task;
 }
 
-void Server::read_task(ConnId conn, const Request& request, Conn& one, Task& task, Now now) {
+void Server::read_task(const Request& request, Conn& one, Task& task, Now now) {
   size_t sent_bytes = 0;
   for (const std::string_view word : request.words) sent_bytes += word.size();
   understand(request, one, task, now);
@@ -103,11 +103,12 @@ void Server::read_task(ConnId conn, const Request& request, Conn& one, Task& tas
   const bool was_tracked = tracking.covers_next_read();
   // This runs the transaction's CLIENT commands.
   if (task.needs_node) complete_transaction(one, task, now);
-  if (task.unit.is_transaction) add_watched(one, task);
+  if (task.unit.is_transaction) task.unit.watched = one.watched;
+  if (std::ranges::contains(task.unit.watched, Index{}, &Watched::revision)) task.watch_set = one.watch_set;
   task.is_tracked = was_tracked || tracking.covers_next_read();
   if (tracking.has_caching && !one.transaction.is_open())
     tracking.has_caching = task.info != nullptr && task.info->name == "client";
-  if (task.is(Handling::kExec) || task.is(Handling::kDiscard)) unwatch(conn, one);
+  if (task.is(Handling::kExec) || task.is(Handling::kDiscard)) one.unwatch();
   if (task.kind != TaskKind::kLocal) make_unit(one, task);
   if (const Words unpacked = std::exchange(task.read, {}); !unpacked.empty()) {
     task.words = std::vector<std::string>(unpacked.begin(), unpacked.end());
@@ -140,15 +141,6 @@ void Server::complete_transaction(Conn& one, Task& task, Now now) {
     }
   }
   task.unit.commands = Blob(std::move(packed));
-}
-
-void Server::add_watched(Conn& one, Task& task) {
-  task.unit.watched = one.watched;
-  follow_changes();
-  if (!one.is_watch_broken) return;
-  // No key has had this revision.
-  task.unit = {.is_transaction = true, .watched = {{one.watched.front().database, "", Index{UINT64_MAX}}}};
-  task.kind = TaskKind::kRead;
 }
 
 void Server::make_unit(Conn& one, Task& task) {
@@ -238,7 +230,7 @@ void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
   } else if (task.is(Handling::kMonitor)) {
     return begin_monitor(conn, one, task);
   } else if (task.is(Handling::kReset)) {
-    unwatch(conn, one);
+    one.unwatch();
     end_subscriptions(conn, one, now);
     one.transaction = {};
     tracker_.reset(one, now);
@@ -246,7 +238,7 @@ void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
     one.session = {.id = one.session.id, .library = std::move(one.session.library)};
     out.simple("RESET");
   } else if (task.own != nullptr) {
-    if (task.is(Handling::kUnwatch)) unwatch(conn, one);
+    if (task.is(Handling::kUnwatch)) one.unwatch();
     one.closes = task.is(Handling::kQuit);
     answer_own(one, *task.own, words, out, true, now);
     if (one.gathering) {
@@ -280,7 +272,7 @@ std::string_view Server::log_in(Conn& one, Identification&& who, Now now) {
   const std::string_view application =
       token.redis_namespace.empty() ? kSharedNamespace : token.redis_namespace;
   if (application != session.first_namespace) {
-    unwatch(one.place.conn, one);
+    one.unwatch();
     end_subscriptions(one.place.conn, one, now);
   }
   session.caller = std::move(*caller);

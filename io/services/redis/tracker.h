@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -55,6 +56,8 @@ class Tracker {
   void note_subscriber(Connection& one);
   // True while the client's output must wait for the invalidations that its own writes have caused.
   [[nodiscard]] bool holds_back(const Connection& one) const;
+  // Takes all changes of the feed, in order.
+  void note_changes(std::span<const KeyFeed::Change> changes, Now now);
   // Call it in each turn, after the replies to the entries that were applied.
   void serve(Now now);
   [[nodiscard]] Instant deadline() const;
@@ -130,7 +133,6 @@ class Tracker {
 
   // invalidations.cpp
   void remember(uint64_t number, const KeyRead& read, uint64_t seen, Now now);
-  void take_changes(Now now);
   // Replaces the backlog by one change of all keys.
   void collapse(Group& group);
   void serve_group(Group& group, Now now);

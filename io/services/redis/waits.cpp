@@ -11,7 +11,7 @@
 
 namespace patronus::redis {
 
-void Server::watch(ConnId conn, Conn& one, const Task& task) {
+void Server::watch(Conn& one, const Task& task) {
   gateway_.meter().add(task.words.size() * limits::kRedisChangeWork);
   const size_t reply_at = one.output.size();
   const StateView& store = gateway_.store();
@@ -21,8 +21,9 @@ void Server::watch(ConnId conn, Conn& one, const Task& task) {
                     " keys");
     return count(one, task, reply_at);
   }
+  if (!one.watch_set) one.watch_set = std::make_shared<WatchSet>(watched_keys_);
   for (const std::string& key : std::span(task.words).subspan(1)) {
-    if (key_fault(key) || !interests_[{ns, key}].watchers.emplace(conn, store.applied()).second) continue;
+    if (key_fault(key) || !one.watch_set->add(ns, key)) continue;
     const Index revision = store.get(ns, key).value_or(KeyView{}).mod_revision;
     one.watched.push_back({static_cast<uint8_t>(one.session.database), key, revision});
     one.watched_bytes += key.size();
@@ -31,16 +32,21 @@ void Server::watch(ConnId conn, Conn& one, const Task& task) {
   count(one, task, reply_at);
 }
 
-void Server::unwatch(ConnId conn, Conn& one) {
-  gateway_.meter().add(one.watched.size() * limits::kRedisFindWork);
-  for (const Watched& watched : std::exchange(one.watched, {})) {
-    const auto interest =
-        interests_.find({redis_database(one.session.first_namespace, watched.database), watched.key});
-    interest->second.watchers.erase(conn);
-    if (interest->second.empty()) interests_.erase(interest);
-  }
-  one.watched_bytes = 0;
-  one.is_watch_broken = false;
+void Server::take_key_changes(Now now) {
+  KeyFeed& feed = gateway_.store().change_log().feed();
+  if (feed.empty()) return;
+  const std::vector<KeyFeed::Change> changes = feed.take();
+  watched_keys_.note_changes(changes);
+  tracker_.note_changes(changes, now);
+}
+
+void Server::check_watched(Task& task, Now now) {
+  take_key_changes(now);
+  if (!std::exchange(task.watch_set, nullptr)->has_changed()) return;
+  // No key has had this revision.
+  const Watched changed{task.unit.watched.front().database, "", Index{UINT64_MAX}};
+  task.unit = {.database = task.unit.database, .is_transaction = true, .watched = {changed}};
+  task.kind = TaskKind::kRead;
 }
 
 void Server::block(ConnId conn, Conn& one, Task&& task, const UnitResult& result, Now now) {
@@ -105,8 +111,6 @@ void Server::give_up(ConnId conn, Conn& one) {
   touch(conn, one);
 }
 
-// A transaction compares the revisions of its watched keys. That misses a key that is created and deleted
-// again, which the client may have read in between.
 void Server::follow_changes() {
   const StateView& store = gateway_.store();
   if (interests_.empty()) followed_.skip(store);
@@ -127,12 +131,8 @@ void Server::follow_changes() {
       name.second = change->key();
       const auto interest = interests_.find(name);
       if (interest == interests_.end()) continue;
-      if (!interest->second.groups.empty()) to_offer_.insert(name);
-      if (!change->after) continue;
-      if (!interest->second.blocked.empty()) to_offer_.insert(name);
-      for (const auto& [conn, since] : interest->second.watchers) {
-        if (change->revision > since) conns_.at(conn)->is_watch_broken = true;
-      }
+      const Interest& waiting = interest->second;
+      if (!waiting.groups.empty() || (change->after && !waiting.blocked.empty())) to_offer_.insert(name);
     }
   }
 }

@@ -52,6 +52,55 @@ TEST_F(RedisWaits, ATransactionDependsOnItsWatchedKeys) {
   EXPECT_EQ(exec("SET done 1"), array({kOk}));
 }
 
+// A cache has no history.
+class WatchInACache : public RedisWaits {
+ protected:
+  WatchInACache() {
+    const NamespaceSettings cache{.quota_bytes = 8'000, .history_bytes = 0, .eviction = Eviction::kOldest};
+    const BatchStep step{StepKind::kPut, "redis", Blob(serialized(cache)), ""};
+    EXPECT_TRUE(node_.write(BatchOp{std::string(kSettingsNamespace), {}, {step}, {}}));
+  }
+  void fill() {
+    for (int i = 0; i < 100; ++i) ASSERT_EQ(say("SET page" + std::to_string(i) + " text", 2), kOk);
+  }
+};
+
+TEST_F(WatchInACache, AKeyThatIsCreatedAndRemovedAbortsTheTransaction) {
+  for (const char* command : {"SET done 1", "GET done", "EVAL \"return 1\" 0"}) {
+    for (const char* change :
+         {"SET k 1\r\nDEL k", "MULTI\r\nSET k 1\r\nDEL k\r\nEXEC", "SET k 1\r\nFLUSHDB"}) {
+      EXPECT_EQ(say("WATCH k"), kOk);
+      (void)say(change, 2);
+      EXPECT_EQ(exec(command), kNilArray) << command << " after " << change;
+    }
+  }
+  EXPECT_EQ(say("WATCH k\r\nSET k 1"), kOk + kOk);
+  fill();
+  EXPECT_EQ(say("GET k"), kNil) << "it was evicted";
+  EXPECT_EQ(exec("SET done 1"), kNilArray);
+}
+
+TEST_F(WatchInACache, OtherChangesAbortNothing) {
+  EXPECT_EQ(say("WATCH k", 3), kOk);
+  (void)say("SET k 1\r\nDEL k", 2);
+  EXPECT_EQ(say("WATCH k k"), kOk);
+  fill();
+  (void)say("DEL k\r\nFLUSHDB\r\nSELECT 1\r\nSET k 1", 2);
+  EXPECT_EQ(exec("SET done 1"), array({kOk}));
+  EXPECT_EQ(say("MULTI\r\nEXEC", 3), kOk + kNilArray);
+  EXPECT_FALSE(gateway_.store().change_log().feed().follows("redis"));
+}
+
+TEST_F(WatchInACache, ANodeCatchesUpBeforeItChecksAMissingKey) {
+  EXPECT_EQ(say("WATCH k\r\nMULTI\r\nSET done 1"), kOk + kOk + "+QUEUED\r\n");
+  server_.received(kConn, "EXEC\r\n", node_.now());
+  // Another node has acknowledged these before the EXEC.
+  EXPECT_TRUE(node_.write(PutOp{"redis", "k", Blob("1"), "", {}}));
+  EXPECT_TRUE(node_.write(DeleteOp{"redis", "k", {}}));
+  EXPECT_EQ(heard(kConn), kNilArray);
+  EXPECT_EQ(consistency_, Consistency::kLinearizable);
+}
+
 TEST_F(RedisWaits, ElementsGoToThoseThatHaveWaitedLongest) {
   EXPECT_EQ(say("BLPOP other q 0", 3), "");
   EXPECT_EQ(say("BLPOP q 0\r\nPING", 2), "");
