@@ -1,6 +1,8 @@
 """A site in Django whose pages let Celery do a job. Its arguments are the URL that patronusctl has printed, and its port or `work`."""
 
+import runpy
 import sys
+from pathlib import Path
 from wsgiref.simple_server import make_server
 
 from celery import Celery
@@ -9,6 +11,7 @@ from django.core.wsgi import get_wsgi_application
 from django.http import HttpResponse
 from django.urls import path
 
+runpy.run_path(str(Path(__file__).with_name("redis_programs") / "celery_settings.py"))
 URL = sys.argv[1]
 jobs = Celery("site", broker=URL, backend=URL)
 

@@ -9,7 +9,7 @@ from case import main
 from offsite import from_conda, installed
 from ports import Ports
 from redis_cluster import RedisCluster
-from redis_uses import PROGRAMS, Bulk, CeleryQueue, PipelinedBulk, Queue, Store, UsesCase
+from redis_uses import PROGRAMS, Bulk, PipelinedBulk, Queue, Store, UsesCase
 from redis_wire import Wire
 from test_redis_tracking import Cache
 
@@ -23,11 +23,11 @@ class Programs(UsesCase):
 
     def test_celery(self) -> None:
         celery = [from_conda("celery", "redis-py") / "python", "-I", IN_PYTHON, "celery"]
-        self.run_through_kills(CeleryQueue("Celery", [*celery, "work"], [*celery, "submit"]))
+        self.run_through_kills(Queue("Celery", [*celery, "work"], [*celery, "submit"]), rounds=5)
 
     def test_workers_outlive_a_lost_majority(self) -> None:
         celery, rq = ([from_conda(name, "redis-py") / "python", "-I", IN_PYTHON, name] for name in ("celery", "rq"))
-        self.run_through_kills(CeleryQueue("Celery", [*celery, "work"], [*celery, "submit"]), Queue("RQ", [*rq, "work"], [*rq, "submit"]),
+        self.run_through_kills(Queue("Celery", [*celery, "work"], [*celery, "submit"]), Queue("RQ", [*rq, "work"], [*rq, "submit"]),
                                loses_majority=True)
 
     def test_sentinel(self) -> None:

@@ -3,7 +3,6 @@ append lines such as `@ accepted 7` to one file."""
 
 from __future__ import annotations
 
-import re
 import signal
 import time
 from collections import Counter
@@ -130,34 +129,13 @@ class Queue(Use):
 
     sign = "ran"
 
-    def safe(self) -> set[int]:
-        return set(self.numbers("ran"))
-
-    def dropped(self) -> int:
-        """How many jobs the worker has got and then thrown away, by its own account."""
-        return 0
-
     def check(self) -> None:
         accepted = set(self.numbers("accepted"))
         try:
             # BullMQ takes up to 90 s to notice a job whose worker never got the reply.
-            wait_for(f"the jobs of {self.name}", lambda: len(accepted - self.safe()) <= self.dropped(), 150)
+            wait_for(f"the jobs of {self.name}", lambda: accepted <= set(self.numbers("ran")), 150)
         except AssertionError:
-            raise AssertionError(f"{self.name} has lost the jobs {sorted(accepted - self.safe())}") from None
-
-
-class CeleryQueue(Queue):
-    """A worker pops a job, and then notes it in the hash `unacked` over another connection. If that one breaks, the worker drops
-    the job. Celery runs it an hour later if the note was written, and never if it wasn't."""
-
-    def dropped(self) -> int:
-        return len(re.findall(r'kombu/transport/redis.py", line \d+, in append', self.journal.read_text(errors="replace")))
-
-    def safe(self) -> set[int]:
-        with closing(Wire(int(self.environment["REDIS_PORT"]))) as wire:
-            wire.ask(b"auth", b"app", self.environment["REDIS_PASSWORD"].encode())
-            kept = b"".join(job.value for job in wire.ask(b"hvals", b"unacked").value)
-        return super().safe() | {int(number) for number in re.findall(rb'"argsrepr": "\((\d+),', kept)}
+            raise AssertionError(f"{self.name} has lost the jobs {sorted(accepted - set(self.numbers('ran')))}") from None
 
 
 class Bulk(Use):
@@ -200,7 +178,7 @@ class PipelinedBulk(Bulk):
 
 
 class UsesCase(Case):
-    def run_through_kills(self, *uses: Use, loses_majority: bool = False) -> None:
+    def run_through_kills(self, *uses: Use, loses_majority: bool = False, rounds: int = 1) -> None:
         """Kills the leader and then each other node, so also the one that a program is connected to. With `loses_majority`
         it kills all but that node instead, while the workers are idle."""
         ports = Ports()
@@ -215,7 +193,7 @@ class UsesCase(Case):
                     use.start(cluster.directory, environment)
                 self._expect_steps(uses)
                 leader = cluster.leader()
-                for node in (leader, *cluster.others(leader)):
+                for node in (leader, *cluster.others(leader)) * rounds:
                     (self._leave_alone if loses_majority else self._kill)(cluster, node, uses)
                 for use in uses:
                     with self.subTest(use.name):

@@ -120,7 +120,12 @@ Rows rows_of(const Credentials& all) {
   Rows rows{{"application", all.name}};
   for (const std::string& url : all.urls) rows.emplace_back("address", url);
   if (!all.redis_url.empty()) rows.emplace_back("Redis URL", all.redis_url);
-  if (!all.python_redis_url.empty()) rows.emplace_back("for Django, Celery", all.python_redis_url);
+  if (!all.python_redis_url.empty()) {
+    rows.emplace_back("for Django, Celery", all.python_redis_url);
+    rows.emplace_back(
+        "their settings",
+        "both need retries: copy the settings from the application's Connect tab in the dashboard");
+  }
   if (!all.etcd_endpoints.empty()) rows.emplace_back("etcd", etcdctl_command(all));
   std::string flags;
   for (const std::string& flag : all.kube_apiserver_flags)

@@ -99,7 +99,7 @@ def celery() -> None:
 
     def write(number: int) -> None:
         task_ids.append(f"job-{number}")
-        # A worker drops a job if its connection breaks at the wrong moment: see CeleryQueue in ../redis_uses.py.
+        # Without the manual's settings, a worker drops a job if its connection breaks at the wrong moment.
         job.apply_async([kilobyte(number) * SIZE], task_id=task_ids[-1]).get(timeout=15)
 
     if sys.argv[2] == "work":

@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import itertools
 import os
+import runpy
 import sys
 import threading
 import time
@@ -86,16 +87,21 @@ def django() -> None:
 def celery() -> None:
     from celery import Celery  # type: ignore[import]
     from kombu.exceptions import OperationalError  # type: ignore[import]
+    runpy.run_path(os.path.join(os.path.dirname(__file__), "celery_settings.py"))
     app = Celery("jobs", broker=URL)
+    client = redis.Redis.from_url(URL)
+    numbers = itertools.count(1)
 
     def run(number: int) -> None:
         say("ran", number)
 
     job = app.task(name="job")(run)
 
-    def step(number: int) -> None:
-        job.delay(number)
-        say("accepted", number)
+    def step(_: int) -> None:
+        """Keeps the worker busy, so that a kill is likely to come between its pop and its record of a job."""
+        for number in itertools.islice(numbers, 10 if client.llen("celery") < 10 else 0):
+            job.delay(number)
+            say("accepted", number)
 
     if sys.argv[2] == "work":
         app.worker_main(["worker"])

@@ -22,13 +22,13 @@ function redis_of({ url, tls }, user, token) {
   return { user, host, tls, port: port || "6379", url: `${protocol}//${encodeURIComponent(user)}:${token}@${host}:${port || 6379}` };
 }
 
-// These are the settings of deploy/docs/reference/redis.md, with which the tests kill nodes.
+// These are the settings of deploy/docs/reference/redis.md and redis-queues.md, with which the tests kill nodes.
 /** @type {Record<string, (redis: Redis) => string>} */
 const REDIS_SNIPPETS = {
   "redis-cli": ({ url, tls }) => `redis-cli -u ${quoted(url)}${tls ? " --cacert ca.crt" : ""} PING`,
   "Django, Celery": ({ url, tls }) => {
     const database = (/** @type {number} */ number) => literal(`${url}/${number}${tls ? "?ssl_cert_reqs=required&ssl_ca_certs=ca.crt" : ""}`);
-    return `# settings.py. Without retries, Django logs users out when a node fails.
+    return `# settings.py. Without retries, Django logs users out and Celery drops jobs when a node fails.
 from redis.backoff import ConstantBackoff
 from redis.exceptions import ConnectionError, ResponseError, TimeoutError
 from redis.retry import Retry
@@ -40,6 +40,21 @@ CACHES = {"default": {
     "OPTIONS": {"socket_timeout": 15, "retry": Retry(ConstantBackoff(0.25), 60),
                 "retry_on_error": [ConnectionError, TimeoutError, ResponseError]},
 }}
+
+# The rest is only for Celery.
+from functools import partial
+from kombu.transport import redis as kombu_redis
+
+class RetryingQoS(kombu_redis.QoS):
+    retry = Retry(ConstantBackoff(0.25), 1200, (ConnectionError, TimeoutError, ResponseError))
+
+    def append(self, *args):
+        self.retry.call_with_retry(partial(super().append, *args), lambda error: None)
+
+    def ack(self, *args):
+        self.retry.call_with_retry(partial(super().ack, *args), lambda error: None)
+
+kombu_redis.Channel.QoS = RetryingQoS
 CELERY_BROKER_URL = ${database(1)}`;
   },
   Express: ({ url, tls }) => `// With connect-redis, express-session and redis.${tls ? " Start Node.js with NODE_EXTRA_CA_CERTS=ca.crt." : ""}
