@@ -64,10 +64,18 @@ class AppCommands(SharedClusterCase):
         self.ctl("namespace set pages-2 --eviction none")
         pages, fragments, sessions = (self.connect(url, number) for number in range(3))
         sessions.set("session", "ada")
+        pages.set("lock", "owner", nx=True, px=60_000)
         pages.set("first", "page")
         for number in range(30):
             fragments.set(f"fragment{number}", b"x" * 100_000)
         self.assertEqual((pages.get("first"), sessions.get("session"), fragments.dbsize()), (None, b"ada", 10))
+        with self.subTest("a held lock stays"):
+            self.assertEqual(pages.get("lock"), b"owner")
+        with self.subTest("WATCH sees a key that comes and goes"), pages.pipeline() as transaction:
+            transaction.watch("k")
+            self.assertEqual((pages.set("k", 1), pages.delete("k")), (True, 1))
+            transaction.multi()
+            self.assertRaises(redis.WatchError, transaction.set("done", 1).execute)
         self.assertRegex(self.ctl("app show pages"), r"database 2 +pages-2: 1 key, .*eviction none")
 
     def test_tokens_are_adopted_rotated_and_removed(self) -> None:
