@@ -39,7 +39,8 @@ struct BackupTarget {
             {"local_position", local_position, kOrNull},
             {"lag_ms", lag_ms, "How far the copy lags behind the latest changes."},
             {"last_success", last_success, kOrNull},
-            {"state_revision", state_revision},
+            {"state_revision", state_revision,
+             "The latest revision in the archive at this target, which has the keys."},
             {"state_at", state_at, kOrNull},
             {"state_problem", state_problem, kOrNull},
             {"verified", verified, "The last test restore."}};
@@ -88,7 +89,6 @@ struct ArchiveStatus {
   Time base_at = {};
   std::vector<SecretSpan> secrets = {};
   std::string problem = {};
-  std::string advice = {};
   std::string progress = {};
   std::optional<TestRestore> verified = {};
   Time last_verified_at = {};
@@ -116,8 +116,6 @@ struct ArchiveStatus {
          {"base_at", base_at, kOrNull},
          {"secrets", secrets, "The cluster secret required to restore each time range."},
          {"problem", problem, kOrNull},
-         {"advice", advice, kOrNull,
-          "The reason a `backup run` target receives full copies instead of an archive."},
          {"progress", progress, kOptional, "Progress of the running verification."},
          {"verified", verified, "The last verification on this node; `rows` is the number of objects."},
          {"last_verified_at", last_verified_at, kOptional,

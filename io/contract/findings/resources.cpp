@@ -30,22 +30,25 @@ void look_at_disk(const Examined& one, bool is_full, std::vector<Finding>& findi
 }
 
 void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>& findings) {
+  const bool is_archived =
+      std::ranges::any_of(examined, [](const Examined& one) { return !one.report.uploads.empty(); });
   for (const Examined& one : examined) {
     // An alarm concerns the whole cluster, and has a finding of its own.
     if (one.backup_problem.empty() || one.backup_problem == one.report.archive_alarm) continue;
+    if (!is_archived && !one.report.backup_advice.empty()) {
+      findings.push_back({Severity::kCritical, "no_archive", one.node,
+                          "keys are not being backed up: Litestream copies only the database, and on node " +
+                              one.node + " " + one.report.backup_advice,
+                          "give the node the same access to the target as `patronusctl backup run` and "
+                          "restart it, or run `patronusctl backup set TARGET`",
+                          ""});
+      continue;
+    }
     findings.push_back({Severity::kWarning, "backup", one.node,
                         "off-site backups on node " + one.node + " are failing: " + one.backup_problem,
                         "fix the problem on the node's host, then run `patronusctl backup status` to check "
                         "that each target is up to date",
                         ""});
-  }
-  for (const Examined& one : examined) {
-    if (one.report.backup_advice.empty()) continue;
-    findings.push_back({Severity::kOk, "no_archive", one.node,
-                        "node " + one.node +
-                            " backs up keys only as full copies, which are unencrypted and " +
-                            "may be several minutes old: " + one.report.backup_advice,
-                        "grant the node access to the target, or run `patronusctl backup set TARGET`", ""});
   }
   const auto has_alarm = [](const Examined& one) { return !one.report.archive_alarm.empty(); };
   if (const auto one = std::ranges::find_if(examined, has_alarm); one != examined.end()) {

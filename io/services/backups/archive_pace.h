@@ -59,8 +59,6 @@ inline constexpr uint64_t kArchivePaddingEntries = 20;
 inline constexpr Duration kArchiveVerifyInterval = 24h;
 // A verification that nobody has asked for replays only if it needs less memory.
 inline constexpr uint64_t kArchiveOwnVerifyBytes = 512 * kMiB;
-// Whole copies come at least once an hour. Keys that are much older than that are reported.
-inline constexpr Duration kBackupKeysAgeMax = 2h;
 inline constexpr size_t kArchiveQueriesMax = 8;  // of operators, at a time
 inline constexpr Duration kArchiveQueryPatience = 45s;
 

@@ -42,6 +42,7 @@ Archiver::Archiver(const View& view, const ArchiveOptions& options) : view_(view
 }
 
 void Archiver::set_copied_targets(std::vector<std::string> urls) {
+  copies_reported_at_ = now_;
   if (urls == copied_urls_) return;
   copied_urls_ = std::move(urls);
   is_stale_ = true;
@@ -50,17 +51,17 @@ void Archiver::set_copied_targets(std::vector<std::string> urls) {
 // Those of the cluster, then those of the node's setting, then those that only `backup run` knows.
 std::vector<Archiver::Destination> Archiver::wanted_destinations() const {
   std::vector<Destination> all;
-  const auto add = [&](StoredTarget one, ArchiveSource source) -> Destination& {
+  const auto add = [&](StoredTarget one, ArchiveSource source) {
     const auto known = std::ranges::find_if(
         all, [&](const Destination& other) { return other.stored.target.place() == one.target.place(); });
-    if (known != all.end()) return *known;
+    if (known != all.end()) return;
     const std::string name = one.target.name;
     const auto is_taken = [&](const Destination& other) {
       return other.stored.target.name == one.target.name;
     };
     for (int number = 2; std::ranges::any_of(all, is_taken); ++number)
       one.target.name = name + "-" + std::to_string(number);
-    return all.emplace_back(Destination{std::move(one), source});
+    all.push_back({std::move(one), source});
   };
   for (StoredTarget& one : stored_targets(view_.state, view_.crypto))
     add(std::move(one), ArchiveSource::kCluster);
@@ -68,12 +69,17 @@ std::vector<Archiver::Destination> Archiver::wanted_destinations() const {
     add({target, backup::Credentials{}}, ArchiveSource::kNode);
   for (const std::string& url : copied_urls_) {
     Result<backup::Target> parsed = backup::parse_target(url);
-    if (parsed.ok()) {
-      Destination& one = add({std::move(*parsed), backup::Credentials{}}, ArchiveSource::kCopies);
-      one.is_copied = one.source != ArchiveSource::kCluster;
-    }
+    if (parsed.ok()) add({std::move(*parsed), backup::Credentials{}}, ArchiveSource::kCopies);
   }
   return all;
+}
+
+// The last report of `backup run` stays after an operator has replaced that process by `backup set`. Its
+// targets then count only if they have an archive.
+bool Archiver::is_abandoned(const Destination& destination) const {
+  return destination.source == ArchiveSource::kCopies && !destination.archiver->head() &&
+         destinations_.front().source == ArchiveSource::kCluster &&
+         now_ - copies_reported_at_ > limits::kBackupReportStale;
 }
 
 void Archiver::follow_targets(const ArchivedNode& node) {
@@ -89,7 +95,6 @@ void Archiver::follow_targets(const ArchivedNode& node) {
              old.source == one.source;
     });
     if (known == destinations_.end() || !is_same_cluster) continue;
-    known->is_copied = one.is_copied;
     one = std::move(*known);
     destinations_.erase(known);
   }
@@ -159,7 +164,7 @@ uint64_t Archiver::submit(const StoredTarget& target, uint32_t lane, archive::Ta
 }
 
 void Archiver::log_problem(Destination& destination) {
-  std::string problem = destination.is_in_use() ? destination.archiver->problem() : "";
+  std::string problem = destination.archiver->problem();
   if (problem.empty()) problem = destination.archiver->alarm();
   if (std::exchange(destination.has_problem, !problem.empty()) == !problem.empty()) return;
   view_.ports.log(
@@ -237,7 +242,7 @@ std::optional<Index> Archiver::needs_log_after(const Log& log) const {
   if (is_replica_) return std::nullopt;
   std::optional<Index> lowest;
   for (const Destination& one : destinations_) {
-    const std::optional<Index> needed = one.is_in_use() ? one.archiver->needs_log_after(log) : std::nullopt;
+    const std::optional<Index> needed = one.archiver->needs_log_after(log);
     if (needed) lowest = std::min(*needed, lowest.value_or(*needed));
   }
   return lowest;
@@ -261,23 +266,17 @@ std::vector<contract::ArchiveStatus> Archiver::status() const {
   std::vector<contract::ArchiveStatus> all;
   if (is_replica_) return all;
   for (const Destination& one : destinations_) {
+    if (is_abandoned(one)) continue;
     contract::ArchiveStatus& status = all.emplace_back(one.archiver->status(keys_));
     status.source = one.source;
     status.cost = one.usage.cost(now_);
     if (one.usage.keeps_versions()) status.warnings.push_back(versions_warning(status.name));
     if (std::string warning = one.usage.cache_warning(view_.state.registry(), now_); !warning.empty())
       status.warnings.push_back(std::move(warning));
-    // The whole copies go on without the archive, so an installation that has them is as safe as it was.
-    const bool is_failed_test = status.verified && !status.verified->ok && status.revision;
-    if (one.is_copied && !is_failed_test) status.advice = std::exchange(status.problem, "");
   }
   if (!own_problem_.empty())
-    all.push_back({.name = "-", .source = ArchiveSource::kNode, .advice = own_problem_});
+    all.push_back({.name = "-", .source = ArchiveSource::kNode, .problem = own_problem_});
   return all;
-}
-
-bool Archiver::is_in_use() const {
-  return !is_replica_ && std::ranges::any_of(destinations_, &Destination::is_in_use);
 }
 
 void Archiver::request_upload(uint64_t number, Index through, Now now) {
@@ -289,10 +288,10 @@ void Archiver::request_upload(uint64_t number, Index through, Now now) {
 void Archiver::follow_upload(Instant now) {
   if (!upload_) return;
   const auto behind = std::ranges::find_if(destinations_, [&](const Destination& one) {
-    return !is_replica_ && one.is_in_use() && !one.archiver->has(upload_->through);
+    return !is_replica_ && !is_abandoned(one) && !one.archiver->has(upload_->through);
   });
   if (behind == destinations_.end()) {
-    last_upload_ = {upload_->number, {upload_->asked.wall.unix_ms}, ""};
+    last_upload_ = {upload_->number, {upload_->asked.wall.unix_ms}, own_problem_};
   } else if (now - upload_->asked.mono > limits::kBackupNowPatience) {
     last_upload_.request = upload_->number;
     last_upload_.problem = behind->archiver->problem();
@@ -309,7 +308,7 @@ void Archiver::follow_upload(Instant now) {
 void Archiver::request_verification(uint64_t number) {
   verification_ = number;
   for (Destination& one : destinations_) {
-    if (!is_replica_ && one.is_in_use()) one.archiver->request_verification(number);
+    if (!is_replica_ && !is_abandoned(one)) one.archiver->request_verification(number);
   }
   next_step_ = {};
 }

@@ -28,7 +28,7 @@ class Archiver {
 
   // The node's secrets or the state's settings may have changed.
   void reconsider() { is_stale_ = true; }
-  // The URLs to which `patronusctl backup run` copies this node's database.
+  // The URLs to which `patronusctl backup run` copies this node's database. Call it for each report.
   void set_copied_targets(std::vector<std::string> urls);
 
   // Call step() at this time at the latest.
@@ -55,8 +55,8 @@ class Archiver {
   [[nodiscard]] std::vector<StoredTarget> kit_targets() const;
   // Why the recovery kit isn't enough; empty if it is, or if there is none.
   [[nodiscard]] std::string outdated_kit() const;
-  // True if a target relies on the archive: it has a base, or no other process copies there.
-  [[nodiscard]] bool is_in_use() const;
+  // True if this node has a target, or a setting that is meant to name one.
+  bool is_in_use() const { return !is_replica_ && (!destinations_.empty() || !own_problem_.empty()); }
 
   // `number` is above all earlier ones. It is done when every target has the entry, or after two minutes.
   void request_upload(uint64_t number, Index through, Now now);
@@ -78,7 +78,6 @@ class Archiver {
   struct Destination {
     StoredTarget stored;
     contract::ArchiveSource source = contract::ArchiveSource::kCluster;
-    bool is_copied = false;  // `backup run` copies there too
     std::optional<TargetArchiver> archiver = {};
     uint32_t first_lane = 0;
     std::array<uint64_t, 2> tickets = {};  // of its running tasks, by lane
@@ -86,8 +85,6 @@ class Archiver {
     std::string id = {};  // id_of() its target
     ArchiveUsage usage = {};
     Instant next_record = {};
-
-    bool is_in_use() const { return archiver && (!is_copied || archiver->head()); }
   };
   struct Query {
     uint32_t lane = 0;
@@ -101,6 +98,7 @@ class Archiver {
   };
 
   std::vector<Destination> wanted_destinations() const;
+  bool is_abandoned(const Destination& destination) const;
   void follow_targets(const ArchivedNode& node);
   void take_result(archive::JobResult&& result, const ArchivedNode& node);
   uint64_t submit(const StoredTarget& target, uint32_t lane, archive::Task&& task);
@@ -115,6 +113,7 @@ class Archiver {
   std::vector<backup::Target> own_targets_;
   std::string own_problem_;  // what is wrong with the setting
   std::vector<std::string> copied_urls_;
+  Instant copies_reported_at_;
   bool is_stale_ = true;
   bool is_replica_ = false;
   ClusterId cluster_;

@@ -33,23 +33,23 @@ bool expects_copies(const BackupView& view, int64_t now_ms) {
                                                       &contract::ArchiveStatus::source) == 0;
 }
 
-// The time as of which the target has the keys, by a whole copy or by the archive; 0 if it has none.
-int64_t keys_covered_ms(const backup::TargetReport& target, const Archives& archives) {
-  const auto archive = std::ranges::find(archives, target.url, &contract::ArchiveStatus::url);
-  return std::max(target.state_ms, archive != archives.end() ? archive->restorable_until.unix_ms : 0);
+// The archive has the keys, which Litestream's copy at the same target lacks.
+contract::ArchiveStatus archive_at(const backup::TargetReport& target, const Archives& archives) {
+  const auto place_of = [](const std::string& url) {
+    const Result<backup::Target> parsed = backup::parse_target(url);
+    return parsed.ok() ? parsed->place() : url;
+  };
+  const auto archive =
+      std::ranges::find(archives, place_of(target.url), [&](const auto& one) { return place_of(one.url); });
+  return archive != archives.end() ? *archive : contract::ArchiveStatus{};
 }
 
 // What is wrong with one target; empty if all is well.
-std::string problem_of(const backup::TargetReport& target, const backup::Report& report,
-                       const Archives& archives, int64_t now_ms) {
+std::string problem_of(const backup::TargetReport& target, const backup::Report& report, int64_t now_ms) {
   if (target.covered_ms == 0) return "nothing has been backed up to " + target.name + " yet";
   const int64_t lag_ms = now_ms - target.covered_ms;
   if (lag_ms > in_ms(limits::kBackupLagMax))
     return "the backup at " + target.name + " lags by " + std::to_string(lag_ms / 1000) + " s";
-  if (!target.state_fault.empty()) return target.name + ": " + target.state_fault;
-  if (const int64_t keys_ms = keys_covered_ms(target, archives);
-      keys_ms != 0 && now_ms - keys_ms > in_ms(limits::kBackupKeysAgeMax))
-    return "keys have not been backed up to " + target.name + " since " + rfc3339(keys_ms);
   for (const backup::VerifyReport& verified : report.verified) {
     if (verified.target == target.name && !verified.ok)
       return "a test restore from " + target.name + " failed: " + verified.detail;
@@ -77,8 +77,7 @@ std::string target_problem(const BackupView& view, int64_t now_ms) {
   }
   if (view.report && expects_copies(view, now_ms)) {
     for (const backup::TargetReport& target : view.report->targets) {
-      if (std::string problem = problem_of(target, *view.report, archives, now_ms); !problem.empty())
-        return problem;
+      if (std::string problem = problem_of(target, *view.report, now_ms); !problem.empty()) return problem;
     }
   }
   for (const contract::ArchiveStatus& archive : archives) {
@@ -93,17 +92,17 @@ std::string text_of(const backup::LogPosition& position) {
 }
 
 contract::BackupTarget target_body(const backup::TargetReport& target, const backup::Report& report,
-                                   int64_t now_ms) {
+                                   const contract::ArchiveStatus& archive, int64_t now_ms) {
   contract::BackupTarget body{.name = target.name,
                               .url = target.url,
                               .generation = target.generation,
                               .position = target.replica ? text_of(*target.replica) : "",
                               .local_position = target.generation.empty() ? "" : text_of(report.shadow),
                               .last_success = {target.covered_ms},
-                              .state_at = {target.state_ms},
-                              .state_problem = target.state_fault};
+                              .state_at = archive.restorable_until,
+                              .state_problem = archive.problem};
   if (target.covered_ms != 0) body.lag_ms = std::max<int64_t>(0, now_ms - target.covered_ms);
-  if (target.state_revision != 0) body.state_revision = target.state_revision;
+  if (archive.revision) body.state_revision = archive.revision.value;
   const auto test = std::ranges::find(report.verified, target.name, &backup::VerifyReport::target);
   if (test != report.verified.end())
     body.verified = {test->ok, {test->at_ms}, test->revision, test->rows, test->detail};
@@ -122,8 +121,14 @@ bool has_backups(const BackupView& view) { return view.report || uses_archive(vi
 void add_backups(contract::NodeReport& report, const BackupView& view, int64_t now_ms, int64_t cluster_ms) {
   constexpr int64_t kGapShownMs = 3'600'000;
   const auto first = [](std::string& text, const std::string& found) { text = text.empty() ? found : text; };
-  for (const contract::ArchiveStatus& archive : archives_of(view)) {
-    first(report.backup_advice, archive.advice);
+  const Archives archives = archives_of(view);
+  if (view.report) {
+    for (const backup::TargetReport& target : view.report->targets) {
+      if (const contract::ArchiveStatus archive = archive_at(target, archives); !archive.revision)
+        first(report.backup_advice, archive.problem);
+    }
+  }
+  for (const contract::ArchiveStatus& archive : archives) {
     first(report.archive_alarm, archive.alarm);
     if (const int64_t end_ms = archive.last_gap_before.unix_ms;
         end_ms != 0 && cluster_ms - end_ms < kGapShownMs)
@@ -148,8 +153,9 @@ BackupFigures backup_figures(const BackupView& view, int64_t now_ms) {
   if (view.report && expects_copies(view, now_ms)) {
     for (const backup::TargetReport& target : view.report->targets) {
       covered.push_back(target.covered_ms);
-      keys_covered.push_back(keys_covered_ms(target, archives));
-      copied.push_back(target.url);
+      const contract::ArchiveStatus archive = archive_at(target, archives);
+      keys_covered.push_back(archive.restorable_until.unix_ms);
+      copied.push_back(archive.url);
     }
   }
   for (const contract::ArchiveStatus& archive : archives) {
@@ -179,7 +185,7 @@ contract::BackupStatus backup_status(const BackupView& view, const std::string& 
                               .now = {report.now_done, {report.now_ms}, report.now_fault},
                               .verify = {report.verify_done}};
   for (const backup::TargetReport& target : report.targets)
-    body.targets.push_back(target_body(target, report, now_ms));
+    body.targets.push_back(target_body(target, report, archive_at(target, body.archives), now_ms));
   if (view.archiver == nullptr) return body;
   // A request is done when the archives and the copies have done it.
   const contract::LastCopy& uploaded = view.archiver->last_upload();

@@ -193,7 +193,10 @@ void TargetArchiver::finish_log(archive::JobResult&& result, const ArchivedNode&
   const bool has_marked = std::exchange(is_marking_, false);
   if (auto* failure = std::get_if<Error>(&result.value)) {
     if (log_failure_.empty()) log_fails_since_ = began;
-    log_failure_ = std::move(failure->message);
+    // Litestream needs a moment to create the node's folder at a new target.
+    const bool awaits_copies = needs_copies_ && !surveyed_ && failure->kind == ErrorKind::kNotFound &&
+                               node.now - started_ < limits::kArchiveFailureGrace;
+    if (!awaits_copies) log_failure_ = std::move(failure->message);
     log_retry_ =
         doubled(log_retry_, limits::kArchiveRetryMin,
                 needs_copies_ && !surveyed_ ? limits::kArchiveUnseenRetryMax : limits::kArchiveRetryMax);

@@ -66,7 +66,7 @@ std::string outcome_of(const std::optional<contract::TestRestore>& verified) {
   return verified->ok ? "verified: ok, " + shown(verified->at) : "verified: NOT OK: " + verified->detail;
 }
 
-// Adds a row for each archive of the node. False if one that is in use has nothing to restore.
+// Adds a row for each archive of the node. False if one has nothing to restore.
 bool add_archive_rows(const std::string& node, const contract::BackupStatus& status, Table& rows) {
   bool is_well = true;
   for (const contract::ArchiveStatus& one : status.archives) {
@@ -76,12 +76,11 @@ bool add_archive_rows(const std::string& node, const contract::BackupStatus& sta
     if (!one.revision) remark = "no base snapshot yet";
     if (one.last_gap_before.unix_ms != 0)
       remark += (remark.empty() ? "" : "; ") + ("last gap ended at " + shown(one.last_gap_before));
-    if (!one.problem.empty() || !one.advice.empty()) remark = one.problem + one.advice;
+    if (!one.problem.empty()) remark = one.problem;
     if (!one.alarm.empty())
       remark =
           "ALARM: " + one.alarm + (one.problem.empty() || one.problem == one.alarm ? "" : "; " + one.problem);
-    const bool is_copied = std::ranges::count(status.targets, one.url, &contract::BackupTarget::url) > 0;
-    is_well = is_well && (one.revision || is_copied) && one.alarm.empty();
+    is_well = is_well && one.revision && one.alarm.empty();
     rows.push_back({node, one.name, shown(one.uploads), shown(one.restorable_from),
                     shown(one.restorable_until), shown(one.revision), shown(one.lag_ms), remark});
   }
@@ -283,7 +282,7 @@ int verify(const Connection& connection, const BackupGiven& given) {
                    (verified ? verified->detail : "-"));
     };
     for (const contract::ArchiveStatus& one : asking.body().archives) {
-      if (one.verified) report("archive at " + one.name, one.verified);
+      if (one.verified || !one.problem.empty()) report("archive at " + one.name, one.verified);
     }
     for (const contract::BackupTarget& target : asking.body().targets) report(target.name, target.verified);
   }

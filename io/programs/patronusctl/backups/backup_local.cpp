@@ -15,9 +15,6 @@
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/http_client.h"
-#include "io/services/backups/offsite/copy_state.h"
-#include "io/services/backups/offsite/database_view.h"
-#include "io/services/backups/offsite/limits.h"
 #include "io/services/backups/offsite/litestream_config.h"
 #include "io/services/backups/offsite/runner.h"
 #include "io/services/backups/offsite/verify.h"
@@ -29,15 +26,7 @@ volatile std::sig_atomic_t told_to_stop = 0;
 
 struct RunGiven : LocalBackup {
   std::string metrics_addr = "127.0.0.1:9190";
-  size_t states_kept = limits::kBackupStatesKept;
   std::string verify_interval = "24h";
-};
-
-struct PutGiven : LocalBackup {
-  size_t states_kept = limits::kBackupStatesKept;
-  bool is_recent = false;
-  uint64_t from = 0;
-  std::string known_keys;
 };
 
 struct RenderGiven : LocalBackup {
@@ -52,13 +41,11 @@ std::string own_path() {
   return n > 0 ? std::string(path.data(), static_cast<size_t>(n)) : "patronusctl";
 }
 
-enum class Zero { kRefused, kMeansNever };
-
-Duration read_interval(const std::string& text, const std::string& name, Zero zero) {
+Duration read_interval(const std::string& text) {
   const std::optional<Duration> read = parse_duration(text);
-  if (read && (*read >= std::chrono::seconds(1) || (read->count() == 0 && zero == Zero::kMeansNever)))
-    return *read;
-  throw Stop{kUsage, "invalid " + name + " '" + text + "': expected a duration of 1s or more, such as 1h"};
+  if (read && (*read >= std::chrono::seconds(1) || read->count() == 0)) return *read;
+  throw Stop{kUsage,
+             "invalid --verify-interval '" + text + "': expected a duration of 1s or more, such as 1h"};
 }
 
 std::vector<backup::Target> read_targets(const LocalBackup& given) {
@@ -68,17 +55,14 @@ std::vector<backup::Target> read_targets(const LocalBackup& given) {
 int run_beside(const Connection&, const RunGiven& given) {
   backup::RunOptions options;
   options.targets = read_targets(given);
-  options.state_interval = read_interval(given.state_interval, "--state-interval", Zero::kRefused);
-  options.verify_interval = read_interval(given.verify_interval, "--verify-interval", Zero::kMeansNever);
+  options.verify_interval = read_interval(given.verify_interval);
   if (parse_switch(given.database) == false && !holds_data(given.database))
     throw Stop{kUsage,
                "PATRONUS_DB_PATH is " + given.database + ", but backups require the database; enable it"};
   options.database = database_of(given);
-  options.data_directory = given.data_directory;
   options.litestream = given.litestream;
   options.self = own_path();
   options.metrics_addr = given.metrics_addr;
-  options.states_kept = given.states_kept;
   HttpClient http("", std::chrono::seconds(2));
   options.get = [&](const std::string& url) -> std::optional<std::string> {
     HttpReply reply = http.ask(url, {});
@@ -94,37 +78,6 @@ int run_beside(const Connection&, const RunGiven& given) {
   backup::Runner runner(std::move(options));
   or_stop(runner.run(told_to_stop));
   return kOk;
-}
-
-// `backup run` starts this as a child process, since a damaged checkpoint store can crash it.
-int put_state(const Connection&, const PutGiven& given) {
-  const std::vector<backup::Target> targets = read_targets(given);
-  const std::string database = database_of(given);
-  backup::DatabaseView view = or_stop(backup::DatabaseView::open(database, false));
-  const backup::DatabaseMeta known = or_stop(view.meta());
-  // Beside the database, where there is space for a snapshot. TMPDIR may be in memory. What a copy left that
-  // was killed is deleted.
-  const Scratch scratch = Scratch::beside(backup::mailbox_of(database) + "/state", "copy");
-  const backup::StateWish wish{given.data_directory,      known,
-                               Index{given.from},         given.known_keys,
-                               scratch.path() + "/state", {given.is_recent, given.states_kept}};
-  std::vector<backup::StateTarget> opened;
-  opened.reserve(targets.size());
-  for (const backup::Target& target : targets)
-    opened.push_back(backup::open_state_target(target, known.cluster));
-  print_line(backup::encode(backup::copy_state(wish, opened)));
-  return kOk;
-}
-
-// `backup run` starts this as a child process, for the same reason.
-int verify_copies(const Connection& connection, const LocalBackup& given) {
-  return verify_here(connection.format, given);
-}
-
-Option state_interval_option(LocalBackup& given) {
-  return Option("--state-interval", given.state_interval, "interval between full state backups")
-      .env("PATRONUS_BACKUP_STATE_INTERVAL")
-      .with_default();
 }
 
 int render(const Connection&, const RenderGiven& given) {
@@ -191,9 +144,7 @@ int verify_here(Format format, const LocalBackup& given) {
     const Scratch scratch;
     backup::Verify what;
     what.database = database_of(given);
-    what.data_directory = given.data_directory;
     what.scratch = scratch.path();
-    what.state_interval = read_interval(given.state_interval, "--state-interval", Zero::kRefused);
     what.litestream = given.litestream;
     reports.push_back(backup::verify(what, target));
     is_well = is_well && reports.back().ok;
@@ -203,6 +154,7 @@ int verify_here(Format format, const LocalBackup& given) {
   } else {
     for (const backup::VerifyReport& one : reports)
       print_line(one.target + ": " + (one.ok ? "ok, " : "NOT OK: ") + one.detail);
+    print_line("keys were not checked; they are in the archive, which backup verify --from TARGET checks");
   }
   return is_well ? kOk : kError;
 }
@@ -211,43 +163,17 @@ void add_local_backup_commands(const Verb& backup) {
   auto& given = backup.keep<RunGiven>();
   backup.add(
       "run",
-      "Run Litestream as a service alongside a node, once the node has joined its cluster. Also uploads full "
-      "state backups, verifies the backups and reports the results to the node.",
+      "Run Litestream as a service alongside a node, once the node has joined its cluster. Verifies the "
+      "database backups and reports the results to the node, which archives to the same targets.",
       {run_beside, given},
       {targets_option(given), database_option(given), data_directory_option(given), litestream_option(given),
        Option("--metrics-addr", given.metrics_addr, "listen address for Litestream metrics")
            .env("PATRONUS_BACKUP_METRICS_ADDR")
            .with_default(),
-       state_interval_option(given),
-       Option("--state-kept", given.states_kept, "number of hourly state backups to keep at each target")
-           .env("PATRONUS_BACKUP_STATE_KEPT")
-           .range(size_t{1}, limits::kBackupStatesKeptMax)
-           .with_default(),
        Option("--verify-interval", given.verify_interval,
               "interval between backup verifications; 0 disables them")
            .env("PATRONUS_BACKUP_VERIFY_INTERVAL")
            .with_default()});
-
-  auto& putting = backup.keep<PutGiven>();
-  backup
-      .add("put-state", "Upload the node's state to every target (used by backup run).", {put_state, putting},
-           {targets_option(putting),
-            database_option(putting),
-            data_directory_option(putting),
-            Option("--keep", putting.states_kept, "number of backups to keep")
-                .range(size_t{1}, limits::kBackupStatesKeptMax),
-            {"--recent", putting.is_recent, "exclude this backup from long-term retention"},
-            {"--from-revision", putting.from, "revision that the backup must include"},
-            {"--known-keys", putting.known_keys, "hash of the keys that are already backed up"}})
-      .hide();
-
-  auto& verifying = backup.keep<LocalBackup>();
-  backup
-      .add("verify-copies", "Verify the node's backups at every target (used by backup run).",
-           {verify_copies, verifying},
-           {targets_option(verifying), database_option(verifying), data_directory_option(verifying),
-            state_interval_option(verifying), litestream_option(verifying)})
-      .hide();
 
   add_restore_lost_command(backup);
 }

@@ -16,7 +16,6 @@ struct LocalBackup {
   std::string database;  // empty: dashboard.db, where a node keeps it by default
   std::string data_directory = "/data/raft";
   std::string litestream = "litestream";
-  std::string state_interval = "1m";
 };
 [[nodiscard]] Option targets_option(LocalBackup& given);
 [[nodiscard]] Option database_option(LocalBackup& given);

@@ -9,17 +9,9 @@
 
 namespace patronus::limits {
 
-inline constexpr Duration kBackupStateKeptInterval = 1h;    // between copies that are kept longer
-inline constexpr size_t kBackupStatesKept = 24;             // of these, for each node at each target
-inline constexpr size_t kBackupRecentStatesKept = 10;       // of the others
-inline constexpr int64_t kBackupStateShare = 10;            // copying takes at most a tenth of the time
-inline constexpr Duration kBackupCheckpointPatience = 30s;  // for the checkpoint that a copy needs
-inline constexpr Duration kBackupArchivePatience = 5s;      // for the archive to reach that checkpoint
-inline constexpr size_t kBackupStatePartBytes = 32 * kMiB;  // a larger copy is stored in parts of this size
-inline constexpr Duration kBackupKeysLagMax = 5min;  // beyond the interval of copies; then verification fails
+inline constexpr size_t kBackupStatePartBytes = 32 * kMiB;  // of a snapshot that is stored in parts
 inline constexpr Duration kRestoredKeysLagMax =
     2min;  // a restore warns if its keys are older than the rest by more
-inline constexpr size_t kBackupStatesKeptMax = 10'000;
 inline constexpr size_t kBackupReportBytesMax = 128 * kKiB;  // from the backup process to its node
 inline constexpr Duration kBackupReportInterval = 1s;
 inline constexpr Duration kBackupReportStale = 15s;  // without a report, the backup process counts as stopped

@@ -38,12 +38,6 @@ struct VerifyOutput {
   contract::Object table() { return {{"verified", value, kPerTarget}}; }
 };
 
-struct PutOutput {
-  std::vector<StatePut> value;
-
-  contract::Object table() { return {{"puts", value, kPerTarget}}; }
-};
-
 void cut(std::initializer_list<std::string*> texts, size_t bytes_max = kTextMax) {
   for (std::string* text : texts) text->resize(std::min(text->size(), bytes_max));
 }
@@ -109,11 +103,6 @@ contract::Object Report::table() {
           {"verify_done", verify_done, kWhole}};
 }
 
-contract::Object StatePut::table() {
-  return {{"target", target, kName}, {"revision", revision, kWhole}, {"fault", fault, kSentence},
-          {"keys", keys, kName},     {"copied", is_copied},          {"keys_ms", keys_ms, kWhole}};
-}
-
 std::string mailbox_of(const std::string& database) {
   const size_t slash = database.rfind('/');
   const size_t name = slash == std::string::npos ? 0 : slash + 1;
@@ -123,16 +112,11 @@ std::string mailbox_of(const std::string& database) {
 std::string report_path(const std::string& mailbox) { return mailbox + "/report.json"; }
 std::string requests_path(const std::string& mailbox) { return mailbox + "/requests.json"; }
 
-bool has_same_targets(const Report& one, const Report& other) {
-  return std::equal(one.targets.begin(), one.targets.end(), other.targets.begin(), other.targets.end(),
-                    [](const TargetReport& a, const TargetReport& b) { return a.url == b.url; });
-}
-
 std::string encode(const Report& report) {
   Report brief = report;
   cut({&brief.node, &brief.cluster, &brief.detail, &brief.now_fault});
   for (TargetReport& target : brief.targets) {
-    cut({&target.name, &target.generation, &target.state_fault});
+    cut({&target.name, &target.generation});
     cut({&target.url}, kUrlMax);
   }
   for (VerifyReport& one : brief.verified) cut({&one.target, &one.detail});
@@ -147,12 +131,6 @@ std::string encode(const std::vector<VerifyReport>& verified) {
   return with_format(output);
 }
 
-std::string encode(const std::vector<StatePut>& puts) {
-  PutOutput output{puts};
-  for (StatePut& one : output.value) cut({&one.target, &one.fault, &one.keys});
-  return with_format(output);
-}
-
 std::optional<Report> decode_report(std::string_view text) { return decode<Report>(text); }
 
 std::optional<Requests> decode_requests(std::string_view text) {
@@ -162,11 +140,6 @@ std::optional<Requests> decode_requests(std::string_view text) {
 
 std::optional<std::vector<VerifyReport>> decode_verified(std::string_view text) {
   const auto read = decode<VerifyOutput>(text);
-  return read ? std::optional(read->value) : std::nullopt;
-}
-
-std::optional<std::vector<StatePut>> decode_puts(std::string_view text) {
-  const auto read = decode<PutOutput>(text);
   return read ? std::optional(read->value) : std::nullopt;
 }
 

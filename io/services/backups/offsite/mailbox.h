@@ -22,9 +22,10 @@ struct TargetReport {
   std::string generation;              // Litestream's generation; empty if there is none yet
   std::optional<LogPosition> replica;  // the target has this generation's WAL up to here
   int64_t covered_ms = 0;              // Unix time up to which the target has everything; 0 if unknown
-  uint64_t state_revision = 0;         // the target has the keys as of this index; 0 if unknown
-  int64_t state_ms = 0;  // Unix time as of which it has them, in a snapshot or in the archive; 0 if unknown
-  std::string state_fault;  // why the last snapshot wasn't stored; empty on success
+  // Release 0.4.0 reads no report without these three fields, or without Report::state_kept_ms.
+  uint64_t state_revision = 0;
+  int64_t state_ms = 0;
+  std::string state_fault = {};
 
   contract::Object table();
   friend bool operator==(const TargetReport&, const TargetReport&) = default;
@@ -53,7 +54,7 @@ struct Report {
   std::vector<TargetReport> targets;
   // The latest result for each target; empty before the first verification.
   std::vector<VerifyReport> verified;
-  int64_t state_kept_ms = 0;  // when the last snapshot to keep long was copied; 0 if never
+  int64_t state_kept_ms = 0;
   // The last completed requests.
   uint64_t now_done = 0;
   int64_t now_ms = 0;     // every target has everything up to this Unix time
@@ -62,21 +63,6 @@ struct Report {
 
   contract::Object table();
   friend bool operator==(const Report&, const Report&) = default;
-};
-
-[[nodiscard]] bool has_same_targets(const Report& one, const Report& other);
-
-// Result of storing a snapshot at one target.
-struct StatePut {
-  std::string target;
-  uint64_t revision = 0;   // index of the state that the target has; 0 if there was none to store yet
-  std::string fault;       // empty on success
-  std::string keys;        // hash of all namespaces' keys in it; empty if the archive has them
-  bool is_copied = false;  // false if the target had the keys already
-  int64_t keys_ms = 0;     // Unix time as of which the target has the keys
-
-  contract::Object table();
-  friend bool operator==(const StatePut&, const StatePut&) = default;
 };
 
 // The directory beside this database, and the files in it.
@@ -91,10 +77,8 @@ struct StatePut {
 [[nodiscard]] std::optional<Report> decode_report(std::string_view text);
 [[nodiscard]] std::optional<Requests> decode_requests(std::string_view text);
 
-// The output of the supervisor's child processes.
+// The output of the supervisor's child process.
 [[nodiscard]] std::string encode(const std::vector<VerifyReport>& verified);
-[[nodiscard]] std::string encode(const std::vector<StatePut>& puts);
 [[nodiscard]] std::optional<std::vector<VerifyReport>> decode_verified(std::string_view text);
-[[nodiscard]] std::optional<std::vector<StatePut>> decode_puts(std::string_view text);
 
 }  // namespace patronus::backup

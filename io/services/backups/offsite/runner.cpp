@@ -12,12 +12,10 @@
 
 #include "core/base/haste.h"
 #include "io/base/time_text.h"
-#include "io/base/values/duration.h"
 #include "io/services/backups/offsite/database_view.h"
 #include "io/services/backups/offsite/limits.h"
 #include "io/services/backups/offsite/litestream.h"
 #include "io/services/backups/offsite/litestream_config.h"
-#include "io/storage/archive/objects.h"
 #include "io/storage/file.h"
 
 namespace patronus::backup {
@@ -50,10 +48,7 @@ void write_loosely(const std::string& path, const std::string& content) {
 
 }  // namespace
 
-Runner::Runner(RunOptions options)
-    : options_(std::move(options)),
-      mailbox_(mailbox_of(options_.database)),
-      schedule_(options_.state_interval) {
+Runner::Runner(RunOptions options) : options_(std::move(options)), mailbox_(mailbox_of(options_.database)) {
   for (const Target& target : options_.targets) {
     TargetReport one;
     one.name = target.name;
@@ -76,18 +71,12 @@ Result<> Runner::run(const volatile std::sig_atomic_t& stop) {
       report_.verify_done = known->verify_done;
       report_.verified = known->verified;
       report_.cluster = known->cluster;
-      // A new target has no copies yet.
-      if (has_same_targets(*known, report_)) {
-        report_.state_kept_ms = known->state_kept_ms;
-        for (size_t i = 0; i < report_.targets.size(); ++i)
-          report_.targets[i].state_ms = std::min(known->targets[i].state_ms, wall_now_ms());
-      }
     }
   }
   now_ms_ = wall_now_ms();
-  verify_.next_ms = now_ms_ + in_ms(options_.verify_interval);
+  verify_at_ms_ = now_ms_ + in_ms(options_.verify_interval);
   for (const VerifyReport& one : report_.verified)
-    verify_.next_ms = std::min(verify_.next_ms, one.at_ms + in_ms(options_.verify_interval));
+    verify_at_ms_ = std::min(verify_at_ms_, one.at_ms + in_ms(options_.verify_interval));
   auto next = std::chrono::steady_clock::now();
   while (stop == 0) {
     if (std::chrono::steady_clock::now() < next) {
@@ -118,14 +107,11 @@ void Runner::follow_clock() {
   const bool was_set_back = now < now_ms_ - kClockJitterMs;
   now_ms_ = now;
   if (!was_set_back) return;
-  schedule_.restart(now);
   shipping_ = Shipping();
   reached_ms_ = 0;
   for (int64_t* at : {&started_ms_, &moved_ms_, &start_at_ms_, &backlog_at_ms_}) *at = std::min(*at, now);
-  verify_.next_ms = std::min(verify_.next_ms, now + in_ms(options_.verify_interval));
-  for (TargetReport& target : report_.targets) {
-    for (int64_t* at : {&target.covered_ms, &target.state_ms}) *at = std::min(*at, now);
-  }
+  verify_at_ms_ = std::min(verify_at_ms_, now + in_ms(options_.verify_interval));
+  for (TargetReport& target : report_.targets) target.covered_ms = std::min(target.covered_ms, now);
   if (!urgent_) return;
   urgent_->read_ms = now;
   urgent_->written_ms.reset();
@@ -139,7 +125,6 @@ void Runner::turn() {
   look_at_litestream();
   read_requests();
   pursue_urgent();
-  keep_states();
   keep_verifying();
   report();
 }
@@ -298,29 +283,19 @@ void Runner::read_requests() {
   if (requests->verify > seen_.verify) {
     seen_.verify = requests->verify;
     // A running verification may have started too early for this request, so another one follows it.
-    verify_.next_ms = now_ms_;
+    verify_at_ms_ = now_ms_;
   }
 }
 
-// Litestream ships the database, and a separate snapshot has the state. `backup now` needs both.
 void Runner::pursue_urgent() {
   if (!urgent_) return;
   if (!urgent_->written_ms && applied_ >= urgent_->revision) urgent_->written_ms = now_ms_;
-  const bool has_database = urgent_->written_ms && covered_by_all() >= *urgent_->written_ms;
-  if (has_database && wanted_state() == 0) {
+  if (urgent_->written_ms && covered_by_all() >= *urgent_->written_ms) {
     report_.now_ms = urgent_->asked_ms;
-    std::string fault;
-    for (const Target& target : options_.targets) {
-      if (!takes_objects(target.kind))
-        fault = target.name +
-                " has the database, but namespace keys can't be backed up there without "
-                "PATRONUS_GCS_ACCESS_KEY_ID and PATRONUS_GCS_SECRET_ACCESS_KEY";
-    }
-    end_urgent(std::move(fault));
+    end_urgent("");
   } else if (now_ms_ - urgent_->read_ms > in_ms(limits::kBackupNowPatience)) {
-    end_urgent(!urgent_->written_ms ? "the node has not written its latest entries to its database"
-               : !has_database      ? "not all targets have received the latest database writes"
-                                    : "not all targets have a state backup");
+    end_urgent(urgent_->written_ms ? "not all targets have received the latest database writes"
+                                   : "the node has not written its latest entries to its database");
   }
 }
 
@@ -330,85 +305,20 @@ void Runner::end_urgent(std::string fault) {
   urgent_.reset();
 }
 
-uint64_t Runner::wanted_state() const {
-  if (!urgent_) return 0;
-  for (size_t i = 0; i < report_.targets.size(); ++i) {
-    if (takes_objects(options_.targets[i].kind) && report_.targets[i].state_revision < urgent_->revision)
-      return urgent_->revision;
-  }
-  return 0;
-}
-
-ChildCommand Runner::own_command(const std::string& verb) const {
-  return {options_.self,     "-o",        "json",
-          "backup",          verb,        "--db",
-          options_.database, "--targets", joined_urls(options_.targets)};
-}
-
-void Runner::keep_states() {
-  if (copying_) {
-    if (!copying_->poll()) return;
-    // Another cluster's indexes can't be compared with these.
-    if (state_cluster_ == cluster_) take_states(copying_->output());
-    copying_.reset();
-  }
-  const bool has_place = std::any_of(options_.targets.begin(), options_.targets.end(),
-                                     [](const Target& target) { return takes_objects(target.kind); });
-  if (!cluster_ || !file_ || !has_place) return;
-  if (state_cluster_ != cluster_) {
-    const bool is_known = !state_cluster_ && report_.cluster == cluster_->hex();
-    for (TargetReport& target : report_.targets) {
-      target.state_revision = 0;
-      if (!is_known) target.state_ms = 0;
-    }
-    schedule_.restart(now_ms_, is_known ? report_.state_kept_ms : 0);
-    report_.state_kept_ms = schedule_.kept_ms();
-    state_cluster_ = cluster_;
-  }
-  const std::optional<StateCopy> copy = schedule_.take(now_ms_, wanted_state());
-  if (!copy) return;
-  ChildCommand command = own_command("put-state");
-  const size_t kept = copy->is_kept ? options_.states_kept : limits::kBackupRecentStatesKept;
-  command.insert(command.end(), {"--data-dir", options_.data_directory, "--keep", std::to_string(kept),
-                                 "--from-revision", std::to_string(copy->from)});
-  if (!copy->is_kept) command.emplace_back("--recent");
-  if (!copy->known.empty()) command.insert(command.end(), {"--known-keys", copy->known});
-  Result<Child> started = Child::start(command);
-  if (!started.ok()) return take_states(started.message());
-  copying_.emplace(std::move(*started));
-}
-
-void Runner::take_states(const std::string& output) {
-  std::vector<StatePut> puts = decode_puts(json_line(output)).value_or(std::vector<StatePut>());
-  if (puts.empty()) {
-    const std::string reason = output.empty() ? "the process crashed or was killed" : output.substr(0, 300);
-    for (const Target& target : options_.targets) {
-      if (takes_objects(target.kind))
-        puts.push_back({target.name, 0, "failed to read the state: " + reason, ""});
-    }
-  }
-  schedule_.ended(now_ms_, take_puts(puts, report_.targets));
-  report_.state_kept_ms = schedule_.kept_ms();
-  for (const StatePut& put : puts) {
-    if (wanted_state() != 0 && !put.fault.empty()) end_urgent(put.target + ": " + put.fault);
-  }
-}
-
 void Runner::keep_verifying() {
-  if (verify_.child) {
-    if (!verify_.child->poll()) return;
-    take_verified(verify_.child->output());
-    verify_.child.reset();
+  if (verifier_) {
+    if (!verifier_->poll()) return;
+    take_verified(verifier_->output());
+    verifier_.reset();
     return;
   }
   const bool is_wanted = report_.verify_done < seen_.verify || options_.verify_interval.count() > 0;
-  if (!is_wanted || !cluster_ || !file_ || now_ms_ < verify_.next_ms) return;
-  verify_.next_ms = now_ms_ + std::max(in_ms(options_.verify_interval), kRetryMs);
-  ChildCommand command = own_command("verify-copies");
-  command.insert(command.end(), {"--litestream", options_.litestream, "--data-dir", options_.data_directory,
-                                 "--state-interval", format_duration(options_.state_interval)});
-  Result<Child> started = Child::start(command);
-  if (started.ok()) verify_.child.emplace(std::move(*started));
+  if (!is_wanted || !cluster_ || !file_ || now_ms_ < verify_at_ms_) return;
+  verify_at_ms_ = now_ms_ + std::max(in_ms(options_.verify_interval), kRetryMs);
+  Result<Child> started =
+      Child::start({options_.self, "-o", "json", "backup", "verify", "--db", options_.database, "--targets",
+                    joined_urls(options_.targets), "--litestream", options_.litestream});
+  if (started.ok()) verifier_.emplace(std::move(*started));
   verify_answers_ = seen_.verify;
 }
 

@@ -1,5 +1,6 @@
-// The backup supervisor (patronusctl backup run). It runs Litestream for a node's database, stores snapshots
-// of the state at the targets, verifies the copies from time to time, and reports to the node (mailbox.h).
+// The backup supervisor (patronusctl backup run). It runs Litestream for a node's database, verifies the
+// copies from time to time, and reports to the node (mailbox.h), which writes its archive to the same
+// targets.
 #pragma once
 
 #include <csignal>
@@ -15,20 +16,16 @@
 #include "io/base/child.h"
 #include "io/services/backups/offsite/mailbox.h"
 #include "io/services/backups/offsite/shipping.h"
-#include "io/services/backups/offsite/state_schedule.h"
 #include "io/storage/archive/target.h"
 
 namespace patronus::backup {
 
 struct RunOptions {
-  std::string database;        // PATRONUS_DB_PATH of the node
-  std::string data_directory;  // PATRONUS_DATA_DIR of the node; its checkpoint store is read
+  std::string database;  // PATRONUS_DB_PATH of the node
   std::vector<Target> targets;
   std::string litestream = "litestream";
-  std::string self;          // path of this program, to run parts of it as child processes
-  std::string metrics_addr;  // host:port on which Litestream serves its metrics
-  Duration state_interval{};
-  size_t states_kept = 0;
+  std::string self;            // path of this program, to run parts of it as child processes
+  std::string metrics_addr;    // host:port on which Litestream serves its metrics
   Duration verify_interval{};  // 0: only on request
   // Sends a GET request to this machine and returns the body within two seconds; nullopt if there is no
   // response.
@@ -43,12 +40,7 @@ class Runner {
   Result<> run(const volatile std::sig_atomic_t& stop);
 
  private:
-  // A periodic job that runs in a child process.
-  struct Task {
-    std::optional<Child> child;
-    int64_t next_ms = 0;
-  };
-  // A `backup now` request, until every target has the database and the state.
+  // A `backup now` request, until every target has the database.
   struct UrgentCopy {
     uint64_t revision = 0;  // index that the targets must contain
     int64_t asked_ms = 0;
@@ -75,11 +67,6 @@ class Runner {
   void read_requests();
   void pursue_urgent();
   void end_urgent(std::string fault);
-  [[nodiscard]] ChildCommand own_command(const std::string& verb) const;
-  // The index that a target's snapshot still lacks for `backup now`; 0 if none.
-  uint64_t wanted_state() const;
-  void keep_states();
-  void take_states(const std::string& output);
   void keep_verifying();
   void take_verified(const std::string& output);
   void report();
@@ -112,10 +99,8 @@ class Runner {
 
   Requests seen_;
   std::optional<UrgentCopy> urgent_;
-  StateSchedule schedule_;
-  std::optional<Child> copying_;            // copies the state
-  std::optional<ClusterId> state_cluster_;  // the cluster whose state was copied last
-  Task verify_;
+  std::optional<Child> verifier_;
+  int64_t verify_at_ms_ = 0;
   uint64_t verify_answers_ = 0;  // the last request for a verification before the current one started
   Report report_;
 };

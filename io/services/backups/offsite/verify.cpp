@@ -11,7 +11,6 @@
 #include "io/services/backups/offsite/database_view.h"
 #include "io/services/backups/offsite/limits.h"
 #include "io/services/backups/offsite/litestream.h"
-#include "io/services/backups/offsite/verify_keys.h"
 
 namespace patronus::backup {
 namespace {
@@ -98,7 +97,10 @@ std::optional<std::string> difference(const Counts& live, const Counts& copy) {
   return std::nullopt;
 }
 
-VerifyReport verify_database(const Verify& what, const Target& target, LiveCounts& live) {
+}  // namespace
+
+VerifyReport verify(const Verify& what, const Target& target) {
+  LiveCounts live(what.database);
   VerifyReport report;
   report.target = target.name;
   for (int tries = 0; tries < kVerifyTries; ++tries) {
@@ -155,21 +157,6 @@ VerifyReport verify_database(const Verify& what, const Target& target, LiveCount
                         : std::to_string(found.counts.size()) + " tables have matching row counts at entry " +
                               std::to_string(report.revision);
     break;
-  }
-  return report;
-}
-
-}  // namespace
-
-VerifyReport verify(const Verify& what, const Target& target) {
-  LiveCounts live(what.database);
-  VerifyReport report = verify_database(what, target, live);
-  if (live.meta()) {
-    const KeysReport keys = verify_keys(what, *live.meta(), open_state_target(target, live.meta()->cluster));
-    // What is wrong comes first, since a long detail is cut.
-    report.detail = report.ok && !keys.ok ? keys.detail + "; database: " + report.detail
-                                          : report.detail + "; " + keys.detail;
-    report.ok = report.ok && keys.ok;
   }
   report.at_ms = wall_now_ms();
   return report;

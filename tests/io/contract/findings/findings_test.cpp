@@ -394,7 +394,14 @@ TEST(FindingCodes, OfWhatNodesSayAboutThemselves) {
       {[](All& all) { all[0].ready = all[1].ready = failing("identity"); }, {"warning same_id"}},
       {[](All& all) { all[0].disk = DiskRoom{99, 1000}; }, {"warning disk_fills n1"}},
       {[](All& all) { all[0].disk = DiskRoom{100, 1000}; }, {}},
-      {[](All& all) { all[0].backup_problem = "old"; }, {"warning backup n1"}}};
+      {[](All& all) { all[0].backup_problem = "old"; }, {"warning backup n1"}},
+      {[](All& all) { all[0].backup_problem = all[0].report.backup_advice = "denied"; },
+       {"critical no_archive n1"}},
+      {[](All& all) {
+         all[0].backup_problem = all[0].report.backup_advice = "denied";
+         all[1].report.uploads.emplace_back();
+       },
+       {"warning backup n1"}}};
   for (const auto& [change, codes] : cases) {
     All all = cluster();
     change(all);

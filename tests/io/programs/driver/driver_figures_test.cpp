@@ -60,8 +60,7 @@ TEST_F(DriverFigures, ACheckpointTakesAsLongAsItsWrite) {
 TEST_F(DriverFigures, TheReportOfTheBackupReachesMetricsAndFindings) {
   backup::Report report;
   report.at_ms = 1'700'000'000'000;  // the node's time
-  report.targets = {{"file", "file:///x", "g", backup::LogPosition{1, 2}, report.at_ms - 3'000, 9,
-                     report.at_ms - 9'000, ""}};
+  report.targets = {{"file", "file:///x", "g", backup::LogPosition{1, 2}, report.at_ms - 3'000}};
   for (const bool runs : {false, true}) {
     report.runs = runs;
     node->set_backup(backup::Report(report));
@@ -70,11 +69,11 @@ TEST_F(DriverFigures, TheReportOfTheBackupReachesMetricsAndFindings) {
   }
   expect_in("/api/v1/backup/status", R"("lag_ms":3000)");
   expect_metric("patronus_backup_lag_seconds 3");
-  expect_metric("patronus_backup_keys_lag_seconds 9");
+  expect_metric("patronus_backup_keys_lag_seconds Nan");
   expect_metric("patronus_backup_last_success_timestamp_seconds 1699999997");
 }
 
-TEST_F(DriverFigures, RequestsReachTheBackupAndACopyBeginsWithACheckpoint) {
+TEST_F(DriverFigures, RequestsReachTheBackupWithoutCausingACheckpoint) {
   EXPECT_NE(ask("POST /api/v1/backup/now").find("backup_not_running"), std::string::npos);
   backup::Report report;
   report.at_ms = 1'700'000'000'000;
@@ -83,10 +82,9 @@ TEST_F(DriverFigures, RequestsReachTheBackupAndACopyBeginsWithACheckpoint) {
   for (const auto& [task, number] : {std::pair{"verify", &asked.verify}, {"now", &asked.now}}) {
     const std::string response = ask(std::string("POST /api/v1/backup/") + task);
     EXPECT_TRUE(response.ends_with(R"({"request":)" + std::to_string(*number) + "}")) << response;
-    EXPECT_EQ(node.finish_checkpoints(), number == &asked.now ? 1U : 0U) << task;
+    EXPECT_EQ(node.finish_checkpoints(), 0U) << task;
   }
   EXPECT_EQ(asked.now_revision, node->node().store().applied().value);
-  EXPECT_EQ(asked.now_revision, node->node().checkpoint_applied().value);
 }
 
 }  // namespace

@@ -20,9 +20,8 @@ class BackupStatus : public testing::Test {
   BackupStatus() {
     report.runs = true;
     report.at_ms = kNow;
-    report.targets = {
-        {"file", "file:///x", "g", backup::LogPosition{0x1abcd, 2}, kNow - 3'000, 9, kNow - 4'000, ""},
-        {"s3", "s3://x", "", std::nullopt, kNow - 1'000, 0, 0, ""}};
+    report.targets = {{"file", "file:///x", "g", backup::LogPosition{0x1abcd, 2}, kNow - 3'000},
+                      {"s3", "s3://x", "", std::nullopt, kNow - 1'000}};
   }
   [[nodiscard]] picojson::value status() const {
     return std::get<picojson::value>(json::parse(contract::to_json(backup_status(view, "n1", kNow))));
@@ -64,8 +63,8 @@ TEST_F(BackupStatus, ShowsEachTargetWithItsOwnVerification) {
                                     "last_success", "state_revision", "state_at", "state_problem"}) +
            " " + members(targets.get(i).get("verified"), {"ok", "at", "revision", "rows", "detail"});
   };
-  EXPECT_EQ(shown(0), "file file:///x g 0001abcd:2 00000010:50 3000 " + rfc3339(kNow - 3'000) + " 9 " +
-                          rfc3339(kNow - 4'000) + " - true " + rfc3339(kNow - 8'000) + " 3 4 fine");
+  EXPECT_EQ(shown(0), "file file:///x g 0001abcd:2 00000010:50 3000 " + rfc3339(kNow - 3'000) +
+                          " - - - true " + rfc3339(kNow - 8'000) + " 3 4 fine");
   EXPECT_EQ(shown(1), "s3 s3://x - - - - - - - - false " + rfc3339(kNow - 7'000) + " 1 2 lost");
 }
 
@@ -88,8 +87,6 @@ TEST_F(BackupStatus, NamesTheFirstProblem) {
   expect("-", "-");
   report.verified = {{"s3", false, 1, 1, 1, "lost rows"}};
   expect("-", "a test restore from s3 failed: lost rows");
-  report.targets[1].state_fault = "disk full";
-  expect("-", "s3: disk full");
   --report.targets[0].covered_ms;
   expect("-", "the backup at file lags by 60 s");
   report.detail = "it waits for a bucket";

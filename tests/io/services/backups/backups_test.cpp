@@ -17,8 +17,8 @@ BackupView view_of(int64_t first_covered, int64_t second_covered) {
   view.report.emplace();
   view.report->runs = true;
   view.report->at_ms = kNow - 500;
-  view.report->targets = {{"file", "file:///x", "g", backup::LogPosition{1, 2}, first_covered, 0, 0, ""},
-                          {"s3", "s3://x", "g", std::nullopt, second_covered, 9, kNow - 1, "no room"}};
+  view.report->targets = {{"file", "file:///x", "g", backup::LogPosition{1, 2}, first_covered},
+                          {"s3", "s3://x", "g", std::nullopt, second_covered}};
   view.report->verified = {{"file", true, kNow - 2, 3, 4, "fine"}};
   return view;
 }
@@ -40,7 +40,6 @@ TEST(Backups, ShowEachTarget) {
   const picojson::value& s3 = status.get("targets").get(1);
   EXPECT_TRUE(s3.get("lag_ms").is<picojson::null>());
   EXPECT_TRUE(s3.get("verified").is<picojson::null>());
-  EXPECT_EQ(s3.get("state_problem").get<std::string>(), "no room");
 }
 
 TEST(Backups, SayWhyThereAreNone) {
@@ -54,18 +53,6 @@ TEST(Backups, SayWhyThereAreNone) {
   EXPECT_NE(problem(stopped).find("Litestream is not running"), std::string::npos);
 }
 
-TEST(Backups, OldKeysAreAProblemAlthoughTheDatabaseIsCopied) {
-  BackupView view = view_of(kNow - 1'000, kNow - 1'000);
-  view.report->targets.pop_back();
-  view.report->targets.front().state_ms = kNow - 60'000;
-  EXPECT_EQ(backup_problem(view, kNow), "");
-  EXPECT_EQ(backup_figures(view, kNow).keys_lag_ms, 60'000);
-  view.report->targets.front().state_ms = kNow - 3 * 3'600'000LL;
-  EXPECT_EQ(backup_problem(view, kNow),
-            "keys have not been backed up to file since 2027-01-15T05:00:00.000Z");
-  EXPECT_EQ(backup_figures(view, kNow).ok, false);
-}
-
 // The worst target counts. A target without a known copy counts as empty.
 TEST(Backups, MetricsShowTheWorstTarget) {
   EXPECT_EQ(backup_figures(view_of(kNow - 1'000, kNow - 9'000), kNow).lag_ms, 9'000);
@@ -76,8 +63,7 @@ TEST(Backups, MetricsShowTheWorstTarget) {
 
 TEST(Backups, MetricsSayWhetherAnythingIsWrong) {
   EXPECT_EQ(backup_figures({}, kNow).ok, std::nullopt) << "nobody copies";
-  BackupView well = view_of(kNow - 1'000, kNow - 1'000);
-  well.report->targets[1].state_fault.clear();
+  const BackupView well = view_of(kNow - 1'000, kNow - 1'000);
   EXPECT_EQ(backup_figures(well, kNow).ok, true);
   const auto is_ok_after = [&](const auto& change) {
     BackupView view = well;
@@ -88,7 +74,6 @@ TEST(Backups, MetricsSayWhetherAnythingIsWrong) {
   EXPECT_EQ(is_ok_after([](backup::Report& report) { report.targets.clear(); }), false);
   EXPECT_EQ(is_ok_after([](backup::Report& report) { report.targets[0].covered_ms = 0; }), false);
   EXPECT_EQ(is_ok_after([](backup::Report& report) { report.targets[0].covered_ms = kNow - 61'000; }), false);
-  EXPECT_EQ(is_ok_after([](backup::Report& report) { report.targets[1].state_fault = "no room"; }), false);
   EXPECT_EQ(is_ok_after([](backup::Report& report) { report.verified[0].ok = false; }), false);
 }
 

@@ -290,7 +290,7 @@ function archive(views) {
     h(
       "div",
       { class: "body stack" },
-      views.map(({ node, problem, advice }) => (problem || advice) && h("p", {}, state(problem ? "critical" : "advice", `${node}: ${problem ?? advice}`))),
+      views.map(({ node, problem }) => problem && h("p", {}, state("critical", `${node}: ${problem}`))),
       one.alarm && h("p", {}, state("critical", one.alarm)),
       one.warnings?.map((/** @type {string} */ text) => h("p", {}, state("advice", text))),
       facts([
@@ -379,28 +379,20 @@ const copies = (id, backup, has_copies) =>
     backup
       ? [
           backup.problem && h("p", { class: "body" }, state("critical", backup.problem)),
-          backup.targets.map((/** @type {Values} */ one) => target(one, places(backup))),
+          backup.targets.map(target),
         ]
       : h("p", { class: "body" }, state("unknown", "The node is unreachable.")),
   );
 
-// Whole copies of the keys pause while an archive at the same place has them.
-/** @type {(one: Values, all: Values[]) => unknown} */
-const target = (one, all) =>
+/** @type {(one: Values) => unknown} */
+const target = one =>
   h(
     "div",
     { class: "body", key: one.name },
     facts([
       ["Target", h("code", {}, one.url)],
       ["Lag", behind(one)],
-      [
-        "Key-value data",
-        one.state_problem
-          ? state("critical", one.state_problem)
-          : all.some(other => other.url === one.url && other.revision && !other.advice)
-            ? "in the archive"
-            : ["backed up ", ago(one.state_at)],
-      ],
+      ["Key-value data", one.state_problem ? state("critical", one.state_problem) : one.state_revision ? "in the archive" : "not archived yet"],
       ["Restore test", verified(one)],
     ]),
   );

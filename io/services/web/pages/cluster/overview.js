@@ -207,11 +207,10 @@ function worst_state(path) {
 const verification_of = ({ verified, last_verified_at: at }) => (at && verified?.ok !== false ? { ok: true, at } : verified);
 
 function backup_state(backup) {
-  // An archive with advice is replaced by Litestream's copies at the same target.
-  const all = places(backup).filter(one => !one.advice);
+  const all = places(backup);
   if (all.length === 0) return state("warning", "no off-site backup");
   // The finding may be about another node than the one that has responded.
-  const problem = backup.problem || app.data.findings?.value?.findings.find(({ code }) => code === "backup")?.text;
+  const problem = backup.problem || app.data.findings?.value?.findings.find(({ code }) => code === "backup" || code === "no_archive")?.text;
   if (problem) return state("critical", problem);
   if (backup.warning) return state("warning", backup.warning);
   const lag = Math.max(...all.map(target => target.lag_ms ?? Infinity));

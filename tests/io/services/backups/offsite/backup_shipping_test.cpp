@@ -134,8 +134,6 @@ TEST(Mailbox, IsReadStrictly) {
   report.verified.push_back({"file", true, 7, 8, 9, "fine"});
   EXPECT_EQ(decode_report(encode(report)), report);
   EXPECT_EQ(decode_requests(encode(Requests{7, 8, 9, 10})), (Requests{7, 8, 9, 10}));
-  const std::vector<StatePut> puts = {{"file", 7, "", "abc", true}, {"s3", 0, "no room", "", false}};
-  EXPECT_EQ(decode_puts(encode(puts)), puts);
   EXPECT_EQ(decode_verified(encode(report.verified)), report.verified);
   const std::string text = encode(report);
   for (size_t n = 0; n < text.size(); ++n) EXPECT_FALSE(decode_report(text.substr(0, n)));
@@ -153,7 +151,7 @@ TEST(Mailbox, HasABound) {
   report.detail = long_text;
   report.now_fault = long_text;
   for (size_t i = 0; i < limits::kBackupTargetsMax; ++i) {
-    report.targets.push_back({"t", std::string(5'000, 'u'), "g", std::nullopt, 0, 0, 0, long_text});
+    report.targets.push_back({"t", std::string(5'000, 'u'), "g", std::nullopt});
     report.verified.push_back({"t", false, 1, 2, 3, long_text});
   }
   const std::string text = encode(report);
