@@ -150,18 +150,20 @@ Instant Node::deadline() const {
 }
 
 void Node::note(Now now, const Report& report) {
-  const Overloaded route{
-      [&](const ComponentReport& e) { health_.report(e.component, e.ok, e.text, now); },
-      [&](const LogWriteBegan&) { leadership_.disk_pace().began(now.mono); },
-      [&](const LogRoom& e) { context_.raft.set_log_space(e.left); },
-      [&](const CopyWanted& e) { e.in_database ? database_.hurry() : checkpointer_.hurry(); },
-      [&](const SessionUsed& e) { upkeep_.session_used(now, e.id); },
-      [&](const ArchivedThrough& e) {
-        archived_ = e.index;
-        log_reader_.set_archive_needs(e.needed);
-      },
-      [&](const MemoryHeld& e) { memory_.on_report(e); },
-      [&](const DiskFree& e) { free_disk_ = e.bytes; }};
+  const Overloaded route{[&](const ComponentReport& e) { health_.report(e.component, e.ok, e.text, now); },
+                         [&](const LogWriteBegan&) { leadership_.disk_pace().began(now.mono); },
+                         [&](const LogRoom& e) { context_.raft.set_log_space(e.left); },
+                         [&](const CopyWanted& e) {
+                           if (e.in_database) return database_.hurry();
+                           checkpointer_.hurry();
+                         },
+                         [&](const SessionUsed& e) { upkeep_.session_used(now, e.id); },
+                         [&](const ArchivedThrough& e) {
+                           archived_ = e.index;
+                           log_reader_.set_archive_needs(e.needed);
+                         },
+                         [&](const MemoryHeld& e) { memory_.on_report(e); },
+                         [&](const DiskFree& e) { free_disk_ = e.bytes; }};
   std::visit(route, report);
 }
 

@@ -1,5 +1,5 @@
 # For Litestream's own image beside a node, in place of patronusctl backup run, which deploy/compose has: then
-# PATRONUS_CLUSTER_ID and PATRONUS_NODE_ID are set in the environment, and nobody puts state artefacts beside it. Made by
+# PATRONUS_CLUSTER_ID and PATRONUS_NODE_ID are set in the environment, and the keys need patronusctl backup set. Made by
 #   patronusctl render litestream --db /data/dashboard.db --targets 'file:///backup,s3://patronus-backups/patronus?region=us-east-1&retention=720h'
 
 # Litestream 0.3.13 (litestream/litestream:0.3.13), made by patronusctl render litestream.

@@ -67,6 +67,7 @@ class InMinio(LostCluster):
         wait_for("MinIO to be ready", lambda: client.ask("GET", "/minio/health/cluster").status == 200)
         self.endpoint = f"https://localhost:{port}"
         self.trust = {"SSL_CERT_FILE": str(self.authority.certificate)}
+        self.curl_options = ["--user", f"{KEY}:{SECRET}", "--cacert", str(self.authority.certificate)]
 
     def ways(self) -> dict[str, Mapping[str, str]]:
         roles = ThreadingHTTPServer(("127.0.0.1", 0), Roles)
@@ -91,7 +92,7 @@ class InMinio(LostCluster):
             "machine": {**self.trust, "AWS_EC2_METADATA_DISABLED": "false", "AWS_EC2_METADATA_SERVICE_ENDPOINT": service},
         }
 
-    def test_each_way_to_give_settings_copies_the_keys(self) -> None:
+    def test_each_way_to_give_settings_copies_and_restores(self) -> None:
         with Cluster(size=1, settings={"PATRONUS_CHECKPOINT_INTERVAL": "1"}).start() as cluster:
             keys = self.put_keys(cluster)
             ways = self.ways()
@@ -101,7 +102,7 @@ class InMinio(LostCluster):
                     self.start_beside(cluster, target, settings)
                     try:
                         wait_for("its report", lambda way=way: f"/{way}?" in str(self.beside[0].status()["targets"]))
-                        self.wait_shipped(cluster.wait_caught_up())
+                        self.wait_shipped()
                     finally:
                         self.beside[0].terminate()
                     done = restore(settings, "--from", target, "--data-dir", str(self.home / f"from-{way}"), "-o", "json")

@@ -12,10 +12,9 @@ import tempfile
 import time
 from pathlib import Path
 from typing import Callable, Mapping, Optional
-from urllib.parse import unquote, urlsplit
+from urllib.parse import parse_qs, unquote, urlsplit
 
 from case import Case
-from certificates import patronusctl
 from cluster import ADMIN, PASSWORD, Cluster, Node, clean_environment
 from offsite import Beside, cluster_id, litestream, restore
 from ports import Ports
@@ -24,6 +23,7 @@ from waiting import DEADLINE_SECONDS, wait_for
 WRITE_PAUSE_SECONDS = 0.01
 QUIET_SECONDS = 2.0  # after the point in time, so that what was there then is known for sure
 LAST_WRITES_SECONDS = 1.0  # the cluster is lost while it copies these
+PART_BYTES = 32 << 20  # of a whole copy
 
 
 class Rows:
@@ -94,7 +94,9 @@ def at_text(unix: float) -> str:
 
 
 class LostCluster(Case):
-    """What tests of copies off site have in common."""
+    """A target as release 0.4.0 left it without an archive: Litestream's copies, and whole copies of the state."""
+
+    curl_options = ["--user", "S3RVER:S3RVER"]
 
     def setUp(self) -> None:
         holder = tempfile.TemporaryDirectory(prefix="patronus-e2e-")
@@ -107,8 +109,7 @@ class LostCluster(Case):
         litestream()
 
     def start_beside(self, cluster: Cluster, targets: str, settings: Optional[Mapping[str, str]] = None) -> None:
-        # As in Compose, the nodes can't use the target themselves, so it gets whole copies and no archive. They have no keys
-        # for a bucket, and in a directory a file has the name of the archive's folder.
+        # The nodes can't archive there: they have no keys for a bucket, and in a directory a file has the name of the archive's folder.
         for url in re.split("[ ,]", targets):
             if url.startswith("file://"):
                 folder = Path(unquote(urlsplit(url).path)) / cluster_id(cluster)
@@ -116,17 +117,46 @@ class LostCluster(Case):
                 (folder / "archive").touch()
         self.beside = [Beside(node, targets, self.ports.take(), settings) for node in cluster.nodes]
 
-    def wait_shipped(self, revision: int = 1) -> None:
-        """With a state snapshot as of this revision or later at each target."""
+    def store(self, target: str, name: str, content: bytes) -> None:
+        """Writes an object to a directory or to S3."""
+        url = urlsplit(target)
+        if url.scheme == "file":
+            path = Path(unquote(url.path)) / name
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_bytes(content)
+            return
+        subprocess.run(["curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--request", "PUT", "--data-binary", "@-",
+                        "--aws-sigv4", "aws:amz:us-east-1:s3", "--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD", *self.curl_options,
+                        f"{parse_qs(url.query)['endpoint'][0]}/{url.netloc}{url.path}/{name}"],
+                       input=content, env=clean_environment({}), check=True)
+
+    def store_whole_copy(self, node: Node, target: str) -> None:
+        """The node's present state, in the layout of io/services/backups/offsite/states.h."""
+        made = self.assert_status(node.post("/api/v1/snapshots"), 201).json()
+        content = bytearray()
+        while len(content) < made["bytes"]:
+            content += self.assert_status(node.ask("GET", f"/api/v1/snapshots/{made['id']}?offset={len(content)}"), 200).body
+        name = f"{node.status()['cluster_id']}/{node.name}/state/{made['id']}"
+        parts = [bytes(content[at:at + PART_BYTES]) for at in range(0, len(content), PART_BYTES)]
+        if len(parts) == 1:
+            self.store(target, f"{name}.snapshot", parts[0])
+            return
+        for number, part in enumerate(parts):
+            self.store(target, f"{name}/{number:06}", part)
+        self.store(target, f"{name}.parts", str(len(parts)).encode())
+
+    def wait_shipped(self) -> None:
+        """Until each node's target has its database, and a whole copy of its present state."""
         for one in self.beside:
-            wait_for(f"the copies of {one.node} to be whole: {one.tail()}", lambda: self.is_well(one, revision))
+            self.store_whole_copy(one.node, one.targets)
+        for one in self.beside:
+            wait_for(f"the database of {one.node} to be copied: {one.tail()}", lambda: self.is_well(one))
 
     @staticmethod
-    def is_well(one: Beside, revision: int) -> bool:
+    def is_well(one: Beside) -> bool:
         status = one.status()
         return status["problem"] is None and bool(status["targets"]) and all(
-            target["lag_ms"] is not None and target["lag_ms"] < 20_000 and (target["state_revision"] or 0) >= revision
-            for target in status["targets"])
+            target["lag_ms"] is not None and target["lag_ms"] < 20_000 for target in status["targets"])
 
     def wait_copied(self, cluster: Cluster, sites: set[str]) -> None:
         """Until the databases have these sites, and each node reports that its targets have copied them, unasked."""
@@ -194,6 +224,7 @@ class LostCluster(Case):
             lost = cluster_id(cluster)
             self.start_beside(cluster, target, secrets)
             keys = self.put_keys(cluster)
+            cluster.wait_caught_up()
             self.wait_shipped()
             rows = Rows(cluster.nodes[1])
             rows.write_past_a_checkpoint(cluster.nodes)
@@ -250,22 +281,8 @@ class LostCluster(Case):
             values = {f"key{number}": f"{number:04}".encode() * 125_000 for number in range(70)}
             for name, value in values.items():
                 self.assert_status(node.put("demo", name, value), 201)
-            revision = cluster.wait_caught_up()
-
-            def here(*arguments: str) -> subprocess.CompletedProcess[str]:
-                return subprocess.run(
-                    [str(patronusctl()), "backup", *arguments, "--db", str(node.database), "--targets", source],
-                    env=clean_environment({"PATRONUS_LITESTREAM": str(litestream()), "PATRONUS_DATA_DIR": str(node.data), **secrets}),
-                    capture_output=True, text=True, check=False)
-
-            self.assertIn("the keys have no backup", here("verify").stdout)
-            stored = here("put-state", "--from-revision", str(revision))
-            self.assertEqual([(put["fault"], put["copied"]) for put in json.loads(stored.stdout)["puts"]], [("", True)])
             self.start_beside(cluster, target, secrets)
-            self.wait_shipped(revision)
-            verified = here("verify")
-            self.assertEqual(verified.returncode, 0, verified.stdout + verified.stderr)
-            self.assertRegex(verified.stdout, r"the key backup is at revision \d+ and is \w+ old")
+            self.wait_shipped()
             self.lose_everything(cluster)
             found = restore(secrets, "--from", source, "--data-dir", str(node.data), "--node-id", node.name)
             self.assertEqual(found.returncode, 0, found.stdout + found.stderr)
@@ -275,10 +292,10 @@ class LostCluster(Case):
             login = self.assert_status(node.post("/api/v1/auth/login", {"email": ADMIN, "password": PASSWORD}), 200)
             node.token = login.json()["access_token"]
             self.assertEqual([name for name, value in values.items() if node.get("demo", name).body != value], [])
-            self.saw(verified.stdout.strip())
+            self.saw(found.stdout.strip())
 
     def put_keys(self, cluster: Cluster) -> set[str]:
-        """Of a namespace: they are in state snapshots alone."""
+        """Of a namespace: they are in whole copies alone."""
         names = {f"key{number}" for number in range(20)}
         for name in names:
             self.assert_status(cluster.nodes[0].put("demo", name, b"value"), 201)

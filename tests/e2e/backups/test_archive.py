@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-import shutil
 import signal
 
 from archived import SECRET, Archived, archive_of, destroy, start_restored, wait_archived
@@ -117,12 +116,10 @@ class Archive(Archived):
             self.addCleanup(beside.kill_all)
             wait_archived(node, 1)
             self.assertEqual(archive_of(node)["source"], "copies")
+            written = self.assert_status(node.put("demo", "key", b"value"), 201).json()["mod_revision"]
             self.ctl(cluster, "backup", "now")
-            copies = self.directory / cluster_id(cluster) / node.name / "state"
-            shutil.rmtree(copies, ignore_errors=True)
-            self.assert_status(node.put("demo", "key", b"value"), 201)
-            self.ctl(cluster, "backup", "now")
-            self.assertFalse(copies.exists())
+            self.assertEqual([path.name for path in (self.directory / cluster_id(cluster) / node.name).iterdir()], ["generations"])
+            self.assertGreaterEqual(beside.status()["targets"][0]["state_revision"], written)
             told = self.ctl(cluster, "backup", "verify").stdout + self.ctl(cluster, "backup", "status").stdout
             beside.kill_all()
             destroy(cluster)

@@ -17,25 +17,29 @@ from offsite import AZURE_ACCOUNT, AZURE_KEY, Azure, cluster_id, restore
 SECRETS = {"LITESTREAM_AZURE_ACCOUNT_KEY": AZURE_KEY}
 
 
-def create_container(port: int, name: str) -> None:
-    """Signed as Azure's documentation says of Shared Key; the account is part of azurite's paths, so it stands there twice."""
-    date = formatdate(usegmt=True)
+def put(port: int, name: str, blob: bytes | None = None) -> None:
+    """Creates a container or a blob, signed with Shared Key. The account is part of azurite's paths, so it stands there twice."""
     path = f"/{AZURE_ACCOUNT}/{name}"
-    signed = "PUT" + "\n" * 12 + f"x-ms-date:{date}\nx-ms-version:2021-08-06\n/{AZURE_ACCOUNT}{path}\nrestype:container"
+    query = "restype=container" if blob is None else ""
+    headers = {**({} if query else {"x-ms-blob-type": "BlockBlob"}), "x-ms-date": formatdate(usegmt=True), "x-ms-version": "2021-08-06"}
+    signed = "\n".join(["PUT", "", "", str(len(blob)) if blob else "", *[""] * 8, *(f"{key}:{value}" for key, value in headers.items()),
+                        f"/{AZURE_ACCOUNT}{path}", *query.replace("=", ":").split()])
     signature = base64.b64encode(hmac.new(base64.b64decode(AZURE_KEY), signed.encode(), hashlib.sha256).digest()).decode()
-    answer = Client(port).ask("PUT", f"{path}?restype=container", None, {
-        "x-ms-date": date, "x-ms-version": "2021-08-06", "Authorization": f"SharedKey {AZURE_ACCOUNT}:{signature}"})
+    answer = Client(port).ask("PUT", f"{path}?{query}", blob, {**headers, "Authorization": f"SharedKey {AZURE_ACCOUNT}:{signature}"})
     assert answer.status == 201, str(answer)
 
 
 class InAzure(LostCluster):
     def setUp(self) -> None:
         super().setUp()
-        port = self.ports.take()
-        server = Azure(self.home, port)
+        self.port = self.ports.take()
+        server = Azure(self.home, self.port)
         self.addCleanup(server.kill)
-        create_container(port, "backups")
+        put(self.port, "backups")
         self.target = server.target
+
+    def store(self, target: str, name: str, content: bytes) -> None:
+        put(self.port, f"backups/patronus/{name}", content)
 
     def test_all_is_lost_and_comes_back_from_azure(self) -> None:
         self.lose_and_restore(self.target, SECRETS)
@@ -49,7 +53,8 @@ class InAzure(LostCluster):
             keys = self.put_keys(cluster)
             self.assert_status(cluster.nodes[1].post("/api/v1/sites", {"name": "only", "endpoints": []}), 201)
             self.start_beside(cluster, self.target, SECRETS)
-            self.wait_shipped(cluster.wait_caught_up())
+            cluster.wait_caught_up()
+            self.wait_shipped()
             self.lose_everything(cluster)
             self.refuse_what_is_wrong()
 

@@ -57,22 +57,15 @@ class Litestream(LostCluster):
             self.assertEqual(refused.returncode, 2)
             self.assertIn(reason, refused.stderr)
 
-    def test_backup_now_covers_the_keys_of_namespaces(self) -> None:
-        """They come back although no checkpoint or copy of the state was due, and whichever node they were written through.
-        What happens to tokens after that is as fresh as the database."""
-        with Cluster(settings={"PATRONUS_CHECKPOINT_INTERVAL": "10m"}).start() as cluster:
+    def test_keys_come_from_a_whole_copy_and_tokens_from_the_database(self) -> None:
+        with Cluster().start() as cluster:
             revoked = cluster.nodes[0].post("/api/v1/tokens", {"name": "revoked", "role": "viewer"}).json()
             target = f"file://{self.home}/backup"
-            self.start_beside(cluster, target, {"PATRONUS_BACKUP_STATE_INTERVAL": "1h"})
-            for one in self.beside:
-                wait_for(f"{one.node} to be copied", lambda: one.status()["problem"] is None)
-            took = []
+            self.start_beside(cluster, target)
             for number, node in enumerate(cluster.nodes):
                 self.assert_status(node.put("demo", f"key{number}", b"value"), 201)
-                began = time.monotonic()
-                asked = self.ctl(cluster.nodes[0], "backup", "now")
-                took.append(time.monotonic() - began)
-                self.assertEqual(asked.returncode, 0, asked.stdout + asked.stderr)
+            cluster.wait_caught_up()
+            self.wait_shipped()
             self.assert_status(cluster.nodes[0].ask("DELETE", f"/api/v1/tokens/{revoked['id']}"), 204)
             issued = cluster.nodes[0].post("/api/v1/tokens", {"name": "issued", "role": "viewer"}).json()
             site = {"name": "last", "endpoints": [{"address": "127.0.0.1:7000", "interface_type": "fiber", "cost_per_gb": 0.5}]}
@@ -87,21 +80,30 @@ class Litestream(LostCluster):
                 program = Client(first.port)
                 program.token = token["token"]
                 self.assert_status(program.get("demo", "key0"), status)
-            self.saw(f"{', '.join(f'{seconds:.1f}' for seconds in took)} s; all keys are back")
 
-    def test_states_keep_their_pace_beside_gcs(self) -> None:
-        """Where no states can be put must not have them put elsewhere all the time: only so many are kept."""
-        with Cluster(size=1, settings={"PATRONUS_CHECKPOINT_INTERVAL": "1"}).start() as cluster:
-            place = self.home / "states"
-            self.start_beside(cluster, f"file://{place},gcs://nowhere", {
-                "PATRONUS_BACKUP_STATE_INTERVAL": "1h",
-                # Litestream then fails at once, and doesn't look for a metadata server.
-                "GOOGLE_APPLICATION_CREDENTIALS": "/nonexistent"})
-            wait_for("a state", lambda: list(place.rglob("*.snapshot")))
-            for number in range(10):
-                self.assert_status(cluster.nodes[0].put("demo", f"key{number}", b"value"), 201)
-                time.sleep(1)
-            self.assertEqual(len(list(place.rglob("*.snapshot"))), 1)
+    def test_a_target_without_an_archive_is_critical_until_there_is_another_one(self) -> None:
+        with Cluster(size=1).start() as cluster, Cluster(size=1, prefix="other").start() as others:
+            node = cluster.nodes[0]
+
+            def findings() -> set[tuple[str, str]]:
+                return {(one["severity"], one["code"]) for one in node.ask("GET", "/api/v1/cluster/findings").json()["findings"]}
+
+            self.start_beside(cluster, f"file://{self.home}/blocked")
+            wait_for("the database to be copied", lambda: self.is_well(self.beside[0]))
+            wait_for("the finding", lambda: ("critical", "no_archive") in findings())
+            self.assertEqual(self.ctl(node, "backup", "status").returncode, 3)
+            self.assertEqual(self.ctl(node, "backup", "verify").returncode, 1)
+
+            # The metrics of this node's Litestream say nothing about the copies of another node.
+            self.beside.append(Beside(others.nodes[0], f"file://{self.home}/other", self.beside[0].metrics_port))
+            wait_for("the shared address", lambda: "PATRONUS_BACKUP_METRICS_ADDR" in str(self.beside[1].status()["problem"]))
+            self.assertIsNone(self.beside[1].status()["targets"][0]["lag_ms"])
+
+            self.assertEqual(self.ctl(node, "backup", "set", f"file://{self.home}/archive").returncode, 0)
+            wait_for("a mere warning", lambda: findings() & {("critical", "no_archive"), ("warning", "backup")} == {("warning", "backup")})
+            self.beside[0].terminate()
+            wait_for("the target of the stopped process not to count", lambda: self.ctl(node, "backup", "status").returncode == 0)
+            self.assertEqual(self.ctl(node, "backup", "now").returncode, 0)
 
     def test_how_copies_stand_is_told(self) -> None:
         with Cluster(size=1, settings={"PATRONUS_CHECKPOINT_INTERVAL": "1"}).start() as cluster:
@@ -113,15 +115,15 @@ class Litestream(LostCluster):
             for name in ("patronus_backup_last_success_timestamp_seconds", "patronus_backup_lag_seconds"):
                 self.assertTrue(math.isnan(metrics.value(name)), f"{name} says something although there is no backup")
             away = self.home / "away"
-            self.start_beside(cluster, f"file://{self.home}/near,file://{away}/far?name=far", HASTE)
-            self.wait_shipped()
+            self.beside = [Beside(node, f"file://{self.home}/near,file://{away}/far?name=far", self.ports.take(), HASTE)]
+            wait_for("the database to be copied", lambda: self.is_well(self.beside[0]))
             began = time.monotonic()
             asked = self.ctl(node, "backup", "now")
             self.assertEqual(asked.returncode, 0, asked.stdout + asked.stderr)
             took = time.monotonic() - began
             verified = self.ctl(node, "backup", "verify")
             self.assertEqual(verified.returncode, 0, verified.stdout + verified.stderr)
-            self.assertEqual(verified.stdout.count("ok, "), 2, verified.stdout)
+            self.assertEqual(verified.stdout.count("ok, "), 4, verified.stdout)
             # The copies have what was written before `began`, so the lag can't reach further back once the node knows that.
             wait_for("the lag to show the backup", lambda: prometheus.parse(node.ask("GET", "/metrics").text()).value(
                 "patronus_backup_lag_seconds") < time.monotonic() - began)

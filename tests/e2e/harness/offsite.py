@@ -180,7 +180,7 @@ class Beside(Program):
         node.log.parent.mkdir(parents=True, exist_ok=True)
         environment = {"PATRONUS_BACKUP_TARGETS": targets, "PATRONUS_LITESTREAM": str(litestream()),
                        "PATRONUS_DATA_DIR": str(node.data), "PATRONUS_BACKUP_METRICS_ADDR": f"127.0.0.1:{metrics_port}",
-                       "PATRONUS_BACKUP_STATE_INTERVAL": "2s", **(settings or {})}
+                       **(settings or {})}
         program = hasty(patronusctl()) if HASTE.keys() <= environment.keys() else patronusctl()
         super().__init__([str(program), "backup", "run"], environment, node.log.parent / "backup.log")
 

@@ -41,7 +41,7 @@ envFrom:
     {{- if .Values.backup.targets }}
     {{- include "patronus.backupTargets" . | nindent 4 }}
     {{- end }}
-  # Each day it restores the copies and builds the whole state from them.
+  # Each day it restores the copies of the database, to check them.
   resources:
     requests:
       cpu: 50m

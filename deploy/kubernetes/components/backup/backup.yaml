@@ -39,7 +39,7 @@ spec:
               value: /data/dashboard.db
             - name: PATRONUS_LITESTREAM
               value: /programs/litestream
-          # Each day it restores the copies and builds the whole state from them.
+          # Each day it restores the copies of the database, to check them.
           resources:
             requests:
               cpu: 50m

@@ -12,8 +12,6 @@ struct Verify {
   std::string database;  // of the running node
   std::string scratch;   // an empty directory with space for a database
   std::string litestream = "litestream";
-};  // between copies of the state
-Duration archive_patience = limits::kBackupArchivePatience;
 };
 // Restores the copy, runs PRAGMA integrity_check on it, and compares the row counts of all tables with those
 // that the live database had at the same index. May take long.
