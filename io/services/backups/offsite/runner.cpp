@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <iomanip>
+#include <sstream>
 #include <system_error>
 #include <thread>
 #include <utility>
@@ -180,6 +182,12 @@ void Runner::keep_litestream() {
   if (!litestream_ && file_ && cluster_ && fault_.empty() && now_ms_ >= start_at_ms_) start_litestream();
 }
 
+// As Litestream names it in its metrics.
+std::string Runner::absolute_database() const {
+  std::error_code error;
+  return std::filesystem::absolute(options_.database, error).lexically_normal().string();
+}
+
 void Runner::start_litestream() {
   if (const auto failed = check_litestream(options_.litestream).failure()) {
     if (litestream_fault_ != failed->message) std::fprintf(stderr, "%s\n", failed->message.c_str());
@@ -188,7 +196,7 @@ void Runner::start_litestream() {
     return;
   }
   LitestreamConfig config;
-  config.database = options_.database;
+  config.database = absolute_database();
   config.path = node_path(*cluster_, node_);
   config.metrics_addr = options_.metrics_addr;
   config.targets = options_.targets;
@@ -217,9 +225,16 @@ void Runner::look_at_litestream() {
   report_.runs = litestream_.has_value();
   if (!litestream_) return;
   if (const auto text = options_.get("http://" + options_.metrics_addr + "/metrics")) {
-    const std::string generation = generation_of(options_.database);
-    shipping_.saw(now_ms_, generation, shadow_end(options_.database, generation),
-                  parse_litestream_metrics(*text));
+    // Litestream keeps running if the address is taken, and the positions there say nothing about this node.
+    const std::string label = (std::ostringstream() << "{db=" << std::quoted(absolute_database())).str();
+    if (text->contains("{db=") && !text->contains(label)) {
+      litestream_fault_ = "another Litestream is listening on " + options_.metrics_addr +
+                          "; set PATRONUS_BACKUP_METRICS_ADDR to a free address";
+    } else {
+      const std::string generation = generation_of(options_.database);
+      shipping_.saw(now_ms_, generation, shadow_end(options_.database, generation),
+                    parse_litestream_metrics(*text));
+    }
   }
   replace_stuck_litestream();
   limit_backlog();

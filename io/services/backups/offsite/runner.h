@@ -60,6 +60,7 @@ class Runner {
   void turn();
   void look_at_database();
   void keep_litestream();
+  std::string absolute_database() const;
   void start_litestream();
   void look_at_litestream();
   void replace_stuck_litestream();
