@@ -11,25 +11,10 @@
 
 #include "io/base/limits.h"
 #include "io/base/link_local.h"
+#include "io/base/text.h"
 
 namespace patronus::curl {
 namespace {
-
-size_t take_header(const char* bytes, size_t size, size_t count, void* to) {
-  auto& headers = *static_cast<std::vector<std::pair<std::string, std::string>>*>(to);
-  std::string_view line(bytes, size * count);
-  while (!line.empty() && (line.back() == '\r' || line.back() == '\n')) line.remove_suffix(1);
-  if (line.starts_with("HTTP/")) headers.clear();  // discard the headers of an interim response
-  const size_t colon = line.find(':');
-  if (colon == std::string_view::npos || headers.size() == limits::kHttpHeadersMax) return size * count;
-  std::string name(line.substr(0, colon));
-  std::transform(name.begin(), name.end(), name.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-  std::string_view value = line.substr(colon + 1);
-  while (value.starts_with(' ')) value.remove_prefix(1);
-  headers.emplace_back(std::move(name), std::string(value));
-  return size * count;
-}
 
 // How long to wait for events: a second, or less if the client ends before.
 int poll_ms(std::chrono::steady_clock::time_point end) {
@@ -45,17 +30,49 @@ bool never_left(CURLcode code) {
          code == CURLE_UNSUPPORTED_PROTOCOL;
 }
 
+// Classifies the codes of libcurl-errors(3). A fault of the network or of the server, which may pass, is
+// kUnreachable, kBroken or kTimedOut.
 Failure failure_of(CURLcode code) {
-  if (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST) return Failure::kUnreachable;
-  if (code == CURLE_PEER_FAILED_VERIFICATION) return Failure::kUnverified;
-  if (code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR || code == CURLE_GOT_NOTHING ||
-      code == CURLE_PARTIAL_FILE)
-    return Failure::kBroken;
-  if (code == CURLE_OPERATION_TIMEDOUT) return Failure::kTimedOut;
-  if (code == CURLE_USE_SSL_FAILED) return Failure::kNoStartTls;
-  if (code == CURLE_LOGIN_DENIED) return Failure::kLoginDenied;
-  if (code == CURLE_WRITE_ERROR) return Failure::kBodyRefused;
-  return code == CURLE_ABORTED_BY_CALLBACK ? Failure::kGivenUp : Failure::kOther;
+  switch (code) {
+    case CURLE_COULDNT_RESOLVE_PROXY:
+    case CURLE_COULDNT_RESOLVE_HOST:
+    case CURLE_COULDNT_CONNECT:
+    case CURLE_QUIC_CONNECT_ERROR:
+    case CURLE_PROXY:
+      return Failure::kUnreachable;
+    case CURLE_SSL_CONNECT_ERROR:  // also a connection that ends during the handshake
+    case CURLE_SSL_SHUTDOWN_FAILED:
+    case CURLE_SEND_ERROR:
+    case CURLE_SEND_FAIL_REWIND:  // a reused connection has ended during an upload
+    case CURLE_UPLOAD_FAILED:
+    case CURLE_RECV_ERROR:
+    case CURLE_GOT_NOTHING:
+    case CURLE_PARTIAL_FILE:
+    case CURLE_WEIRD_SERVER_REPLY:
+    case CURLE_BAD_CONTENT_ENCODING:
+    case CURLE_HTTP2:
+    case CURLE_HTTP2_STREAM:
+    case CURLE_HTTP3:
+    case CURLE_UNRECOVERABLE_POLL:
+      return Failure::kBroken;
+    case CURLE_OPERATION_TIMEDOUT:
+      return Failure::kTimedOut;
+    case CURLE_PEER_FAILED_VERIFICATION:
+      return Failure::kUnverified;
+    case CURLE_USE_SSL_FAILED:
+      return Failure::kNoStartTls;
+    case CURLE_LOGIN_DENIED:
+      return Failure::kLoginDenied;
+    case CURLE_WRITE_ERROR:
+      return Failure::kBodyRefused;
+    case CURLE_ABORTED_BY_CALLBACK:
+      return Failure::kGivenUp;
+    // Another attempt would meet the other errors again: a wrong URL or option, a local file or certificate,
+    // a pinned key, memory, a size limit, or a refusal by the server. The rest belongs to protocols and
+    // options that no request uses, such as FTP, ranges and redirects.
+    default:
+      return Failure::kOther;
+  }
 }
 
 }  // namespace
@@ -74,6 +91,7 @@ class Transfer {
   bool check(CURLcode code);
 
  private:
+  static size_t take_header(const char* bytes, size_t, size_t size, void* transfer);
   static size_t take_body(const char* bytes, size_t, size_t size, void* transfer);
   static size_t give_mail(char* bytes, size_t, size_t size, void* transfer);
   static curl_socket_t open_unless_link_local(void* transfer, curlsocktype, curl_sockaddr* address);
@@ -95,6 +113,7 @@ class Transfer {
   Reply reply_{.error = "another endpoint responded first", .failure = Failure::kOther};
   bool has_ended_ = false;
   bool has_refused_address_ = false;
+  bool is_in_head_ = false;  // after the status line of a response, and before the end of its headers
   std::string_view unsent_mail_;
   std::optional<std::chrono::steady_clock::time_point> dialed_;
   std::array<char, CURL_ERROR_SIZE> why_{};
@@ -157,7 +176,7 @@ void Transfer::set_message() {
   if (!request_.aws_signature.empty()) set_text(CURLOPT_USERPWD, request_.aws_user);
   curl_easy_setopt(curl(), CURLOPT_WRITEFUNCTION, take_body);
   curl_easy_setopt(curl(), CURLOPT_HEADERFUNCTION, take_header);
-  curl_easy_setopt(curl(), CURLOPT_HEADERDATA, &reply_.headers);
+  curl_easy_setopt(curl(), CURLOPT_HEADERDATA, this);
 }
 
 // libcurl doubles a dot at the beginning of a line.
@@ -226,6 +245,21 @@ bool Transfer::has_connected() const {
   return connected_us > 0;
 }
 
+size_t Transfer::take_header(const char* bytes, size_t, size_t size, void* transfer) {
+  auto& self = *static_cast<Transfer*>(transfer);
+  auto& headers = self.reply_.headers;
+  std::string_view line(bytes, size);
+  while (!line.empty() && (line.back() == '\r' || line.back() == '\n')) line.remove_suffix(1);
+  if (line.starts_with("HTTP/")) headers.clear();  // discard the headers of an interim response
+  self.is_in_head_ = line.starts_with("HTTP/") || (self.is_in_head_ && !line.empty());
+  const size_t colon = line.find(':');
+  if (colon == std::string_view::npos || headers.size() == limits::kHttpHeadersMax) return size;
+  std::string_view value = line.substr(colon + 1);
+  while (value.starts_with(' ')) value.remove_prefix(1);
+  headers.emplace_back(ascii_lower(line.substr(0, colon)), value);
+  return size;
+}
+
 size_t Transfer::take_body(const char* bytes, size_t, size_t size, void* transfer) {
   auto& self = *static_cast<Transfer*>(transfer);
   const int status = self.number(CURLINFO_RESPONSE_CODE);
@@ -279,6 +313,11 @@ void Transfer::end(CURLcode code) {
   has_ended_ = true;
   reply_.error.clear();
   reply_.head_status = number(CURLINFO_RESPONSE_CODE);
+  // libcurl takes a connection that ends within the headers for a response without a body, and one that ends
+  // within the status line for another protocol.
+  const bool is_cut = code == CURLE_OK ? is_in_head_ || reply_.head_status < 200
+                                       : code == CURLE_UNSUPPORTED_PROTOCOL && has_connected();
+  if (is_cut) code = CURLE_WEIRD_SERVER_REPLY;
   if (!check(code)) {
     reply_.failure =
         has_refused_address_ && code == CURLE_COULDNT_CONNECT ? Failure::kLinkLocal : failure_of(code);

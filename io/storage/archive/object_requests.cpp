@@ -103,7 +103,8 @@ curl::Tls authorities_in_environment() {
   return {.authorities_file = file, .authorities_pem = std::move(all)};
 }
 
-ErrorKind kind_of_reply(const curl::Reply& reply, const std::string& code, bool is_cancelled) {
+ErrorKind kind_of_reply(const curl::Reply& reply, const std::string& code, bool is_cancelled,
+                        bool has_responded) {
   const int status = reply.head_status;
   if (is_cancelled) return ErrorKind::kCancelled;
   // S3 sends these with the statuses 400 and 409, and Azure the next with 409.
@@ -112,6 +113,8 @@ ErrorKind kind_of_reply(const curl::Reply& reply, const std::string& code, bool 
   if (status == 408 || status == 429 || status >= 500 || reply.failure == curl::Failure::kUnreachable ||
       reply.failure == curl::Failure::kBroken || reply.failure == curl::Failure::kTimedOut)
     return ErrorKind::kTemporary;
+  // The target had a valid certificate before, so a firewall or a wrong server has probably responded.
+  if (reply.failure == curl::Failure::kUnverified && has_responded) return ErrorKind::kTemporary;
   if (status == 401 || status == 403) return ErrorKind::kDenied;
   return status == 404 ? ErrorKind::kNotFound : ErrorKind::kFailed;
 }
@@ -250,7 +253,7 @@ Result<> ObjectRequests::run(const ObjectRequest& request, uint64_t bytes_max,
   error_code_ = said(reply.header("x-ms-error-code"), body, "Code");
   if (!error_code_.empty()) fault += ", " + error_code_;
   if (const std::string message = said("", body, "Message"); !message.empty()) fault += ": " + message;
-  return Error{kind_of_reply(reply, error_code_, is_stopped()),
+  return Error{kind_of_reply(reply, error_code_, is_stopped(), has_responded_),
                request.method + " " + request.url + ": " + fault};
 }
 

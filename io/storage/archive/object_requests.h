@@ -66,6 +66,8 @@ class ObjectRequests {
   Result<> read(const ObjectRequest& request, size_t bytes_max, std::optional<std::string>& object);
   // Writes the response to this file. Deletes the file after an error.
   Result<> download(const ObjectRequest& request, const std::string& to_file);
+  // Repeats other work by the same rules, such as the search for credentials.
+  Result<> try_again(const ObjectRequest& request, const std::function<Result<>()>& attempt);
   // The bucket's region, if the last response has named it.
   [[nodiscard]] const std::string& region_hint() const { return region_hint_; }
   // As in Objects.
@@ -76,7 +78,6 @@ class ObjectRequests {
   Result<> run(const ObjectRequest& request, uint64_t bytes_max,
                const std::function<bool(std::string_view)>& take);
   curl::Reply follow(curl::Request& sent, const ObjectRequest& request);
-  Result<> try_again(const ObjectRequest& request, const std::function<Result<>()>& attempt);
   bool is_stopped() const { return access_.stop != nullptr && access_.stop->load(); }
 
   Access access_;

@@ -77,7 +77,7 @@ ReadAhead::Read ReadAhead::read(const std::string& name, size_t bytes_max) {
   fetches_.erase(fetches_.begin(), found + 1);
   start_fetches();
   // A thread's connection may be new, and so give up sooner than the caller's.
-  return result.is(ErrorKind::kTemporary) ? direct_.read(name, bytes_max) : result;
+  return result.ok() ? result : direct_.read(name, bytes_max);
 }
 
 }  // namespace patronus::archive

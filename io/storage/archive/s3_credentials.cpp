@@ -104,11 +104,15 @@ FoundKeys keys_at(ObjectRequests& requests, const std::string& url, std::vector<
                        keys->contains("Token") ? json::text_of(*keys, "Token") : ""};
 }
 
-FoundKeys role_of_machine(ObjectRequests& requests) {
+// The URL of the credentials of a container's role; empty if there is none.
+std::string container_service() {
   const std::string relative = trimmed_variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
-  const std::string container = trimmed_variable("AWS_CONTAINER_CREDENTIALS_FULL_URI",
-                                                 relative.empty() ? "" : "http://169.254.170.2" + relative);
-  if (!container.empty()) {
+  return trimmed_variable("AWS_CONTAINER_CREDENTIALS_FULL_URI",
+                          relative.empty() ? "" : "http://169.254.170.2" + relative);
+}
+
+FoundKeys role_of_machine(ObjectRequests& requests) {
+  if (const std::string container = container_service(); !container.empty()) {
     const std::string token =
         trimmed_variable("AWS_CONTAINER_AUTHORIZATION_TOKEN",
                          file_text(trimmed_variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")));
@@ -194,7 +198,9 @@ Result<S3Credentials> find_s3_credentials(const Target& target, const Access& ac
                            " but has neither keys nor a source_profile with keys");
   }
   FoundKeys role = role_of_machine(requests);
-  if (!role.ok()) {
+  // Most machines have no metadata service, so its silence is no outage. A container's service is configured.
+  const bool may_pass = role.is(ErrorKind::kTemporary) && !container_service().empty();
+  if (!role.ok() && !may_pass && !role.is(ErrorKind::kCancelled)) {
     return Error::denied(
         "no credentials found: set LITESTREAM_ACCESS_KEY_ID and LITESTREAM_SECRET_ACCESS_KEY, add keys to "
         "profile " +

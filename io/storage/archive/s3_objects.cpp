@@ -117,11 +117,20 @@ class S3Objects : public Objects {
     return parse_s3_page(answer).prefixed(target_.url() + ": ");
   }
 
+  bool has_fresh_keys() const { return keys_ && std::chrono::steady_clock::now() - keys_found_ < kKeysKept; }
+
+  // The source of the keys may have an outage too. If it has worked before, every error counts as temporary.
   Result<> refresh_keys() {
-    if (keys_ && std::chrono::steady_clock::now() - keys_found_ < kKeysKept) return {};
-    keys_ = TRY(find_s3_credentials(target_, access_).prefixed(target_.url() + ": "));
-    keys_found_ = std::chrono::steady_clock::now();
-    return {};
+    if (has_fresh_keys()) return {};
+    Access once = access_;
+    once.repeats = false;
+    return requests_.try_again({}, [&]() -> Result<> {
+      Result<S3Credentials> found = find_s3_credentials(target_, once).prefixed(target_.url() + ": ");
+      if (!found.ok() && keys_ && !found.is(ErrorKind::kCancelled)) return Error::temporary(found.message());
+      keys_ = TRY(std::move(found));
+      keys_found_ = std::chrono::steady_clock::now();
+      return {};
+    });
   }
 
   // Repeats the request if the service says that the bucket is in another region than was guessed.
@@ -145,6 +154,11 @@ class S3Objects : public Objects {
       return perform(request);
     };
     Result<> done = attempt();
+    // The keys of a role may have expired while the request waited for the end of an outage.
+    if (!done.ok() && !done.is(ErrorKind::kTemporary) && !has_fresh_keys()) {
+      TRY(refresh_keys());
+      done = attempt();
+    }
     if (!done.ok() && !target_.endpoint.empty() && target_.force_path_style == false)
       done = done.error().suffixed("; MinIO and most other compatible services need force-path-style=true");
     const std::string hint = requests_.region_hint();

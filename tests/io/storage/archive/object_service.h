@@ -16,8 +16,11 @@
 
 namespace patronus::backup::object_service {
 
+inline constexpr char kCut = '\0';  // is not sent
+
 // A server on loopback that sends these answers and records the requests. It keeps the connection unless an
-// answer has "Connection: close". For an empty answer it stays silent until the client leaves.
+// answer has "Connection: close", or ends with kCut. For an empty answer it stays silent until the client
+// leaves.
 class Service {
  public:
   explicit Service(std::vector<std::string> answers) : answers_(std::move(answers)) {
@@ -56,10 +59,10 @@ class Service {
       asked_.push_back(request_from(fd));
       if (answer.empty()) (void)request_from(fd);
       if (!answer.empty()) {
-        EXPECT_EQ(::send(fd, answer.data(), answer.size(), MSG_NOSIGNAL),
-                  static_cast<ssize_t>(answer.size()));
+        const size_t size = answer.size() - (answer.ends_with(kCut) ? 1 : 0);
+        EXPECT_EQ(::send(fd, answer.data(), size, MSG_NOSIGNAL), static_cast<ssize_t>(size));
       }
-      if (answer.contains("Connection: close")) ::close(std::exchange(fd, -1));
+      if (answer.contains("Connection: close") || answer.ends_with(kCut)) ::close(std::exchange(fd, -1));
     }
     if (fd >= 0) ::close(fd);
   }

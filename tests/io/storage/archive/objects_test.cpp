@@ -163,6 +163,27 @@ TEST_P(ServiceObjects, AreAskedForAgainAfterATimeout) {
   EXPECT_EQ(read_text(*open(service), "x"), "hello");
 }
 
+TEST_P(ServiceObjects, FailTemporarilyWhereverAResponseIsCut) {
+  for (const std::string_view whole : {"HTTP/1.1 200 OK\r\nServer: s\r\nContent-Length: 5\r\n\r\nhello",
+                                       "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nTransfer-Encoding: "
+                                       "chunked\r\n\r\n5\r\nhello\r\n0"}) {
+    for (size_t size = 0; size < whole.size(); ++size) {
+      Service service({std::string(whole.substr(0, size)) + object_service::kCut});
+      const auto read = open(service, {.repeats = false})->read("x", 100);
+      EXPECT_TRUE(read.is(ErrorKind::kTemporary)) << whole.substr(0, size) << ": " << read.message();
+    }
+  }
+}
+
+TEST_P(ServiceObjects, FailTemporarilyAfterAGarbledResponse) {
+  for (const std::string garbled :
+       {"\x15\x03 no HTTP\r\n\r\n", "HTTP/1.1 200 OK\r\nContent-Length: -\r\n\r\n"}) {
+    Service service({garbled + object_service::kCut});
+    const auto read = open(service, {.repeats = false})->read("x", 100);
+    EXPECT_TRUE(read.is(ErrorKind::kTemporary)) << garbled << ": " << read.message();
+  }
+}
+
 // Returns the error of a write that is stopped while it runs.
 std::string stopped_write(Objects& objects, std::atomic<bool>& stop) {
   std::future<Result<>> write = std::async(std::launch::async, [&] { return objects.write("x", "1"); });
@@ -183,6 +204,15 @@ class ObjectCredentials : public ::testing::Test {
   void set(const char* name, const std::string& value) {
     names_.push_back(name);
     ::setenv(name, value.c_str(), 1);  // NOLINT(concurrency-mt-unsafe): no other thread reads it
+  }
+  // No other source of credentials is left.
+  void use_role_at(const Service& service) {
+    for (const char* name : {"AWS_ACCESS_KEY_ID", "LITESTREAM_ACCESS_KEY_ID", "AWS_ACCESS_KEY",
+                             "AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_SDK_LOAD_CONFIG"})
+      set(name, "");
+    set("AWS_SHARED_CREDENTIALS_FILE", "/dev/null");
+    set("AWS_CONTAINER_CREDENTIALS_FULL_URI", service.endpoint());
+    set("AWS_EC2_METADATA_DISABLED", "true");
   }
   void TearDown() override {
     for (const char* name : names_) ::unsetenv(name);  // NOLINT(concurrency-mt-unsafe)
@@ -232,14 +262,19 @@ TEST_F(ObjectCredentials, OfARoleComeFromTheTokenServiceOfTheRegion) {
             "https://sts.cn-north-1.amazonaws.com.cn");
 }
 
+TEST_F(ObjectCredentials, OfAContainerAreRequestedAgainAfterAnError) {
+  Service service({answer_of("503 Busy", ""),
+                   answer_of("200 OK", R"({"AccessKeyId":"ROLE","SecretAccessKey":"secret"})"),
+                   answer_of("200 OK", "")});
+  use_role_at(service);
+  EXPECT_EQ(open_objects(*parse_target("s3://box?endpoint=" + service.endpoint()))->write("x", "1").message(),
+            "");
+  EXPECT_TRUE(has(service.asked().back(), "Credential=ROLE/"));
+}
+
 TEST_F(ObjectCredentials, OfARoleAreNotAwaitedAfterAStop) {
   Service silent({""});
-  for (const char* name : {"AWS_ACCESS_KEY_ID", "LITESTREAM_ACCESS_KEY_ID", "AWS_ACCESS_KEY",
-                           "AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_SDK_LOAD_CONFIG"})
-    set(name, "");
-  set("AWS_SHARED_CREDENTIALS_FILE", "/dev/null");
-  set("AWS_CONTAINER_CREDENTIALS_FULL_URI", silent.endpoint());
-  set("AWS_EC2_METADATA_DISABLED", "true");
+  use_role_at(silent);
   std::atomic<bool> stop = false;
   const Target target = *parse_target("s3://box?endpoint=" + silent.endpoint());
   EXPECT_TRUE(has(stopped_write(*open_objects(target, {.stop = &stop}), stop), "cancelled"));

@@ -53,12 +53,14 @@ TEST_F(ArchiveReadAhead, ForgetsWhatWasExpectedBefore) {
   EXPECT_EQ(read("8"), "ahead 8");
 }
 
-TEST_F(ArchiveReadAhead, PassesOnMissingObjectsAndErrors) {
+TEST_F(ArchiveReadAhead, PassesOnMissingObjectsAndRepeatsFailedReadsDirectly) {
   remote_.all["large"].resize(limits::kArchiveObjectBytesMax + 1);
-  objects_.expect({"none", "large", "1"});
+  remote_.all["2"] = direct_.all["large"] = remote_.all["large"];
+  objects_.expect({"none", "large", "1", "2"});
   EXPECT_EQ(read("none"), "missing");
   EXPECT_EQ(read("large"), "large is too large");
   EXPECT_EQ(read("1"), "ahead 1");
+  EXPECT_EQ(read("2"), "direct 2");
 }
 
 }  // namespace
