@@ -168,7 +168,7 @@ struct LogWriteBegan {};
 struct LogRoom {
   std::optional<size_t> left;
 };
-// Something needs an early checkpoint, or also an early copy in the dashboard's database.
+// Something needs an early checkpoint, or an early copy in the dashboard's database.
 struct CopyWanted {
   bool in_database = false;
 };

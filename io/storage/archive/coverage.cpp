@@ -48,12 +48,3 @@ Result<Coverage> survey(Archive& archive, const Head& known, const NodeId& self)
 }
 
 }  // namespace patronus::archive
-
-namespace patronus::backup {
-
-Result<Index> archived_through(Objects& objects, const ClusterId& cluster) {
-  archive::Archive archive(objects, cluster);
-  return TRY(archive::survey(archive)).head.index;
-}
-
-}  // namespace patronus::backup

@@ -35,10 +35,3 @@ struct Coverage {
 Result<Coverage> survey(Archive& archive, const Head& known = {}, const NodeId& self = {});
 
 }  // namespace patronus::archive
-
-namespace patronus::backup {
-
-// The last entry that can be restored from the cluster's archive at this target; 0 if it has no base.
-Result<Index> archived_through(Objects& objects, const ClusterId& cluster);
-
-}  // namespace patronus::backup

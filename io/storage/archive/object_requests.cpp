@@ -162,7 +162,8 @@ Result<> ObjectRequests::try_again(const ObjectRequest& request, const std::func
         !request.guessed_region.empty() && !region_hint_.empty() && region_hint_ != request.guessed_region;
     if (!done.is(ErrorKind::kTemporary) || request.is_nearby || !access_.repeats || is_elsewhere) return done;
     paused += pause;
-    if (paused > (access_.outlasts_outages && has_responded_ ? limits::kBackupOutageMax : kUsualPauses))
+    if (paused >
+        (access_.outlasts_outages && access_.has_responded ? limits::kBackupOutageMax : kUsualPauses))
       return done;
     if (access_.on_repeat) access_.on_repeat(done.message());
     const auto end =
@@ -235,7 +236,7 @@ Result<> ObjectRequests::run(const ObjectRequest& request, uint64_t bytes_max,
   if (reply.failure == curl::Failure::kNoLibrary) return Error::failed(reply.error);
   if (reply.failure == curl::Failure::kUnverified) authorities_.reset();
   const int status = reply.head_status;
-  has_responded_ = has_responded_ || status != 0;
+  access_.has_responded = access_.has_responded || status != 0;
 
   if (reply.status >= 200 && reply.status <= 299) {
     const std::string_view version = reply.header("x-amz-version-id");
@@ -253,7 +254,7 @@ Result<> ObjectRequests::run(const ObjectRequest& request, uint64_t bytes_max,
   error_code_ = said(reply.header("x-ms-error-code"), body, "Code");
   if (!error_code_.empty()) fault += ", " + error_code_;
   if (const std::string message = said("", body, "Message"); !message.empty()) fault += ": " + message;
-  return Error{kind_of_reply(reply, error_code_, is_stopped(), has_responded_),
+  return Error{kind_of_reply(reply, error_code_, is_stopped(), access_.has_responded),
                request.method + " " + request.url + ": " + fault};
 }
 

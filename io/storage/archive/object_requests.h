@@ -81,7 +81,6 @@ class ObjectRequests {
   bool is_stopped() const { return access_.stop != nullptr && access_.stop->load(); }
 
   Access access_;
-  bool has_responded_ = false;
   bool keeps_versions_ = false;
   // The authorities of the environment. They are read again after a certificate was refused.
   std::optional<curl::Tls> authorities_;

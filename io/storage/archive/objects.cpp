@@ -17,10 +17,6 @@ std::unique_ptr<Objects> open_objects(const Target& target, const Access& access
   return keys.key.empty() && keys.secret.empty() ? nullptr : open_s3_objects(target, with_keys);
 }
 
-bool takes_objects(TargetKind kind) {
-  return kind != TargetKind::kGcs || !credentials_in_environment(kind).secret.empty();
-}
-
 Credentials credentials_in_environment(TargetKind kind) {
   if (kind == TargetKind::kFile) return {};
   if (kind == TargetKind::kAzure) return {"", trimmed_variable("LITESTREAM_AZURE_ACCOUNT_KEY")};

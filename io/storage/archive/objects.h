@@ -46,6 +46,7 @@ struct Access {
   bool repeats = true;
   // For long work: once the target has responded, repeat for limits::kBackupOutageMax instead of seconds.
   bool outlasts_outages = false;
+  bool has_responded = false;  // to another connection
   // Gets the error before each pause. It may be empty.
   std::function<void(const std::string&)> on_repeat = {};
 };
@@ -84,8 +85,6 @@ class Objects {
 // credentials_in_environment(). If there are none, each call returns an error, but for GCS the result is
 // null: Litestream alone writes there, with credentials of another kind.
 [[nodiscard]] std::unique_ptr<Objects> open_objects(const Target& target, const Access& access = {});
-// Whether open_objects() returns objects for such a target without given keys.
-[[nodiscard]] bool takes_objects(TargetKind kind);
 
 // The keys in environment variables. Empty if there are none, or if they have a session token and so expire.
 //   S3     as in s3_credentials.h

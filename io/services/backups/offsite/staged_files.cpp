@@ -44,7 +44,7 @@ Result<> StagedFiles::fetch(const std::vector<std::string>& names) {
   std::ranges::copy_if(names, std::back_inserter(missing),
                        [this](const std::string& name) { return !fetched_.contains(name); });
   while (connections_.size() < std::min(missing.size(), limits::kBackupFetchesMax))
-    connections_.push_back(open_objects(what_.target, {.outlasts_outages = true}));
+    connections_.push_back(open_objects(what_.target, {.outlasts_outages = true, .has_responded = true}));
   const std::string folder = what_.path + "/generations/" + generation_ + "/";
   std::atomic<size_t> next = 0;
   const auto work = [&](Objects* objects) -> Result<> {

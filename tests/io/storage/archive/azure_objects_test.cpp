@@ -214,7 +214,6 @@ TEST_F(AzureObjects, SayWhatIsWrong) {
   ::unsetenv("LITESTREAM_AZURE_ACCOUNT_KEY");
   says("abs://acc@box", "requires LITESTREAM_AZURE_ACCOUNT_KEY");
   EXPECT_EQ(open("gcs://box"), nullptr);
-  EXPECT_FALSE(takes_objects(TargetKind::kGcs));
 }
 
 }  // namespace

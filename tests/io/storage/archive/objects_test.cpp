@@ -236,7 +236,6 @@ TEST_F(ObjectCredentials, OfTheEnvironmentCountOnlyIfTheyAreCompleteAndPermanent
   set("PATRONUS_GCS_SECRET_ACCESS_KEY", "hmac");
   EXPECT_EQ(credentials_in_environment(TargetKind::kGcs).key, "GOOG1");
   EXPECT_NE(open_objects(google), nullptr);
-  EXPECT_TRUE(takes_objects(TargetKind::kGcs));
 }
 
 TEST_F(ObjectCredentials, OfOneTargetComeBeforeThoseOfAll) {
