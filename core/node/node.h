@@ -98,6 +98,8 @@ class Node {
   bool receives_state() const { return state_transfer_.receives(); }
   // Index of the last durable checkpoint.
   Index checkpoint_applied() const { return checkpointer_.durable(); }
+  // Of all entries that were applied since the start.
+  Work applied_work() const { return applied_work_; }
   const MemoryBudget& memory() const { return context_.memory; }
   // True if so much waits for a checkpoint that writes must wait too.
   bool is_backlogged() const { return memory_.is_backlogged(); }
@@ -171,6 +173,7 @@ class Node {
   // Of entries that took more than a turn. Later turns pay for it by admitting no other large write. If they
   // applied nothing instead, the small writes behind such an entry would wait too.
   Work unpaid_work_ = 0;
+  Work applied_work_ = 0;
   TurnBudget for_chores_{context_.store.meter()};
   bool duties_wait_ = false;  // for the event Flush
 

@@ -88,6 +88,7 @@ void Node::apply(Now now, const Entry& entry, Effects& out) {
       entry.encoded_bytes() + (store().kv().elements().changed() - elements) * kElementOverheadBytes,
       now.mono);
   memory_.applied(applied.result.work.value);
+  applied_work_ += applied.result.work.value;
   comparison_.applied(stamp);
   // Entries that were in the log at the start were reported then, or by other nodes.
   const bool is_news = entry.index > last_index_at_start_;

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "core/base/limits.h"
+#include "core/base/work.h"
 #include "io/storage/archive/archive_limits.h"
 #include "io/storage/archive/merging.h"
 
@@ -15,6 +16,11 @@ namespace patronus {
 struct ArchivePace {
   // A new base follows when the log since the last one is as large as that, but at least this large.
   uint64_t log_bytes_min = 64 * limits::kMiB;
+  // The same for the work of replaying that log: so much for each byte of the base, but at least two seconds.
+  Work work_per_base_byte = 8;
+  Work log_work_min = 2'000'000 * kWorkPerMicrosecond;
+  // Work may cause this many bases in a row that are closer than base_interval_min.
+  size_t base_burst = 10;
   Duration base_interval_min = std::chrono::minutes(1);
   Duration base_interval_max = std::chrono::hours(24);  // unless nothing has changed
   size_t segment_bytes = limits::kArchiveSegmentBytes;

@@ -41,7 +41,8 @@ void follow_archive(BackupService& node, ArchivedThrough& told, DutyHost& host, 
        .secret = node.crypto.record().active,
        .now = now.mono,
        .cluster_time = core.cluster_stamp(now),
-       .is_alone = log.configuration().members.size() == 1});
+       .is_alone = log.configuration().members.size() == 1,
+       .applied_work = core.applied_work()});
   for (BatchOp& write : archiver.take_writes()) host.write_own(std::move(write));
   const ArchivedThrough through{archiver.needs_log_after(log), archiver.stored_needs(log)};
   const bool waits_anew = !through.needed.empty() && through.needed != told.needed;

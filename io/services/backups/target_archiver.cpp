@@ -228,6 +228,9 @@ void TargetArchiver::take_survey(archive::Coverage&& found, const ArchivedNode& 
   const Index by_others = found.by_others;
   const bool is_new = !found.bases.empty() && std::ranges::count(bases_, found.bases.back()) == 0;
   if (is_new && found.head.base >= listed_.base) note_new_base(node);
+  // Another node has stored that base a moment ago. At the first survey, it may be older than all counted
+  // work.
+  if (is_new && !bases_.empty() && found.head.base > bases_.back().index) base_work_ = node.applied_work;
   tip_ = found.tip;
   listed_ = found.head;
   recent_ = std::move(found.recent);

@@ -36,6 +36,7 @@ struct ArchivedNode {
   Instant now;
   Stamp cluster_time;
   bool is_alone = false;  // it is the only voter
+  Work applied_work = 0;  // of all entries that it has applied since its start
 };
 
 class TargetArchiver {
@@ -121,6 +122,7 @@ class TargetArchiver {
   std::optional<archive::Task> next_upkeep(const ArchivedNode& node);
   // The entry that the next base must contain; nullopt if none is due.
   std::optional<Index> base_due(const ArchivedNode& node) const;
+  bool is_costly_to_replay(const ArchivedNode& node) const;
   void finish_bulk(archive::JobResult&& result, const ArchivedNode& node);
   void note_new_base(const ArchivedNode& node);
   void take_base(archive::BaseName&& base, const ArchivedNode& node);
@@ -189,6 +191,10 @@ class TargetArchiver {
   Bulk bulk_ = Bulk::kNone;
   std::optional<Index> base_from_;  // the next base waits for a checkpoint with this entry
   std::string base_secret_;         // that was active at that entry
+  // ArchivedNode::applied_work at that entry, and at the newest base. Every node counts, since any may upload
+  // next.
+  Work next_base_work_ = 0;
+  Work base_work_ = 0;
   bool wishes_checkpoint_ = false;
   bool is_damaged_ = false;
   Instant base_retry_at_;

@@ -11,12 +11,26 @@ std::optional<Index> TargetArchiver::base_due(const ArchivedNode& node) const {
   if (!bases_.empty() && bases_.back().index > node.applied) return std::nullopt;
   if (has_gap() || bases_.empty() || (bases_.back().secret != node.secret && !MUTANT(kNoBaseAfterSwitch)))
     return node.applied;
+  if (is_costly_to_replay(node)) return node.applied;
   const archive::BaseName& base = bases_.back();
   const int64_t age_ms = node.cluster_time.lease_ms - base.stamp.lease_ms;
   const bool is_long = listed_.base == base.index && age_ms >= in_ms(pace_.base_interval_min) &&
                        listed_.log_bytes >= std::max(base.bytes, pace_.log_bytes_min);
   const bool is_due = (is_long || age_ms >= in_ms(pace_.base_interval_max)) && node.checkpoint > base.index;
   return is_due ? std::optional(node.checkpoint) : std::nullopt;
+}
+
+// A short entry, such as ZUNIONSTORE, can take long. Under lasting load, the bases keep their minimum
+// interval.
+bool TargetArchiver::is_costly_to_replay(const ArchivedNode& node) const {
+  const auto keeps_interval = [&](size_t count) {
+    return bases_.size() < count ||
+           node.cluster_time.lease_ms - bases_[bases_.size() - count].stamp.lease_ms >=
+               static_cast<int64_t>(count) * in_ms(pace_.base_interval_min);
+  };
+  return node.applied > bases_.back().index && (keeps_interval(1) || keeps_interval(pace_.base_burst)) &&
+         node.applied_work >=
+             base_work_ + std::max(bases_.back().bytes * pace_.work_per_base_byte, pace_.log_work_min);
 }
 
 std::optional<archive::Task> TargetArchiver::next_of_bulk(const ArchivedNode& node) {
@@ -48,6 +62,7 @@ std::optional<archive::Task> TargetArchiver::next_base(const ArchivedNode& node)
   if (!due || node.now < base_retry_at_) return std::nullopt;
   if (std::exchange(base_secret_, node.secret) != node.secret || !base_from_) {
     base_from_ = due;
+    next_base_work_ = node.applied_work;
     wishes_checkpoint_ = node.checkpoint < *due;
   }
   if (node.checkpoint < *base_from_) return std::nullopt;
@@ -145,6 +160,7 @@ void TargetArchiver::take_verification(const archive::Verification& found, const
 void TargetArchiver::take_base(archive::BaseName&& base, const ArchivedNode& node) {
   head_ = std::max(head_, sent_ && base.index >= run_start_ ? std::max(*sent_, base.index) : base.index);
   if (bases_.empty() || base.index >= bases_.back().index) bases_.push_back(std::move(base));
+  base_work_ = next_base_work_;
   is_empty_directory_ = false;
   base_failure_.clear();
   base_retry_ = {};

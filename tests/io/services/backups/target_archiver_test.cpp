@@ -236,6 +236,49 @@ TEST_F(TargetArchivers, ABaseIsDueWhenTheLogIsAsLargeAsTheState) {
   EXPECT_FALSE(bases().back().follows_gap);
 }
 
+TEST_F(TargetArchivers, ABaseIsDueByWorkAlsoAfterAChangeOfTheLeader) {
+  run(20s, true);
+  for (const size_t leader : {1U, 2U}) {
+    const size_t before = bases().size();
+    work_ += pace_.log_work_min - 1;
+    run(20s, true);
+    for (TestNode& node : nodes_) node.leads = &node == &nodes_[leader];
+    run(20s, true);
+    EXPECT_EQ(bases().size(), before);
+    ++work_;
+    run(20s, true);
+    ASSERT_EQ(bases().size(), before + 1);
+    EXPECT_FALSE(bases().back().follows_gap);
+  }
+  run(2s);
+  expect_complete();
+}
+
+TEST_F(TargetArchivers, ALargerBaseWaitsForMoreWork) {
+  pace_.log_work_min = 1;
+  run(10s, true);
+  work_ = bases().back().bytes * pace_.work_per_base_byte - 1;
+  run(10s, true);
+  EXPECT_EQ(bases().size(), 1U);
+  ++work_;
+  run(1s);
+  EXPECT_EQ(bases().size(), 2U);
+}
+
+TEST_F(TargetArchivers, LastingWorkCausesABurstOfBasesAndThenOneAMinute) {
+  nodes_.resize(1);
+  const auto work_for = [&](Duration time) {
+    for (; time > 0s; time -= 2s) {
+      work_ += pace_.log_work_min;
+      run(2s, true);
+    }
+  };
+  work_for(30s);
+  EXPECT_EQ(bases().size(), pace_.base_burst);
+  work_for(15min);
+  EXPECT_EQ(bases().size(), pace_.base_burst + 15);
+}
+
 TEST_F(TargetArchivers, ABaseIsDueByAgeOnlyIfSomethingHasChanged) {
   pace_.base_interval_max = 2min;
   run(3min);

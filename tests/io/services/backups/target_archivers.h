@@ -100,6 +100,7 @@ class TargetArchivers : public ::testing::Test, archive::Machine, backup::Object
   archive::KeyRing keys_{key_named('a')};
   std::vector<TestNode> nodes_;
   Duration list_delay_{};
+  Work work_ = 0;  // of all entries
   int writes_ = 0;
   int lists_ = 0;
   api::ArchiveRecord record_;  // in the nodes' state
@@ -121,7 +122,8 @@ class TargetArchivers : public ::testing::Test, archive::Machine, backup::Object
                                  .secret = keys_.front().secret,
                                  .now = now_,
                                  .cluster_time = history_.now,
-                                 .is_alone = nodes_.size() == 1};
+                                 .is_alone = nodes_.size() == 1,
+                                 .applied_work = work_};
     if (!node.archiver) node.archiver.emplace(target_, false, pace_, view);
     node.archiver->remember(record_);
     record_ = node.archiver->wanted_record(view, false).value_or(record_);
