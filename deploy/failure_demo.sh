@@ -54,7 +54,7 @@ choose_ports() {
 
 start_node() {
   PATRONUS_NODE_ID=$1 PATRONUS_PEERS=$peers PATRONUS_DATA_DIR=$directory/$1 PATRONUS_CLUSTER_SECRET_FILE=$directory/tls/cluster-secret \
-    PATRONUS_LISTEN_PLAIN=127.0.0.1:${ports[$1]} PATRONUS_PEER_ADDR=127.0.0.1:$((ports[$1] + 1)) \
+    PATRONUS_LISTEN_PLAIN=127.0.0.1:${ports[$1]} PATRONUS_PEER_ADDR=127.0.0.1:$((ports[$1] + 1)) PATRONUS_ALLOW_UNSAFE_STORAGE=on \
     "$programs/patronusd" >>"$directory/$1.log" 2>&1 &
   pids[$1]=$!
 }

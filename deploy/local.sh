@@ -135,7 +135,7 @@ launch() {
 }
 
 launch_node() {
-  local node=$1 number plain=off redis=off sentinel=off etcd=off archive=()
+  local node=$1 number plain=off redis=off sentinel=off etcd=off archive=off
   is_running "$node" && return 0
   number=$(number_of "$node")
   mkdir -p ".run/$node"
@@ -143,9 +143,9 @@ launch_node() {
   if [ -e .run/redis ]; then redis="127.0.0.1:$((6380 + number))"; fi
   if [ -e .run/sentinel ]; then sentinel="127.0.0.1:$((26380 + number))"; fi
   if [ -e .run/etcd ]; then etcd="127.0.0.1:$((2380 + number))"; fi
-  if [ -e .run/backup-targets ]; then archive=(PATRONUS_BACKUP_TARGETS="$(cat .run/backup-targets)"); fi
-  launch "$node" ".run/$node/log" env -u PATRONUS_CONFIG -u PATRONUS_CLUSTER_SECRET -u PATRONUS_BACKUP_TARGETS \
-    "${archive[@]}" PATRONUS_NODE_ID="$node" \
+  if [ -e .run/backup-targets ]; then archive=$(<.run/backup-targets); fi
+  launch "$node" ".run/$node/log" env -u PATRONUS_CONFIG -u PATRONUS_CLUSTER_SECRET \
+    PATRONUS_BACKUP_TARGETS="$archive" PATRONUS_ALLOW_UNSAFE_STORAGE=on PATRONUS_NODE_ID="$node" \
     PATRONUS_NODE_ADDR="127.0.0.1:$((8442 + number))" PATRONUS_LISTEN_PLAIN="$plain" PATRONUS_REDIS_ADDR="$redis" \
     PATRONUS_TLS_CERT=".run/tls/$node.crt" PATRONUS_TLS_KEY=".run/tls/$node.key" \
     PATRONUS_PEER_ADDR="127.0.0.1:$((7442 + number))" PATRONUS_PEERS="$peers" PATRONUS_PEER_CA=.run/tls/ca.crt PATRONUS_TLS_CRL=.run/tls/ca.crl \

@@ -69,7 +69,8 @@ POST cluster/join-check refused; POST cluster/renewal refused; POST cluster/secr
 GET admin/recovery refused; POST admin/recovery refused; POST admin/reinit/{id} refused; POST admin/force-election refused
 GET backup/status; POST backup/now refused; POST backup/verify refused
 GET backup/kit; PUT backup/kit refused; POST backup/drill refused; POST backup/resume
-GET backup/targets; PUT backup/targets refused; DELETE backup/targets; GET backup/log refused; GET backup/replay; POST backup/replay refused
+GET backup/targets; PUT backup/targets refused; POST backup/targets refused; DELETE backup/targets
+GET backup/log refused; GET backup/replay; POST backup/replay refused
 POST snapshots; GET snapshots; GET snapshots/{id}; PUT snapshots/{id}?offset=0 snapshot_part; GET snapshots/restore
 POST snapshots/restore trial_restore; POST namespaces/{namespace}/clear many_keys; DELETE namespaces/{namespace} many_keys
 POST notifications/targets notified; GET notifications; POST notifications/targets/{name}/test refused

@@ -9,7 +9,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <filesystem>
 #include <iostream>
 #include <vector>
 
@@ -25,12 +24,12 @@
 #include "io/programs/dev/dev_node.h"
 #include "io/programs/uv/log.h"
 #include "io/programs/uv/node_settings.h"
-#include "io/programs/uv/process.h"
 #include "io/programs/uv/script_child.h"
 #include "io/programs/uv/server/server.h"
 #include "io/programs/uv/service_notifier.h"
 #include "io/services/backups/offsite/restore_at_start.h"
 #include "io/storage/checkpoint/address_space.h"
+#include "io/storage/directory/bootstrap_note.h"
 #include "io/storage/directory/data_directory.h"
 #include "io/storage/directory/skip_revisions.h"
 #include "io/storage/limits.h"
@@ -86,14 +85,16 @@ int fail(const std::string& why) {
 }
 
 // Before anything is opened there, since that may be what ends the process.
-void warn_of_file_system(const std::string& directory) {
-  std::error_code error;
-  std::filesystem::path nearest = std::filesystem::absolute(directory, error);
-  while (nearest.has_relative_path() && !std::filesystem::exists(nearest, error))
-    nearest = nearest.parent_path();
-  if (const auto risk = findings::risk_of_file_system(uv::file_system_of(nearest.string())))
-    log_line(LogLevel::kWarn, "configuration",
-             "the data directory " + directory + " " + risk->text + "; " + risk->remedy);
+Result<> check_file_system(const Config& config) {
+  const auto risk = findings::risk_of_file_system(uv::file_system_of(config.data_dir));
+  if (!risk || config.allows_unsafe_storage) return {};
+  const std::string text = "the data directory " + config.data_dir + " " + risk->text + "; " + risk->remedy;
+  const bool may_create_cluster =
+      config.founding_nodes > 0 || config.restore || has_first_node_note(config.data_dir);
+  if (risk->is_unsafe && !config.is_replica && may_create_cluster && data_in(config.data_dir).empty())
+    return Error::invalid("refusing to create a cluster: " + text);
+  log_line(LogLevel::kWarn, "configuration", text);
+  return {};
 }
 
 // A replica begins empty, unless this process has started its program again to use a state that it has
@@ -108,7 +109,10 @@ bool continues_replica() {
 int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) {
   set_up_log(loaded.config.node_id, loaded.config.live.values.log_level);
   for (const std::string& warning : loaded.warnings) log_line(LogLevel::kWarn, "configuration", warning);
-  warn_of_file_system(loaded.config.data_dir);
+  if (const auto refused = check_file_system(loaded.config).failure()) {
+    log_plain("patronusd: " + refused->message);
+    return kExitUsage;  // systemd doesn't start it again
+  }
   list_time_zones();
   uv::ServiceNotifier service;
   service.status("starting");

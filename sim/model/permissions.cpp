@@ -171,6 +171,7 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "GET",    "/api/v1/backup/targets /api/v1/backup/log /api/v1/backup/replay /api/v1/backup/kit"},
     {kAdmin,    kUnlimited, "PUT",    "/api/v1/backup/targets /api/v1/backup/kit"},
     {kAdmin,    kUnlimited, "DELETE", "/api/v1/backup/targets"},
+    {kAdmin,    kUnlimited, "POST",   "/api/v1/backup/targets"},
     {kAdmin,    kUnlimited, "GET",    "/api/v1/notifications"},
     {kAdmin,    kUnlimited, "POST",   "/api/v1/notifications/targets /api/v1/notifications/targets/{name}/test"},
     {kAdmin,    kUnlimited, "PUT",    "/api/v1/notifications/pause"},

@@ -99,6 +99,7 @@ DriverOptions Host::options_of(const wal::Recovered& recovered, Store&& state) {
   options.settings = own_settings();
   options.secrets = sim_secrets(special_.secrets, fresh_word());
   options.zone = zone();
+  options.archive.targets = api::kNoBackupTargets;
   if (archive_ != nullptr) {
     const std::string interval = std::to_string(in_ms(profile_.archive.sync_interval));
     options.archive = {"file:///backups?sync-interval=" + interval + "ms", profile_.archive.pace};

@@ -17,7 +17,8 @@ struct WantedTarget {
 
   Object table() {
     return {{"url", url, text(1, limits::kBackupTargetBytesMax / 2),
-             "If retention= is omitted, an existing target keeps its current retention."},
+             "An existing target keeps the parameters that the URL omits. retention= requires a unit, and is "
+             "7d for a new target."},
             {"key", key, optional(text(kBackupCredentialBytesMax)), "The access key ID. Not used for Azure."},
             {"secret", secret, optional(text(kBackupCredentialBytesMax)),
              "Stored encrypted. If omitted, each node uses credentials from its environment or its machine's "
@@ -30,11 +31,14 @@ struct WantedTarget {
 struct WantedTargets {
   std::vector<WantedTarget> targets = {};
   bool prunes_now = false;
+  bool replaces = false;
 
   Object table() {
     return {{"targets", targets, at_most(limits::kBackupTargetsMax)},
             {"prunes_now", prunes_now, kOptional,
-             "Apply a shorter retention immediately instead of after an hour."}};
+             "Apply a shorter retention immediately instead of after an hour."},
+            {"replace", replaces, kOptional,
+             "For PUT: stop archiving to the stored targets that are not listed."}};
   }
 };
 
@@ -132,6 +136,7 @@ struct ReplayStatus {
 
 constexpr Route<StoredTargets> kGetBackupTargets{"/api/v1/backup/targets"};
 constexpr Route<StoredTargets, WantedTargets> kSetBackupTargets{kGetBackupTargets.path, Method::kPut};
+constexpr Route<StoredTargets, WantedTargets> kAddBackupTargets{kGetBackupTargets.path, Method::kPost};
 constexpr Route<StoredTargets> kUnsetBackupTargets{kGetBackupTargets.path, Method::kDelete};
 constexpr Route<Slice<ArchivedChange>> kListArchivedChanges{"/api/v1/backup/log"};
 constexpr Route<ReplayStatus> kGetReplay{"/api/v1/backup/replay"};

@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "io/contract/fields.h"
@@ -12,6 +13,9 @@ namespace patronus::contract {
 
 inline constexpr size_t kKitSecretsMax = 64;
 inline constexpr int64_t kKitFingerprintBytesMax = 64;
+inline constexpr int64_t kDrillFailureBytesMax = 1'536;
+// KitStatus::drill_failure begins with these words. A node reports it as NodeReport::outdated_kit.
+inline constexpr std::string_view kDrillFailed = "the last drill failed";
 
 struct KitTarget {
   std::string name = {};
@@ -30,13 +34,16 @@ struct KitContent {
   std::string fingerprint = {};
   std::vector<std::string> secrets = {};
   uint64_t restore_ms = 0;
+  std::string failure = {};
 
   Object table() {
-    return {{"fingerprint", fingerprint, text(kKitFingerprintBytesMax),
-             "The fingerprint at the time the recovery kit was written."},
-            {"secrets", secrets, list_of(text(kKitFingerprintBytesMax), kKitSecretsMax),
-             "Fingerprints of the cluster secrets in the recovery kit."},
-            {"restore_ms", restore_ms, kDefaulted, "For a drill, the duration of the restore."}};
+    return {
+        {"fingerprint", fingerprint, text(kKitFingerprintBytesMax),
+         "The fingerprint at the time the recovery kit was written."},
+        {"secrets", secrets, list_of(text(kKitFingerprintBytesMax), kKitSecretsMax),
+         "Fingerprints of the cluster secrets in the recovery kit."},
+        {"restore_ms", restore_ms, kDefaulted, "For a drill, the duration of the restore."},
+        {"failure", failure, optional(text(kDrillFailureBytesMax)), "For a drill that failed, the reason."}};
   }
 };
 
@@ -50,6 +57,8 @@ struct KitStatus {
   std::vector<KitTarget> targets = {};
   std::vector<std::string> secrets = {};
   std::string authority = {};
+  std::vector<std::string> new_secrets = {};
+  std::string drill_failure = {};
 
   Object table() {
     return {"RecoveryKit",
@@ -66,7 +75,12 @@ struct KitStatus {
              {"targets", targets},
              {"secrets", secrets,
               "Fingerprints of the active secret, followed by the secrets that the archives require."},
-             {"authority", authority, kOrNull, "Base64url-encoded SHA-256 hash of the root certificate."}}};
+             {"authority", authority, kOrNull, "Base64url-encoded SHA-256 hash of the root certificate."},
+             {"new_secrets", new_secrets, kLater,
+              "Fingerprints of this node's secrets that are not active yet. A switch requires a recovery kit "
+              "that contains its secret."},
+             {"drill_failure", drill_failure, kOptional,
+              "When and why the last drill failed. Omitted once a drill has succeeded."}}};
   }
 };
 

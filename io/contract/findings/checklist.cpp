@@ -173,6 +173,8 @@ ChecklistItem backups_item(const Installation& all) {
     return {"", std::nullopt, "backups run on other nodes", "patronusctl doctor --production"};
   if (latest.empty())
     return open_item("no backups are configured", "patronusctl backup set s3://BUCKET/PREFIX");
+  if (!all.kit.drill_failure.empty())
+    return open_item(all.kit.drill_failure, "patronusctl backup drill FILE");
   std::vector<std::string> urls;
   for (const auto& [url, verified] : latest) {
     if (!verified.ok)
@@ -190,6 +192,7 @@ ChecklistItem kit_item(const Installation& all) {
     return {"", std::nullopt, "the nodes' release does not support recovery kits", ""};
   if (kit.made_at.unix_ms == 0) return open_item("there is no recovery kit", write);
   if (!kit.outdated.empty()) return open_item("the recovery kit is outdated: " + kit.outdated, write);
+  if (!kit.drill_failure.empty()) return open_item(kit.drill_failure, drill);
   if (kit.drilled_at.unix_ms == 0) return open_item("the recovery kit has not been tested in a drill", drill);
   const std::string when = rfc3339_seconds(kit.drilled_at.unix_ms / 1000);
   if (all.now_ms - kit.drilled_at.unix_ms > in_ms(kDrillInterval))

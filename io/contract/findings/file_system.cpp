@@ -6,7 +6,7 @@
 namespace patronus::findings {
 namespace {
 
-enum class Kind : uint8_t { kSupported, kCopiesOnWrite, kRemote };
+enum class Kind : uint8_t { kSupported, kCopiesOnWrite, kRemote, kVolatile };
 
 struct FileSystem {
   uint32_t type;
@@ -14,9 +14,10 @@ struct FileSystem {
   Kind kind;
 };
 
-constexpr std::array<FileSystem, 12> kFileSystems{{{0xEF53, "ext4", Kind::kSupported},
+constexpr std::array<FileSystem, 13> kFileSystems{{{0xEF53, "ext4", Kind::kSupported},
                                                    {0x58465342, "xfs", Kind::kSupported},
-                                                   {0x01021994, "tmpfs", Kind::kSupported},
+                                                   {0x01021994, "tmpfs", Kind::kVolatile},
+                                                   {0x858458F6, "ramfs", Kind::kVolatile},
                                                    {0x794C7630, "overlay", Kind::kSupported},
                                                    {0x9123683E, "btrfs", Kind::kCopiesOnWrite},
                                                    {0x2FC12FC1, "zfs", Kind::kCopiesOnWrite},
@@ -38,9 +39,13 @@ std::optional<FileSystemRisk> risk_of_file_system(std::string_view name) {
   const auto at = std::ranges::find(kFileSystems, name, &FileSystem::name);
   if (at == kFileSystems.end() || at->kind == Kind::kSupported) return std::nullopt;
   const std::string place = "is on " + std::string(name);
-  if (at->kind == Kind::kRemote) {
-    return FileSystemRisk{place + ", which is not supported: file locking and memory mapping are unreliable",
-                          "move the directory to a local disk or block device formatted with ext4 or XFS"};
+  if (at->kind != Kind::kCopiesOnWrite) {
+    return FileSystemRisk{place + ", which is not supported: " +
+                              (at->kind == Kind::kRemote ? "file locking and memory mapping are unreliable"
+                                                         : "a reboot deletes the data"),
+                          "move the directory to a local disk or block device formatted with ext4 or XFS. To "
+                          "accept the risk, set PATRONUS_ALLOW_UNSAFE_STORAGE=on",
+                          true};
   }
   // A write to a mapped page needs a new block, and the process gets SIGBUS if there is none.
   return FileSystemRisk{

@@ -14,6 +14,7 @@ namespace patronus::findings {
 struct FileSystemRisk {
   std::string text;  // continues "the data directory …"
   std::string remedy;
+  bool is_unsafe = false;  // acknowledged writes can be lost, so a new cluster is refused
 };
 [[nodiscard]] std::optional<FileSystemRisk> risk_of_file_system(std::string_view name);
 

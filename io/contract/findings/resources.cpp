@@ -1,5 +1,7 @@
 #include <algorithm>
+#include <ranges>
 
+#include "io/contract/backups/kit.h"
 #include "io/contract/findings/file_system.h"
 #include "io/contract/findings/help.h"
 #include "io/contract/findings/quotas.h"
@@ -17,9 +19,11 @@ std::string mebibytes(uint64_t bytes) { return std::to_string(bytes >> 20U) + " 
 }  // namespace
 
 void look_at_disk(const Examined& one, bool is_full, std::vector<Finding>& findings) {
+  // A replica always starts empty, so it has nothing to lose.
   if (const std::optional<FileSystemRisk> risk = risk_of_file_system(one.report.file_system)) {
-    findings.push_back({Severity::kOk, "file_system", one.node,
-                        "the data directory on node " + one.node + " " + risk->text, risk->remedy, ""});
+    findings.push_back({risk->is_unsafe && !one.report.replica ? Severity::kWarning : Severity::kOk,
+                        "file_system", one.node, "the data directory on node " + one.node + " " + risk->text,
+                        risk->remedy, ""});
   }
   if (is_full || !one.disk || one.disk->free_bytes >= std::min(kLowShare * one.disk->size_bytes, kLowBytes))
     return;
@@ -60,24 +64,37 @@ void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>
   }
   const auto has_old_kit = [](const Examined& one) { return !one.report.outdated_kit.empty(); };
   if (const auto one = std::ranges::find_if(examined, has_old_kit); one != examined.end()) {
-    findings.push_back(finding_of(
-        Severity::kOk, "kit_outdated", "", "the recovery kit is outdated: " + one->report.outdated_kit,
-        {"run `patronusctl backup kit FILE` on the existing recovery kit, then store the updated file"}));
+    const std::string& reason = one->report.outdated_kit;
+    findings.push_back(reason.starts_with(contract::kDrillFailed)
+                           ? finding_of(Severity::kWarning, "drill_failed", "", reason,
+                                        {"fix the cause, renew the recovery kit if necessary, then run "
+                                         "`patronusctl backup drill FILE` while logged in"})
+                           : finding_of(Severity::kWarning, "kit_outdated", "",
+                                        "the recovery kit is outdated: " + reason,
+                                        {"run `patronusctl backup kit FILE` on the existing recovery kit, "
+                                         "then store the updated file"}));
   }
   const auto has_gap = [](const Examined& one) { return !one.report.archive_gap.empty(); };
   if (const auto one = std::ranges::find_if(examined, has_gap); one != examined.end()) {
     findings.push_back(finding_of(
-        Severity::kOk, "archive_gap", "",
+        Severity::kWarning, "archive_gap", "",
         one->report.archive_gap + ". You can restore to a point before or after the gap, but not within it",
         {"find out why the target was unreachable or the disks were full. To see the archive status, run",
          "patronusctl backup status"}));
   }
+  // A node that is starting doesn't know the targets yet, and a replica never archives.
+  const auto serves = [](const Examined& one) { return one.status && one.status->healthy; };
+  auto voters = examined | std::views::filter(
+                               [](const Examined& one) { return !one.node.empty() && !one.report.replica; });
   const auto has_none = [](const Examined& one) { return one.has_backups == false; };
-  if (examined.empty() || !std::ranges::all_of(examined, has_none)) return;
-  findings.push_back({Severity::kOk, "no_backup", "",
-                      "no backups are configured; losing a majority of the disks may cause data loss",
-                      "configure a bucket or shared directory: `patronusctl backup set s3://BUCKET/patronus`",
-                      ""});
+  if (voters.empty() || !std::ranges::all_of(voters, has_none) || std::ranges::none_of(examined, serves))
+    return;
+  findings.push_back(
+      {Severity::kWarning, "no_backup", "",
+       "no backups are configured; losing a majority of the disks may cause data loss",
+       "configure a bucket or shared directory: `patronusctl backup set s3://BUCKET/patronus`. If this "
+       "cluster needs no backups, set PATRONUS_BACKUP_TARGETS=off on its nodes",
+       ""});
 }
 
 bool is_quota_full(uint64_t state_bytes, uint64_t quota_bytes) {

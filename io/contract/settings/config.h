@@ -87,6 +87,7 @@ struct Config {
   protocol::Version protocol_max = protocol::kNewest;
   bool auto_join = true;  // admit empty nodes that connect
   std::string data_dir = "/data/raft";
+  bool allows_unsafe_storage = false;
   std::string database_path;  // empty if there is no database
   Duration database_check_interval = limits::kDatabaseCheckInterval;
   std::string backup_targets;  // the archiver parses them, so that a mistake doesn't stop the node
@@ -221,6 +222,9 @@ struct Config {
     const std::optional<int64_t> restore_ms = parse_time(wanted.at);
     return {
         {"DATA_DIR", setting::path(data_dir), "data directory for the node's log and checkpoints"},
+        {"ALLOW_UNSAFE_STORAGE", setting::on_or_off(allows_unsafe_storage),
+         "allow a new cluster in a data directory on tmpfs or a network file system, and don't warn about "
+         "the file system"},
         {"DB_PATH", setting::shown(database_path.empty() ? "off" : database_path),
          "path to the SQLite database that mirrors the dashboard tables for Litestream and other readers; "
          "off disables it",
@@ -230,7 +234,8 @@ struct Config {
          "every second"},
         {"BACKUP_TARGETS", setting::text(backup_targets),
          "backup targets for this node in addition to those from patronusctl backup set: URLs such as "
-         "s3://bucket/prefix, separated by commas or spaces"},
+         "s3://bucket/prefix, separated by commas or spaces. off: none, and no warning if the cluster has no "
+         "backups"},
         {"RESTORE", setting::shown(restore_ms ? rfc3339(*restore_ms) : wanted.at),
          "restore a lost cluster from backup if the data directory is empty: latest, or an RFC 3339 "
          "timestamp"},

@@ -80,6 +80,8 @@ Result<> add_defaults(Flags& flags, const Directory& directory, PortClaims& port
   flags.insert({{"DB_PATH", directory.path() + "/dashboard.db"},
                 {"NODE_ID", "dev"},
                 {"AUTO_JOIN", "off"},
+                {"ALLOW_UNSAFE_STORAGE", "on"},
+                {"BACKUP_TARGETS", "off"},
                 {"DRAIN_GRACE", "0"},
                 {"PROBE_INTERVAL", "0"},  // probes need a socket on all addresses
                 {"LOG_LEVEL", "error"}});

@@ -1,7 +1,12 @@
 #include "io/programs/uv/node_settings.h"
 
+#include <sys/statfs.h>
+
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
+#include "io/contract/findings/file_system.h"
 #include "io/programs/uv/net/own_addresses.h"
 #include "io/programs/uv/tls_node_issuer.h"
 
@@ -37,6 +42,15 @@ NodeSettings read_node_settings(const SettingSources& from, WithCertificates cer
         " does not exist; machines can join with a token only if the cluster already has this CA");
   }
   return read;
+}
+
+std::string_view file_system_of(const std::string& directory) {
+  std::error_code error;
+  std::filesystem::path nearest = std::filesystem::absolute(directory, error);
+  while (nearest.has_relative_path() && !std::filesystem::exists(nearest, error))
+    nearest = nearest.parent_path();
+  struct statfs disk{};
+  return findings::file_system_name(::statfs(nearest.c_str(), &disk) == 0 ? disk.f_type : 0);
 }
 
 }  // namespace patronus::uv

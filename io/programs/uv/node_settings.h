@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "io/contract/settings/config.h"
@@ -32,5 +33,8 @@ struct NodeSettings {
 enum class WithCertificates : uint8_t { kYes, kNo };
 [[nodiscard]] NodeSettings read_node_settings(const SettingSources& from,
                                               WithCertificates certificates = WithCertificates::kYes);
+
+// The file system that the directory is on, or would be created on, as findings::file_system_name() calls it.
+[[nodiscard]] std::string_view file_system_of(const std::string& directory);
 
 }  // namespace patronus::uv

@@ -2,7 +2,6 @@
 
 #include <dirent.h>
 #include <sys/resource.h>
-#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 #include <uv.h>
@@ -10,9 +9,9 @@
 #include <cerrno>
 #include <ctime>
 
-#include "io/contract/findings/file_system.h"
 #include "io/programs/uv/log.h"
 #include "io/programs/uv/memory_limit.h"
+#include "io/programs/uv/node_settings.h"
 #include "io/programs/uv/process_limits.h"
 #include "io/programs/uv/script_child.h"
 #include "io/storage/checkpoint/address_space.h"
@@ -41,11 +40,6 @@ double count_fds() {
 }
 
 }  // namespace
-
-std::string_view file_system_of(const std::string& path) {
-  struct statfs disk{};
-  return findings::file_system_name(::statfs(path.c_str(), &disk) == 0 ? disk.f_type : 0);
-}
 
 ProcessFigures process_figures(const std::string& data_dir) {
   ProcessFigures figures;

@@ -49,6 +49,8 @@ struct ArchivePace {
 
 namespace limits {
 
+// For a new target whose URL has no retention. In a stored URL, an omitted one means kBackupRetention.
+inline constexpr Duration kNewArchiveRetention = 7 * 24h;
 inline constexpr Duration kArchiveTick = 100ms;
 inline constexpr Duration kArchiveHurriedSurvey = 250ms;  // while `backup now` waits
 inline constexpr Duration kArchiveRetryMin = 250ms;

@@ -21,6 +21,14 @@ struct StoredTarget {
 // A hash of its place.
 [[nodiscard]] std::string id_of(const backup::Target& target);
 
+// The list that results from the URLs of `backup set`, or with `keeps_others` from those of `backup add`. The
+// stored targets come first, and keep the parameters that their new URLs omit.
+Result<std::vector<backup::Target>> targets_after(const std::vector<backup::Target>& stored,
+                                                  const std::vector<std::string>& urls, bool keeps_others);
+// The longest retention that the cluster has recorded for the target's place; zero if it has never archived
+// there.
+[[nodiscard]] Duration recorded_retention(const StateView& state, const backup::Target& target);
+
 // Targets that this release can't read are left out.
 [[nodiscard]] std::vector<StoredTarget> stored_targets(const StateView& state, auth::Crypto& crypto);
 // The value of the key kBackupKey. `change` is for the audit log.

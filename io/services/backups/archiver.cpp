@@ -7,6 +7,7 @@
 #include "core/base/archive.h"
 #include "core/base/haste.h"
 #include "core/base/result.h"
+#include "io/base/text.h"
 #include "io/contract/codec.h"
 #include "io/node/operations/settings_keys.h"
 #include "io/services/backups/kit_record.h"
@@ -30,9 +31,10 @@ struct ReportedUploads {
 
 }  // namespace
 
-Archiver::Archiver(const View& view, const ArchiveOptions& options) : view_(view), pace_(options.pace) {
+Archiver::Archiver(const View& view, const ArchiveOptions& options)
+    : view_(view), pace_(options.pace), own_urls_(list_items(options.targets)) {
   pace_.list_delay_max = hastened(pace_.list_delay_max);
-  if (options.targets.empty()) return;
+  if (options.targets.empty() || are_backups_optional()) return;
   Result<std::vector<backup::Target>> parsed = backup::parse_targets(options.targets);
   if (parsed.ok()) {
     own_targets_ = std::move(*parsed);
@@ -82,6 +84,16 @@ bool Archiver::is_abandoned(const Destination& destination) const {
          now_ - copies_reported_at_ > limits::kBackupReportStale;
 }
 
+std::optional<Duration> Archiver::default_retention(const Destination& destination) const {
+  if (destination.source != ArchiveSource::kNode || pace_.retention) return pace_.retention;
+  const backup::Target& target = destination.stored.target;
+  const auto own = std::ranges::find(own_targets_, target.place(), &backup::Target::place);
+  if (backup::parameter_in(own_urls_.at(static_cast<size_t>(own - own_targets_.begin())), "retention"))
+    return std::nullopt;
+  const Duration recorded = recorded_retention(view_.state, target);
+  return recorded == Duration{} ? limits::kNewArchiveRetention : recorded;
+}
+
 void Archiver::follow_targets(const ArchivedNode& node) {
   keys_.clear();
   if (!view_.crypto.lacks_active()) {
@@ -90,9 +102,10 @@ void Archiver::follow_targets(const ArchivedNode& node) {
   const bool is_same_cluster = std::exchange(cluster_, node.cluster) == node.cluster;
   std::vector<Destination> wanted = wanted_destinations();
   for (Destination& one : wanted) {
+    one.retention = default_retention(one);
     const auto known = std::ranges::find_if(destinations_, [&](const Destination& old) {
       return old.stored.target == one.stored.target && old.stored.credentials == one.stored.credentials &&
-             old.source == one.source;
+             old.source == one.source && old.retention == one.retention;
     });
     if (known == destinations_.end() || !is_same_cluster) continue;
     one = std::move(*known);
@@ -105,7 +118,9 @@ void Archiver::follow_targets(const ArchivedNode& node) {
       return other.archiver && other.first_lane == one.first_lane;
     };
     for (one.first_lane = kFirstTargetLane; std::ranges::any_of(wanted, is_taken);) one.first_lane += 2;
-    one.archiver.emplace(one.stored.target, one.source == ArchiveSource::kCopies, pace_, node);
+    ArchivePace pace = pace_;
+    pace.retention = one.retention;
+    one.archiver.emplace(one.stored.target, one.source == ArchiveSource::kCopies, pace, node);
     one.id = id_of(one.stored.target);
     if (upload_) one.archiver->hurry(upload_->through);
   }
@@ -123,6 +138,9 @@ void Archiver::take(archive::JobResult&& result) {
 
 void Archiver::step(const ArchivedNode& node) {
   for (archive::JobResult& result : std::exchange(results_, {})) take_result(std::move(result), node);
+  // A node that catches up learns the recorded retention only after its first step.
+  for (const Destination& one : destinations_)
+    is_stale_ = is_stale_ || one.retention != default_retention(one);
   if (std::exchange(is_stale_, false) || cluster_ != node.cluster) follow_targets(node);
   is_replica_ = node.is_replica;
   now_ = node.now;
@@ -224,8 +242,10 @@ std::vector<StoredTarget> Archiver::kit_targets() const {
 }
 
 std::string Archiver::outdated_kit() const {
+  const std::vector<StoredTarget> targets = kit_targets();
   const std::optional<KitRecord> kit = kit_record(view_.state, kKitKey);
-  return kit ? why_outdated(*kit, kit_targets(), view_) : "";
+  const std::string reason = kit ? why_outdated(*kit, targets, view_) : "";
+  return reason.empty() && !targets.empty() ? drill_failure(view_.state) : reason;
 }
 
 void Archiver::start_tasks(Destination& destination, const ArchivedNode& node) {

@@ -17,6 +17,9 @@
 
 namespace patronus::api {
 
+// As PATRONUS_BACKUP_TARGETS: the operator accepts a cluster without backups.
+inline constexpr std::string_view kNoBackupTargets = "off";
+
 struct ArchiveOptions {
   std::string targets;  // PATRONUS_BACKUP_TARGETS
   ArchivePace pace;
@@ -49,11 +52,12 @@ class Archiver {
   // Entries were read back.
   void look_soon() { next_step_ = {}; }
 
+  bool are_backups_optional() const { return own_urls_.size() == 1 && own_urls_.front() == kNoBackupTargets; }
   const ClusterId& cluster() const { return cluster_; }
   [[nodiscard]] std::vector<contract::ArchiveStatus> status() const;
   // For a recovery kit: the stored targets, or without any those of this node.
   [[nodiscard]] std::vector<StoredTarget> kit_targets() const;
-  // Why the recovery kit isn't enough; empty if it is, or if there is none.
+  // Why the recovery kit isn't enough, or how the last drill has failed; empty if neither is the case.
   [[nodiscard]] std::string outdated_kit() const;
   // True if this node has a target, or a setting that is meant to name one.
   bool is_in_use() const { return !is_replica_ && (!destinations_.empty() || !own_problem_.empty()); }
@@ -82,7 +86,8 @@ class Archiver {
     uint32_t first_lane = 0;
     std::array<uint64_t, 2> tickets = {};  // of its running tasks, by lane
     bool has_problem = false;
-    std::string id = {};  // id_of() its target
+    std::optional<Duration> retention = {};  // default_retention() when its archiver was created
+    std::string id = {};                     // id_of() its target
     ArchiveUsage usage = {};
     Instant next_record = {};
   };
@@ -107,9 +112,12 @@ class Archiver {
   void start_tasks(Destination& destination, const ArchivedNode& node);
   void follow_record(Destination& destination, const ArchivedNode& node);
   void follow_upload(Instant now);
+  // For a target of the node's setting whose URL has no retention: what it has had so far, if it isn't new.
+  [[nodiscard]] std::optional<Duration> default_retention(const Destination& destination) const;
 
   const View& view_;
   ArchivePace pace_;
+  std::vector<std::string> own_urls_;  // PATRONUS_BACKUP_TARGETS, as it was typed
   std::vector<backup::Target> own_targets_;
   std::string own_problem_;  // what is wrong with the setting
   std::vector<std::string> copied_urls_;

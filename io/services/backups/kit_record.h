@@ -16,6 +16,7 @@ namespace patronus::api {
 
 inline constexpr std::string_view kKitKey = "kit";
 inline constexpr std::string_view kDrillKey = "drill";
+inline constexpr std::string_view kFailedDrillKey = "failed-drill";  // has KitStatus::drill_failure
 
 struct KitRecord {
   std::string fingerprint;
@@ -35,6 +36,9 @@ struct KitRecord {
 // Empty if the kit can restore the present cluster, or if this node can't tell.
 [[nodiscard]] std::string why_outdated(const KitRecord& kit, const std::vector<StoredTarget>& targets,
                                        const View& node);
+
+// Empty unless a drill has failed since the last one that succeeded.
+[[nodiscard]] std::string drill_failure(const StateView& state);
 
 class Archiver;
 [[nodiscard]] contract::KitStatus kit_status(const View& node, const Archiver& archiver);

@@ -6,6 +6,7 @@
 #include "core/base/archive.h"
 #include "core/base/hash.h"
 #include "io/base/json/base64.h"
+#include "io/base/time_text.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
@@ -46,10 +47,17 @@ Step record_kit_as(std::string_view key, BackupService& node, Call& call, Now no
   contract::KitContent body;
   if (auto problem = read_into(body, call, nullptr, {8 * limits::kKiB})) return *problem;
   const KitRecord record{body.fingerprint, body.secrets, node.cluster_stamp(now).wall_ms, body.restore_ms};
+  const auto write = [&](std::string_view name, std::string value) {
+    return write_settings_key(node.state, call, kArchiveNamespace, std::string(name), std::move(value),
+                              [&node](const Record&) -> Step { return kit_response(node); });
+  };
+  // The failure of an outdated kit counts too: it is the kit that the operator has.
+  if (key == kDrillKey && !body.failure.empty())
+    return write(kFailedDrillKey, std::string(contract::kDrillFailed) + " at " +
+                                      rfc3339_seconds(record.wall_ms / 1000) + ": " + body.failure);
   if (const std::string reason = why_outdated(record, node.archiver.kit_targets(), node); !reason.empty())
     return Problem::conflict("kit_outdated", "this recovery kit is outdated: " + reason);
-  return write_settings_key(node.state, call, kArchiveNamespace, std::string(key), serialized(record),
-                            [&node](const Record&) -> Step { return kit_response(node); });
+  return write(key, serialized(record));
 }
 
 const Operation kKitOperations[] = {
@@ -73,7 +81,7 @@ const Operation kKitOperations[] = {
          +[](BackupService& node, Call& call, Now now) { return record_kit_as(kKitKey, node, call, now); }},
     {.route = contract::kRecordDrill,
      .id = "recordDrill",
-     .summary = "Record that `patronusctl backup drill` has restored the cluster from a recovery kit",
+     .summary = "Record the result of `patronusctl backup drill`",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
@@ -102,6 +110,12 @@ std::string why_outdated(const KitRecord& kit, const std::vector<StoredTarget>& 
              : "the backup targets or their credentials have changed";
 }
 
+std::string drill_failure(const StateView& state) {
+  const std::optional<KeyView> failure = state.get(kArchiveNamespace, kFailedDrillKey);
+  if (!failure || failure->mod_revision < revision_of_key(state, kArchiveNamespace, kDrillKey)) return "";
+  return std::string(failure->value);
+}
+
 contract::KitStatus kit_status(const View& node, const Archiver& archiver) {
   const std::vector<StoredTarget> targets = archiver.kit_targets();
   contract::KitStatus body{.cluster_id = node.state.members().configuration().cluster_id.hex(),
@@ -115,12 +129,18 @@ contract::KitStatus kit_status(const View& node, const Archiver& archiver) {
       if (std::ranges::count(body.secrets, span.fingerprint) == 0) body.secrets.push_back(span.fingerprint);
     }
   }
+  const SecretRecord& secrets = node.crypto.record();
+  for (const std::string& name : node.crypto.fingerprints()) {
+    if (name != secrets.active && name != secrets.previous && !std::ranges::contains(secrets.retired, name))
+      body.new_secrets.push_back(name);
+  }
+  if (!targets.empty()) body.drill_failure = drill_failure(node.state);
   if (const std::optional<KitRecord> kit = kit_record(node.state, kKitKey)) {
     body.made_at = {kit->wall_ms};
     body.outdated = why_outdated(*kit, targets, node);
   }
   const std::optional<KitRecord> drill = kit_record(node.state, kDrillKey);
-  if (drill && why_outdated(*drill, targets, node).empty()) {
+  if (drill && body.drill_failure.empty() && why_outdated(*drill, targets, node).empty()) {
     body.drilled_at = {drill->wall_ms};
     body.restore_ms = drill->restore_ms;
   }

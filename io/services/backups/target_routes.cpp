@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <ranges>
 #include <span>
 #include <utility>
 
@@ -34,8 +35,8 @@ http::Response targets_response(BackupService& node, std::vector<std::string> wa
   return respond_with(body);
 }
 
-// `change` gets each archive's record with the id of its target, and returns false to delete it.
-using RecordChange = std::function<bool(std::string_view id, ArchiveRecord& record)>;
+// `change` gets each archive's record with the id of its target.
+using RecordChange = std::function<void(std::string_view id, ArchiveRecord& record)>;
 
 Step change_records(BackupService& node, const Call& call, const RecordChange& change,
                     http::Response response) {
@@ -43,9 +44,8 @@ Step change_records(BackupService& node, const Call& call, const RecordChange& c
   const std::string end = end_of_prefix(kArchiveRecordPrefix);
   node.state.kv().for_each(kArchiveNamespace, {kArchiveRecordPrefix, end}, SIZE_MAX, [&](const KeyView& one) {
     std::optional<ArchiveRecord> record = deserialized<ArchiveRecord>(one.value);
-    if (record && !change(one.key.substr(kArchiveRecordPrefix.size()), *record)) {
-      batch.then.push_back({StepKind::kDelete, std::string(one.key), Blob(), ""});
-    } else if (record && serialized(*record) != one.value) {
+    if (record) change(one.key.substr(kArchiveRecordPrefix.size()), *record);
+    if (record && serialized(*record) != one.value) {
       batch.then.push_back({StepKind::kPut, std::string(one.key), Blob(serialized(*record)), ""});
     }
     return batch.then.size() < limits::kBatchOpsMax;
@@ -59,8 +59,10 @@ Step change_records(BackupService& node, const Call& call, const RecordChange& c
 
 struct TargetChange {
   Call call;
-  std::vector<StoredTarget> targets = {};
   std::vector<StoredTarget> before = {};
+  Index revision = {};  // of `before`
+  std::vector<StoredTarget> targets = {};
+  std::vector<StoredTarget> untested = {};  // of `targets`, those that the request names
   bool prunes_now = false;
   std::vector<std::string> warnings = {};
 
@@ -72,16 +74,18 @@ struct TargetChange {
   }
 };
 
-// A target that is set again later must not be measured by what it held then.
+// A target that is set again later must not be measured by what it held then, but keeps its backups as long.
 Step follow_targets(BackupService& node, const TargetChange& change) {
   const auto follow = [&](std::string_view id, ArchiveRecord& record) {
     const auto found =
         std::ranges::find(change.targets, id, [](const auto& one) { return id_of(one.target); });
-    if (found == change.targets.end()) return !record.is_stored;
+    if (found == change.targets.end()) {
+      if (record.is_stored) record = {.cluster = record.cluster, .retention_ms = record.retention_ms};
+      return;
+    }
     record.is_stored = true;
     if (change.prunes_now)
       record.retention_ms = std::min(record.retention_ms, in_ms(found->target.retention));
-    return true;
   };
   return change_records(node, change.call, follow, targets_response(node, change.warnings));
 }
@@ -91,9 +95,15 @@ Step store_targets(BackupService& node, const std::shared_ptr<TargetChange>& cha
   for (const StoredTarget& one : change->targets) urls += (urls.empty() ? "" : ", ") + one.target.url();
   std::optional<std::string> record;
   if (!change->targets.empty()) record = targets_record(change->targets, urls, node.crypto);
-  return write_settings_key(node.state, change->call, kConfigNamespace, std::string(kBackupKey),
-                            std::move(record),
-                            [&node, change](const Record&) { return follow_targets(node, *change); });
+  return write_for(
+      change->call,
+      settings_batch(kConfigNamespace, std::string(kBackupKey), std::move(record), change->revision),
+      [&node, change](const WriteResult& result, Now) -> Step {
+        if (result.outcome == Outcome::kCompareFailed)
+          return Problem::conflict("changed_meanwhile",
+                                   "a concurrent request changed the backup targets; try again");
+        return result.outcome == Outcome::kOk ? follow_targets(node, *change) : Step(write_problem(result));
+      });
 }
 
 // Adds the warnings of a target's test. A target may be full, so one that fails may still get a shorter
@@ -121,58 +131,84 @@ std::optional<Problem> take_test(const BackupService& node, TargetChange& change
   return std::nullopt;
 }
 
-// Tests the targets from `next` on, and then stores all.
-Step test_targets(BackupService& node, const std::shared_ptr<TargetChange>& change, size_t next, Now now) {
-  if (next == change->targets.size()) return store_targets(node, change);
-  return ask_target(node, change->targets[next], archive::Probe{static_cast<uint64_t>(now.wall.unix_ms)}, now,
-                    [&node, change, next](const archive::JobResult& result, Now later) -> Step {
-                      if (auto refusal = take_test(node, *change, change->targets[next], result))
+// Tests the targets one by one, and then stores all.
+Step test_targets(BackupService& node, const std::shared_ptr<TargetChange>& change, Now now) {
+  if (change->untested.empty()) return store_targets(node, change);
+  return ask_target(node, change->untested.back(), archive::Probe{static_cast<uint64_t>(now.wall.unix_ms)},
+                    now, [&node, change](const archive::JobResult& result, Now later) -> Step {
+                      if (auto refusal = take_test(node, *change, change->untested.back(), result))
                         return *refusal;
-                      return test_targets(node, change, next + 1, later);
+                      change->untested.pop_back();
+                      return test_targets(node, change, later);
                     });
 }
 
-Checked<StoredTarget> read_target(const contract::WantedTarget& wanted, const TargetChange& change) {
-  Result<backup::Target> parsed = backup::parse_target(wanted.url);
-  if (!parsed.ok()) return Problem::invalid("bad_target", parsed.message());
-  const bool needs_key = parsed->kind != backup::TargetKind::kAzure;
+Checked<StoredTarget> read_target(const BackupService& node, backup::Target target,
+                                  const contract::WantedTarget& wanted, const StoredTarget* former) {
+  const bool needs_key = target.kind != backup::TargetKind::kAzure;
   if (wanted.secret.empty() ? !wanted.key.empty() : needs_key && wanted.key.empty())
     return Problem::invalid("bad_target",
-                            "the credentials for " + parsed->url() + " must include both a key and a secret");
-  const StoredTarget* former = change.former(*parsed);
-  if (former != nullptr && !backup::parameter_in(wanted.url, "retention"))
-    parsed->retention = former->target.retention;
+                            "the credentials for " + target.url() + " must include both a key and a secret");
+  if (former == nullptr && !backup::parameter_in(wanted.url, "retention"))
+    target.retention = std::max(limits::kNewArchiveRetention, recorded_retention(node.state, target));
   if (!wanted.keeps_credentials)
-    return StoredTarget{std::move(*parsed), backup::Credentials{wanted.key, wanted.secret}};
+    return StoredTarget{std::move(target), backup::Credentials{wanted.key, wanted.secret}};
   if (former == nullptr || !wanted.secret.empty())
     return Problem::invalid(
         "bad_target",
         "keeps_credentials requires an existing target and can't be combined with new credentials");
-  return StoredTarget{std::move(*parsed), former->credentials};
+  return StoredTarget{std::move(target), former->credentials};
 }
 
+std::shared_ptr<TargetChange> begin_change(const BackupService& node, const Call& call) {
+  return std::make_shared<TargetChange>(
+      TargetChange{.call = call,
+                   .before = stored_targets(node.state, node.crypto),
+                   .revision = revision_of_key(node.state, kConfigNamespace, kBackupKey)});
+}
+
+// PUT sets the list of targets, and POST adds to it.
 Step set_targets(BackupService& node, Call& call, Now now) {
   contract::WantedTargets body;
   if (auto problem = read_into(body, call, nullptr, kTargetsBody)) return *problem;
-  auto change = std::make_shared<TargetChange>(TargetChange{
-      .call = call, .before = stored_targets(node.state, node.crypto), .prunes_now = body.prunes_now});
-  // Each is parsed alone first, since a list would read a blank in a URL as a separator.
-  std::vector<backup::Target> each;
-  for (const contract::WantedTarget& wanted : body.targets) {
-    change->targets.push_back(TRY(read_target(wanted, *change)));
-    each.push_back(change->targets.back().target);
+  const std::shared_ptr<TargetChange> change = begin_change(node, call);
+  change->prunes_now = body.prunes_now;
+  const auto before =
+      change->before | std::views::transform(&StoredTarget::target) | std::ranges::to<std::vector>();
+  const auto urls =
+      body.targets | std::views::transform(&contract::WantedTarget::url) | std::ranges::to<std::vector>();
+  const Result<std::vector<backup::Target>> after =
+      targets_after(before, urls, call.request.method == http::Method::kPost);
+  if (!after.ok()) return Problem::invalid("bad_target", after.message());
+  for (const backup::Target& target : *after) {
+    const auto wanted = std::ranges::find(
+        body.targets, target.place(),
+        [](const contract::WantedTarget& named) { return backup::parse_target(named.url)->place(); });
+    const StoredTarget* former = change->former(target);
+    if (wanted != body.targets.end()) {
+      change->targets.push_back(TRY(read_target(node, target, *wanted, former)));
+      change->untested.insert(change->untested.begin(), change->targets.back());
+    } else {
+      change->targets.push_back({target, former->credentials});
+    }
+    if (!change->targets.back().credentials)
+      return Problem::unavailable("no_signing_key",
+                                  "node " + node.self + " does not have the cluster secret");
   }
-  Result<std::vector<backup::Target>> named = backup::parse_targets(backup::joined_urls(each));
-  if (!named.ok()) return Problem::invalid("bad_target", named.message());
-  for (size_t i = 0; i < each.size(); ++i) change->targets[i].target = (*named)[i];
-  return test_targets(node, change, 0, now);
+  for (const backup::Target& target : before) {
+    if (body.replaces || std::ranges::contains(*after, target.place(), &backup::Target::place)) continue;
+    return Problem::conflict("would_drop_target",
+                             "nothing was changed because this would stop the backups to " + target.url() +
+                                 ". To keep them, use patronusctl backup add; to stop them, add --replace");
+  }
+  return test_targets(node, change, now);
 }
 
 Step get_targets(BackupService& node, Call&, Now) { return targets_response(node); }
 
 Step unset_targets(BackupService& node, Call& call, Now) {
   if (!node.state.get(kConfigNamespace, kBackupKey)) return targets_response(node);
-  return store_targets(node, std::make_shared<TargetChange>(TargetChange{.call = call}));
+  return store_targets(node, begin_change(node, call));
 }
 
 Step resume_archives(BackupService& node, Call& call, Now) {
@@ -181,7 +217,6 @@ Step resume_archives(BackupService& node, Call& call, Now) {
     if (record.writer == ArchiveRecord::Writer::kDisputed) record.writer = ArchiveRecord::Writer::kResumed;
     record.alarm.clear();
     record.since_ms.reset();
-    return true;
   };
   return change_records(node, call, resume, no_content());
 }
@@ -197,13 +232,26 @@ const Operation kTargetOperations[] = {
     {.route = contract::kSetBackupTargets,
      .id = "setBackupTargets",
      .summary = "Test the targets and configure all nodes to archive to them",
-     .description =
-         "Replaces the stored targets. Returns 422 target_failed if this node can't use one of them.",
+     .description = "Returns 409 would_drop_target if a stored target is not listed, unless `replace` is "
+                    "set, and 422 target_failed if this node can't use one of the targets.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .headers = {kIdempotencyKey},
      .results = {{200, "The targets were saved."}},
+     .errors = {409},
+     .handler = set_targets},
+    {.route = contract::kAddBackupTargets,
+     .id = "addBackupTargets",
+     .summary = "Test the targets and add them to the stored targets",
+     .description =
+         "A listed target that is already stored is updated. The other stored targets are not tested.",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .headers = {kIdempotencyKey},
+     .results = {{200, "The targets were saved."}},
+     .errors = {409},
      .handler = set_targets},
     {.route = contract::kUnsetBackupTargets,
      .id = "unsetBackupTargets",
@@ -213,6 +261,7 @@ const Operation kTargetOperations[] = {
      .writes = true,
      .headers = {kIdempotencyKey},
      .results = {{200, "No targets are configured."}},
+     .errors = {409},
      .handler = unset_targets},
     {.route = contract::kResumeBackup,
      .id = "resumeBackup",

@@ -14,8 +14,8 @@ namespace {
 // The first follows from another finding, the second is an operator's choice, and the third is recorded
 // afterwards.
 constexpr std::array<std::string_view, 3> kFindingsWithoutEvent{"no_spare", "reduced_weight", "no_quorum"};
-// The cluster works, so these are only advice. But somebody must learn of them.
-constexpr std::array<std::string_view, 3> kAdviceWithEvent{"archive_gap", "kit_outdated", "memory_full"};
+// The cluster works, so this is only advice. But somebody must learn of it.
+constexpr std::string_view kAdviceWithEvent = "memory_full";
 
 contract::EventSubject subject_of_finding(const findings::Finding& finding) {
   contract::EventSubject subject = finding.subject;
@@ -32,8 +32,7 @@ events::Survey survey_findings(const ClusterService& node, Now now) {
   events::Survey survey{.is_upgrading = status.upgrade_held};
   for (findings::Finding& finding : findings_in(node.self, status, reports, now.wall.unix_ms)) {
     survey.is_upgrading = survey.is_upgrading || finding.code == "mixed_versions";
-    if ((finding.severity == findings::Severity::kOk &&
-         std::ranges::count(kAdviceWithEvent, finding.code) == 0) ||
+    if ((finding.severity == findings::Severity::kOk && finding.code != kAdviceWithEvent) ||
         std::ranges::count(kFindingsWithoutEvent, finding.code) > 0)
       continue;
     const bool is_critical = finding.severity == findings::Severity::kCritical;

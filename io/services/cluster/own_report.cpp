@@ -8,6 +8,7 @@
 #include "core/node/node.h"
 #include "io/contract/codec.h"
 #include "io/contract/limits.h"
+#include "io/services/backups/archiver.h"
 #include "io/services/cluster/balancers.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/cluster/service.h"
@@ -69,6 +70,8 @@ contract::NodeReport own_report(const ClusterService& node, Now now) {
   add_machine(report, figures);
   if (figures.memory_bytes > 0) report.memory = use_of(node.core.memory());
   add_backups(report, node.backup, now.wall.unix_ms, node.cluster_stamp(now).wall_ms);
+  // The finding no_backup requires that all nodes report false.
+  if (report.has_backups == false && node.backup.archiver->are_backups_optional()) report.has_backups.reset();
   report.zone = node.zone;
   report.replica = node.core.context().boot.is_replica;
   report.draining = node.core.is_draining();

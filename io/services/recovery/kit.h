@@ -50,7 +50,7 @@ struct Kit {
   int64_t made_ms = 0;
   std::string fingerprint = {};  // contract::KitStatus::fingerprint
   std::vector<KitTarget> targets = {};
-  std::vector<std::string> secrets = {};    // their bytes; the last one was active
+  std::vector<std::string> secrets = {};    // their bytes, the newest last
   std::vector<KitFile> authority = {};      // from the directory of the certificate authority
   std::vector<std::string> addresses = {};  // of the nodes' APIs
 

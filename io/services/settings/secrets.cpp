@@ -19,6 +19,7 @@
 #include "io/node/operations/settings_keys.h"
 #include "io/protocols/auth/tokens/key_ring.h"
 #include "io/services/backups/archiver.h"
+#include "io/services/backups/kit_record.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/settings/service.h"
 #include "io/services/settings/wrapped_secrets.h"
@@ -110,9 +111,15 @@ std::optional<Problem> refuse_switch(SettingsService& node, const std::string& t
     if (std::ranges::find(*secrets, to) == secrets->end()) return lacks_secret(id, to);
   }
   // This node is not in that list while it joins.
-  if (std::ranges::find(node.crypto.fingerprints(), to) != node.crypto.fingerprints().end())
-    return std::nullopt;
-  return Problem::unavailable("secret_missing", "node " + node.self + " does not have secret " + to);
+  if (!std::ranges::contains(node.crypto.fingerprints(), to))
+    return Problem::unavailable("secret_missing", "node " + node.self + " does not have secret " + to);
+  const std::optional<KitRecord> kit = kit_record(node.state, kKitKey);
+  if (kit && !std::ranges::contains(kit->secrets, to) && !node.cluster.backup.archiver->kit_targets().empty())
+    return Problem::conflict(
+        "kit_outdated",
+        "the recovery kit does not contain secret " + to +
+            ", so it could not restore later backups; renew it first with patronusctl backup kit FILE");
+  return std::nullopt;
 }
 
 Step switch_secret(SettingsService& node, Call& call, Now now) {
@@ -159,6 +166,7 @@ const Operation kSecretOperations[] = {
     {.route = contract::kSwitchSecret,
      .id = "switchSecret",
      .summary = "Activate a different cluster secret; the previous secret is still accepted",
+     .description = "Returns 409 kit_outdated while the cluster's recovery kit lacks the new secret.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,

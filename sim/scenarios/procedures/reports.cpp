@@ -210,7 +210,6 @@ void ReportTrials::the_cluster_is_shown_as_it_is() {
 
 std::string ReportTrials::wrong_findings(const Host& asked) {
   std::set<std::string> truth;
-  if (!profile_.archive.is_on) truth.insert("ok no_backup -");
   if (nodes_.size() == 1) truth.insert("ok one_voter -");
   if (nodes_.size() % 2 == 0) truth.insert("ok even_voters -");
   if (nodes_.size() > 1 && left() == majority()) truth.insert("warning no_spare -");

@@ -80,6 +80,22 @@ class Archive(Archived):
             other.write_bytes(second)
             self.saw(refusal.strip())
 
+    def test_a_target_in_the_environment_keeps_its_retention_and_a_new_one_gets_a_week(self) -> None:
+        with Cluster(size=1, settings={"PATRONUS_BACKUP_TARGETS": f"{self.files}/old?retention=86400"}).start() as cluster:
+            node = cluster.nodes[0]
+
+            def recorded_days() -> list[int]:
+                records = [node.get("_archives", key).body for key in node.list_all("_archives")]
+                return sorted(days for days in (1, 7) for one in records if (days * 86_400_000).to_bytes(8, "little") in one)
+
+            wait_for("a record", lambda: recorded_days() == [1])
+            node.terminate()
+            node.environment["PATRONUS_BACKUP_TARGETS"] = f"{self.files}/old,{self.files}/new"
+            node.start()
+            cluster.wait_ready()
+            wait_for("a second record", lambda: len(recorded_days()) == 2)
+            self.assertEqual(recorded_days(), [1, 7])
+
     def test_a_switch_of_the_secret_is_followed_by_a_base(self) -> None:
         secrets = self.home / "cluster-secret"
         secrets.write_text(CLUSTER_SECRET + "\n")
@@ -91,15 +107,26 @@ class Archive(Archived):
             self.ctl(cluster, "backup", "set", self.files)
             before = node.put("demo", "before", b"1").json()["mod_revision"]
             old = archive_of(node)["secrets"][0]["fingerprint"]
+            kit = ("backup", "kit", str(self.home / "kit"), "--no-passphrase")
+            self.ctl(cluster, *kit, **SECRET)
             secrets.write_text(f"{CLUSTER_SECRET}\n{NEW_SECRET}\n")
             node.signal(signal.SIGHUP)
-            self.ctl(cluster, "secret", "switch", "--yes")
+            node.wait_logged("cluster secret fingerprints on this node")
+            self.ctl(cluster, *kit, code=2, **SECRET)  # this machine lacks the new secret
+            self.assertIn("backup kit FILE", self.ctl(cluster, "secret", "switch", code=6).stderr)
+            self.ctl(cluster, *kit, "--cluster-secret-file", str(secrets))
+            self.ctl(cluster, "secret", "switch")
             wait_for("a base with the new secret", lambda: len(archive_of(node)["secrets"]) == 2)
             told = self.ctl(cluster, "secret", "retire", "--yes").stdout
             self.assertRegex(told, rf"keep secret {old} to restore the archive at file from \S+Z until \S+Z")
             cluster.log_in()
-            wait_archived(node, node.put("demo", "after", b"2").json()["mod_revision"])
+            after = node.put("demo", "after", b"2").json()["mod_revision"]
+            wait_archived(node, after)
             destroy(cluster)
+            drilled = json.loads(self.ctl(None, "backup", "drill", kit[2], "-o", "json").stdout)
+            self.assertGreaterEqual(drilled["items"][0]["revision"], after)
+            self.ctl(None, *kit[:3], "--unpack", str(self.home / "unpacked"))
+            self.assertEqual((self.home / "unpacked" / "cluster-secret").read_text(), secrets.read_text())
             earlier = ("backup", "restore", "--from", self.files, "--revision", str(before),
                        "--snapshot", str(self.home / "state.snapshot"))
             self.assertIn(old, self.ctl(None, *earlier, code=1, PATRONUS_CLUSTER_SECRET=NEW_SECRET).stderr)

@@ -64,8 +64,9 @@ class StrictBucket(Archived):
         self.assertIn("in one hour", self.set("&retention=24h", key=None))
         self.assertEqual(self.stored()["retention_seconds"], 86_400)
         self.bucket.is_full = True
-        told = self.set("&retention=90", "--yes", key=None)
-        for words in ("retention=90d", "XMinioStorageFull", "deleted now"):
+        self.assertIn("retention=90d", self.set("&retention=90", "--yes", key=None, code=2))
+        told = self.set("&retention=90s", "--yes", key=None)
+        for words in ("XMinioStorageFull", "deleted now"):
             self.assertIn(words, told)
         self.assertEqual(self.stored()["retention_seconds"], 90)
         self.saw(told)
@@ -74,16 +75,31 @@ class StrictBucket(Archived):
         second = self.new_bucket()
         both = ("backup", "set", self.bucket.target, second.target + "&name=off-site")
         self.assertIn("PATRONUS_BACKUP_OFF_SITE_ACCESS_KEY_ID", self.ctl(self.cluster, *both, **keys_of("FULL")).stderr)
-        self.ctl(self.cluster, *both, **keys_of("FULL"), **keys_of("SECOND", "PATRONUS_BACKUP_OFF_SITE_"))
+        self.assertIn("--replace", self.set(code=6))
+        self.assertIn("retention of 7d", self.set("", "--replace"))
+        self.ctl(self.cluster, "backup", "add", both[-1], **keys_of("READ"), **keys_of("SECOND", "PATRONUS_BACKUP_OFF_SITE_"))
         second.keys_used.clear()
         self.write("a")
         self.ctl(self.cluster, "backup", "now")
         self.assertEqual((self.bucket.keys_used, second.keys_used), ({"FULL"}, {"SECOND"}))
         kit = str(self.home / "kit")
         self.assertIn("SECOND from the cluster", self.ctl(self.cluster, "backup", "kit", kit, "--no-passphrase", **SECRET).stdout)
+
+        def drill(*flags: str, code: int = 0) -> Any:
+            return json.loads(self.ctl(self.cluster, "backup", "drill", kit, "-o", "json", *flags, code=code).stdout)
+
+        def ticked() -> set[str]:
+            items = self.node.ask("GET", "/api/v1/cluster/checklist").json()["items"]
+            return {one["item"] for one in items if one["done"]} & {"backups", "recovery"}
+
+        self.ctl(self.cluster, "backup", "verify")
+        self.assertTrue(drill()["recorded"])
+        self.assertEqual(ticked(), {"backups", "recovery"})
         second.remove("/parts/")
-        drilled = json.loads(self.ctl(None, "backup", "drill", kit, "-o", "json", code=1).stdout)
-        self.assertEqual([one["ok"] for one in drilled["items"]], [True, False])
+        self.assertEqual([one["ok"] for one in drill(code=1)["items"]], [True, False])
+        self.assertFalse(drill("--target", "s3")["recorded"], "the target that works says nothing about the other")
+        self.assertEqual(ticked(), set())
+        self.assertIn("drill_failed", self.ctl(self.cluster, "doctor", "-o", "json", code=3).stdout)
 
     def test_a_restore_outlasts_the_faults_of_its_bucket(self) -> None:
         self.set()

@@ -55,7 +55,9 @@ class Minimal(Case):
             manual.type(first, f"{setup}; patronusctl init-admin --email me@example.org; patronusctl node invite")
             manual.type(second, f"{path} patronusctl setup --yes --balancer --join '…'")
             at_address = f"{path} patronusctl --endpoint https://{SHARED}"
-            manual.sh(first, f"{at_address} state put demo greeting hello; patronusctl backup set file:///var/backups/patronus")
+            manual.sh(first, f"{at_address} state put demo greeting hello")
+            # The machines don't share that directory.
+            manual.sh(first, f"{path} patronusctl backup set file:///var/backups/patronus || [ $? = 3 ]")
             for name in NODES:
                 manual.sh(name, "systemctl reload patronusd patronus-keepalived; systemctl is-active patronus-renew.timer")
                 machines[name].shut_down()

@@ -166,7 +166,8 @@ def staging_takes_the_address(truth: Truth, _roles: Roles) -> ContextManager[Non
 @contextlib.contextmanager
 def full_disk(truth: Truth, roles: Roles) -> Iterator[None]:
     truth.sh(roles.leader, f"""systemctl stop patronusd; mv {DATA} {DATA}.kept; mkdir {DATA}; mount -t tmpfs -o size=400m tmpfs {DATA}
-        cp -a {DATA}.kept/. {DATA}; rm -r {DATA}.kept; systemctl start patronusd""")
+        cp -a {DATA}.kept/. {DATA}; rm -r {DATA}.kept; echo PATRONUS_ALLOW_UNSAFE_STORAGE=on >> /etc/patronus/patronusd.conf
+        systemctl start patronusd""")
     truth.site.make_leader(roles.leader)
     # The node frees space by shortening its log, so the other program goes on writing.
     fill = f"while :; do cat /dev/zero >> {DATA}/filler; sleep 0.1; done 2> /dev/null"

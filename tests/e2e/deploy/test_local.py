@@ -272,7 +272,7 @@ class Local(Case):
         self.assert_status(client.get("app", "key"), 200)
         self._check_archived(client)
         self.assertIn("ready behind HAProxy", self._do("run", DETACH="1", FRESH="1", PATRONUS_BACKUP_TARGETS="off"))
-        self.assertNotIn(b"PATRONUS_BACKUP_TARGETS", Path(f"/proc/{self._pid('dashboard1')}/environ").read_bytes())
+        self.assertIn(b"PATRONUS_BACKUP_TARGETS=off\0", Path(f"/proc/{self._pid('dashboard1')}/environ").read_bytes())
         self.assert_status(self._client().post("/api/v1/auth/login", ADMIN), 401)
         self.assertTrue((self.run_directory / "setup-token").exists())
         self.assertEqual(self._do("stop"), "stopped\n")

@@ -23,7 +23,9 @@ from waiting import DEADLINE_SECONDS, wait_for
 
 OK, ERROR, USAGE, DEGRADED, NO_QUORUM, NOT_ALLOWED, CONFLICT = 0, 1, 2, 3, 4, 5, 6
 # As fast as the other tests; everything else is as setup writes it.
-PACE = {"PATRONUS_ELECTION_TIMEOUT": ELECTION_TIMEOUT, "PATRONUS_HEARTBEAT_INTERVAL": "100ms", "PATRONUS_DRAIN_GRACE": "0"}
+ALL_IS_WELL = ("no problems found\n", "all checks passed\n")
+PACE = {"PATRONUS_ELECTION_TIMEOUT": ELECTION_TIMEOUT, "PATRONUS_HEARTBEAT_INTERVAL": "100ms", "PATRONUS_DRAIN_GRACE": "0",
+        "PATRONUS_BACKUP_TARGETS": "off"}
 
 
 class Machine:
@@ -148,7 +150,7 @@ class SetUp(Case):
             (line.strip() for line in self.ctl("doctor", codes=(OK, DEGRADED)).splitlines() if "node renew --now --endpoint" in line), ""))
         done = run_ctl(*shlex.split(command)[1:], "--config", str(second.config))
         self.assertEqual(done.returncode, OK, done.stderr)
-        wait_for("all to be well", lambda: "no problems found" in self.ctl("doctor", codes=(OK, DEGRADED)))
+        wait_for("all to be well", lambda: self.ctl("doctor", codes=(OK, DEGRADED)).endswith(ALL_IS_WELL))
         self.let_all_certificates_expire()
 
         # The first node loses its disk: it must join the others, and found no second cluster.
@@ -179,7 +181,7 @@ class SetUp(Case):
         for machine in self.machines:
             wait_for(f"{machine.name} to renew its certificate",
                      lambda machine=machine: run_ctl("node", "renew", "--now", "--config", str(machine.config)).returncode == OK)
-        wait_for("all to be well", lambda: "no problems found" in self.ctl("doctor", codes=(OK, DEGRADED, NO_QUORUM)))
+        wait_for("all to be well", lambda: self.ctl("doctor", codes=(OK, DEGRADED, NO_QUORUM)).endswith(ALL_IS_WELL))
 
     def test_a_token_is_for_one_machine_of_this_cluster(self) -> None:
         self.found()

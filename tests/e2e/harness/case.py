@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import os
 import signal
+import subprocess
 import sys
+import tempfile
 import time
 import unittest
 from typing import Any, NoReturn, Optional
@@ -12,6 +15,10 @@ from client import Answer
 from cluster import Cluster, binary
 
 SKIPPED = 77  # the exit code by which the suite knows that a test of the file could not run
+
+# Nodes refuse to create a cluster in memory, and some tests install them as the manual says.
+if subprocess.run(["stat", "-fc", "%T", tempfile.gettempdir()], capture_output=True, text=True, check=False).stdout == "tmpfs\n":
+    os.environ["TMPDIR"] = tempfile.tempdir = "/var/tmp"
 
 
 class Case(unittest.TestCase):

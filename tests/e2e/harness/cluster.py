@@ -141,7 +141,7 @@ class Cluster:
         self.nodes = [Node(name, self.directory, self._ports.take(), self._ports.take(), self.authority)
                       for name in names]
         self._settings = {"PATRONUS_DRAIN_GRACE": "0", "PATRONUS_ELECTION_TIMEOUT": election_timeout,
-                  "PATRONUS_HEARTBEAT_INTERVAL": heartbeat_interval}
+                  "PATRONUS_HEARTBEAT_INTERVAL": heartbeat_interval, "PATRONUS_BACKUP_TARGETS": "off"}
         if self.authority is None:
             self._settings["PATRONUS_CLUSTER_SECRET"] = CLUSTER_SECRET  # else the authority has made one
         self._settings |= settings or {}

@@ -14,6 +14,7 @@ def node_settings(name: str, address: str, peers: Mapping[str, str], data: Path,
     """`peers`: where this node reaches each node, itself included. Without an authority it speaks plain text."""
     listeners = {"PATRONUS_NODE_ADDR": address, **authority.environment_of(name)} if authority else {"PATRONUS_LISTEN_PLAIN": address}
     return {"PATRONUS_NODE_ID": name, "PATRONUS_PEER_ADDR": peers[name], "PATRONUS_DATA_DIR": str(data),
+            "PATRONUS_ALLOW_UNSAFE_STORAGE": "on",  # full disks are a tmpfs, and the temporary directory may be
             "PATRONUS_PEERS": ",".join(f"{peer}={where}" for peer, where in peers.items()), **listeners}
 
 

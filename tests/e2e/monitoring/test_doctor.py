@@ -21,7 +21,7 @@ class Doctor(Ctl):
     @staticmethod
     def _findings(node: Node) -> set[tuple[str, str, str | None, str | None]]:
         found = node.ask("GET", "/api/v1/cluster/findings").json()["findings"]
-        return {(one["severity"], one["code"], one["node"], one["command"]) for one in found if one["code"] != "no_backup"}
+        return {(one["severity"], one["code"], one["node"], one["command"]) for one in found}
 
     def test_each_node_knows_how_the_others_are(self) -> None:
         with Cluster().start() as cluster:
@@ -40,7 +40,7 @@ class Doctor(Ctl):
             self.saw("a follower shows another one's components")
 
     def test_the_checklist_for_production_follows_what_is_done(self) -> None:
-        with Cluster().hasten().start() as cluster:
+        with Cluster(settings={"PATRONUS_BACKUP_TARGETS": ""}).hasten().start() as cluster:
             me = self.operator(cluster)
 
             def run(*arguments: str):
@@ -53,9 +53,12 @@ class Doctor(Ctl):
             self.assertEqual(told.returncode, DEGRADED, told.stderr)
             self.assertRegex(told.stdout, r"\[ \] backups: no backups are configured\n +\S*patronusctl .*backup set ")
             self.assertEqual(done(), {"nodes", "failover"})
+            self.assertIn("! no backups are configured", self.ok(run("doctor"), DEGRADED))
+            wait_for("an event", lambda: "no backups are configured" in run("event", "list", "--open").stdout)
             (cluster.directory / "backups").mkdir()
             self.ok(run("backup", "set", f"file://{cluster.directory}/backups"))
             wait_for("a verified backup", lambda: done() == {"nodes", "failover", "backups"})
+            self.ok(run("doctor"))
             cluster.followers()[0].kill()
             wait_for("the nodes to be an open item", lambda: "nodes" not in done())
             self.assertEqual(me.run("doctor", "--production", *me.flags()).returncode, NOT_ALLOWED)
@@ -67,8 +70,7 @@ class Doctor(Ctl):
             logged_in = {"PATRONUS_TOKEN": str(cluster.nodes[0].token)}
             node = cluster.followers()[0]
             told = self.ok(me.run("doctor", *me.flags(), **logged_in))
-            self.assertRegex(told, r"(?s)- no backups are configured.*\nno problems found\n\Z")
-            self.assertNotIn("all checks passed", told)
+            self.assertEqual(told, "all checks passed\n")
             self.assertIn("not logged in", self.ok(me.run("doctor", *me.flags())))
             # A script must notice that its login has ended.
             self.ok(me.run("doctor", *me.flags(), PATRONUS_TOKEN="ended"), NOT_ALLOWED)

@@ -66,7 +66,7 @@ class Examined:
         seen: list[list[Finding]] = []
         def is_well() -> bool:
             seen[:] = [self.doctor(), *self._pages()]
-            return all(one["code"] == "no_backup" for found in seen for one in found)
+            return not any(seen)
         try:
             wait_for("all to be well", is_well)
         except AssertionError as error:

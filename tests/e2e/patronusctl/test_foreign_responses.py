@@ -21,6 +21,7 @@ from cluster import ROOT, clean_environment
 ARGUMENTS = {
     "api": "GET /api/v1/cluster/status", "app add": "shop --redis", "app rule add": "shop --path /a --role admin",
     "app rule remove": "shop --path /a", "app set": "shop --quota 1MiB", "audit show": "7", "backup set": "file:///backups",
+    "backup add": "file:///backups",
     "backup kit": "kit.txt", "backup restore": "--into-cluster", "balancer certificate acme": "--email a@example.org --agree-terms",
     "balancer unset": "--host", "balancer set": "--host example.org", "config set": "quota_bytes 1GiB",
     "config unset": "quota_bytes", "config rollback": "1", "event acknowledge": "7", "event show": "7", "group add": "staff",

@@ -115,7 +115,7 @@ class FromLatestRelease(Ctl):
         self.old = programs_of(LATEST)
         ports = Ports()
         self.addCleanup(ports.release)
-        self.cluster = Cluster(settings={"PATRONUS_CHECKPOINT_INTERVAL": "1"})
+        self.cluster = Cluster(settings={"PATRONUS_CHECKPOINT_INTERVAL": "1", "PATRONUS_BACKUP_TARGETS": ""})
         for node in self.cluster.nodes:
             node.program = self.old / "patronusd"
             node.environment["PATRONUS_REDIS_ADDR"] = f"127.0.0.1:{ports.take()}"

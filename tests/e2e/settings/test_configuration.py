@@ -66,6 +66,7 @@ WRONG_VALUES = [
     Wrong("HEARTBEAT_INTERVAL", "0", "100ms"),
     Wrong("HEARTBEAT_INTERVAL", "101ms", "100ms"),
     Wrong("DATA_DIR", "", "/"),
+    Wrong("ALLOW_UNSAFE_STORAGE", "maybe", "off"),
     Wrong("LOG_LEVEL", "loud", "info"),
     Wrong("DRAIN_GRACE", "soon", "500ms"),
     Wrong("DRAIN_GRACE", "1h", "5m"),
@@ -200,6 +201,25 @@ class WrongSettings(ConfigurationCase):
                 self.assertEqual(len(ended.stderr.splitlines()), 1, ended.stderr)
                 self.assertIn(place, ended.stderr)
         self.saw(ended.stderr.strip())
+
+    def test_a_new_cluster_on_tmpfs_must_be_allowed(self) -> None:
+        with tempfile.TemporaryDirectory(prefix="patronus-e2e-", dir="/dev/shm") as memory:
+            settings = self.good(DATA_DIR=f"{memory}/data", BACKUP_TARGETS="off")
+            told = self.refused(settings)
+            self.assertIn("PATRONUS_ALLOW_UNSAFE_STORAGE", told)
+            setup = [str(patronusctl()), "setup", "--node", "n1", "--address", "127.0.0.1", "--data", f"{memory}/other",
+                     "--config-dir", str(self.directory / "etc"), "--authority", str(self.directory / "authority")]
+            for flags, code in (([], WRONG_SETTING), (["--allow-unsafe-storage"], 0)):
+                self.assertEqual(list(Path(memory).iterdir()), [])
+                done = subprocess.run([*setup, *flags], env=clean_environment({}), capture_output=True, text=True,
+                                      stdin=subprocess.DEVNULL, timeout=DEADLINE_SECONDS, check=False)
+                self.assertEqual(done.returncode, code, done.stderr)
+            self.assertIn("PATRONUS_ALLOW_UNSAFE_STORAGE=on", (self.directory / "etc" / "patronusd.conf").read_text().splitlines())
+            # Once there is data, the node starts without the setting.
+            for flags in (["--allow-unsafe-storage", "on"], []):
+                with self.running(settings | {"PATRONUS_DRAIN_GRACE": "0"}, flags):
+                    pass
+        self.saw(told)
 
 
 class GoodSettings(ConfigurationCase):

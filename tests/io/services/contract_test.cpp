@@ -129,6 +129,7 @@ void Contract::check_copies() {
         R"({"id":")" + api_.kSnapshot + R"(","dry_run":true})");
   check("setBackupTargets", "PUT /api/v1/backup/targets", 200,
         R"({"targets":[{"url":"s3://bucket/prefix","key":"k","secret":"s"}]})");
+  check("addBackupTargets", "POST /api/v1/backup/targets", 200, R"({"targets":[{"url":"file:///backups"}]})");
   check("backupTargets", "GET /api/v1/backup/targets", 200);
   check("backupLog", "GET /api/v1/backup/log?namespace=app&since=2023-01-01", 200);
   check("replay", "POST /api/v1/backup/replay", 202, R"({"revision":7})");

@@ -67,6 +67,7 @@ inline std::map<std::string, Details> details_of_the_rest() {
   const std::string key = R"({"key":"YQ=="})";
   return {
       {"PUT /api/v1/backup/targets", {R"({"targets":[{"url":"file:///backups"}]})"}},
+      {"POST /api/v1/backup/targets", {R"({"targets":[{"url":"file:///backups"}]})"}},
       {"POST /api/v1/notifications/targets", {R"({"name":"ops","url":"https://hooks.example.org/"})"}},
       {"PUT /api/v1/notifications/pause", {R"({"seconds":60})"}},
       {"POST /api/v1/backup/replay", {"{}"}},

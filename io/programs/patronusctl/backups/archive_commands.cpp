@@ -21,6 +21,7 @@
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/services/backups/archive_pace.h"
+#include "io/services/backups/archive_targets.h"
 
 namespace patronus::ctl {
 namespace {
@@ -32,6 +33,15 @@ constexpr auto kReplaySilencePatience = std::chrono::seconds(30);
 struct SetGiven {
   std::vector<std::string> targets;
   bool uses_role = false;
+  bool replaces = false;
+  bool adds = false;
+};
+
+// What a node sees at the targets that a command has named.
+struct NodeArchives {
+  enum class State : uint8_t { kSeen, kUnknown, kNoBase, kFailing };
+  State state = State::kSeen;
+  std::string reason = {};
 };
 
 struct LogGiven {
@@ -41,67 +51,57 @@ struct LogGiven {
   std::string target;
 };
 
-// Waits until the node sees a base at each stored target. Returns what it lacks or reports instead.
-std::string await_archives(Cluster& cluster, const contract::NodeView& node,
-                           const contract::StoredTargets& stored,
-                           std::chrono::steady_clock::time_point until) {
+// Waits until the node sees a base at each of the targets.
+NodeArchives await_archives(Cluster& cluster, const contract::NodeView& node,
+                            const std::vector<contract::StoredTargetView>& targets,
+                            std::chrono::steady_clock::time_point until) {
+  using enum NodeArchives::State;
   (void)cluster.ask_about(node.id, node.address, to(contract::kBackUpNow).repeatable());
   ProgressTimer timer;
   while (true) {
     const Answer<contract::BackupStatus> status(
         cluster.ask_about(node.id, node.address, to(contract::kGetBackupStatus)));
-    if (!is_success(status)) return "not responding";
+    if (!is_success(status)) return {kUnknown, "not responding"};
     std::string lacks;
-    for (const contract::StoredTargetView& target : stored.targets) {
+    for (const contract::StoredTargetView& target : targets) {
       const auto found = std::ranges::find(status->archives, target.url, &contract::ArchiveStatus::url);
-      if (found != status->archives.end() && !found->problem.empty()) return found->problem;
+      if (found != status->archives.end() && !found->problem.empty()) return {kFailing, found->problem};
       if (found == status->archives.end() || !found->revision) lacks = target.name;
     }
-    if (lacks.empty()) return "";
+    if (lacks.empty()) return {};
     if (std::chrono::steady_clock::now() > until)
-      return "no base snapshot found at " + lacks + " yet; uploading a large state may take a while";
+      return {
+          kNoBase,
+          "no base snapshot found at " + lacks +
+              " yet; the upload of a large state takes a while, and a directory must be shared by all nodes"};
     if (timer.is_due())
       print_warning("node " + node.id + " is waiting for the first base snapshot at " + lacks);
     std::this_thread::sleep_for(kArchivePoll);
   }
 }
 
-// The stored target at the same place; null if there is none.
-const contract::StoredTargetView* former_of(const backup::Target& target,
-                                            const contract::StoredTargets& before) {
-  const auto found = std::ranges::find_if(before.targets, [&](const contract::StoredTargetView& one) {
-    const Result<backup::Target> parsed = backup::parse_target(one.url);
-    return parsed.ok() && parsed->place() == target.place();
-  });
-  return found == before.targets.end() ? nullptr : &*found;
-}
-
-// The URL of a target leaves out a retention that is the default, and an omitted one would keep the stored
-// value.
-std::string url_to_send(backup::Target target, const std::optional<std::string>& retention,
-                        const contract::StoredTargetView* former) {
-  if (!retention && former != nullptr)
-    target.retention = or_stop(backup::parse_target(former->url)).retention;
-  std::string url = target.url();
-  if (!retention) return url;
-  if (retention->find_first_not_of("0123456789.") == std::string::npos) {
-    print_warning("retention=" + *retention + " has no unit and is interpreted as " +
-                  spell_duration(target.retention) + "; for days, use retention=" + *retention + "d");
-  }
-  if (backup::parameter_in(url, "retention")) return url;
-  return url + (url.contains('?') ? "&" : "?") + "retention=" + format_duration(target.retention);
+std::string place_of_url(const std::string& url) {
+  return or_stop(backup::parse_target(url), "", kUsage).place();
 }
 
 contract::WantedTargets wanted_targets(Cluster& cluster, const SetGiven& given) {
   std::string list;
   for (const std::string& url : given.targets) list += url + " ";
-  const std::vector<backup::Target> targets = or_stop(backup::parse_targets(list), "", kUsage);
-  const std::vector<std::string> typed = list_items(list);
+  const std::vector<std::string> urls = list_items(list);
+  (void)or_stop(api::targets_after({}, urls, false), "", kUsage);
   const contract::StoredTargets before = *call(cluster, to(contract::kGetBackupTargets));
-  contract::WantedTargets body;
+  std::vector<backup::Target> stored;
+  for (const contract::StoredTargetView& view : before.targets)
+    stored.push_back(or_stop(backup::parse_target(view.url)));
+  // The name that a target will have selects the variables with its keys.
+  const std::vector<backup::Target> after = or_stop(api::targets_after(stored, urls, given.adds), "", kUsage);
+  contract::WantedTargets body{.replaces = given.replaces};
   std::set<backup::TargetKind> kinds_with_shared_keys;
-  for (const backup::Target& target : targets) {
-    const contract::StoredTargetView* former = former_of(target, before);
+  for (const std::string& url : urls) {
+    const backup::Target& target = *std::ranges::find(after, place_of_url(url), &backup::Target::place);
+    const auto former = std::ranges::find(before.targets, target.place(),
+                                          [](const auto& view) { return place_of_url(view.url); });
+    const bool exists = former != before.targets.end();
     backup::Credentials keys = given.uses_role ? backup::Credentials{} : backup::own_credentials(target);
     const std::string variable = backup::variable_of(target);
     if (keys.secret.empty() && !keys.key.empty())
@@ -114,7 +114,7 @@ contract::WantedTargets wanted_targets(Cluster& cluster, const SetGiven& given) 
                       variable + "ACCESS_KEY_ID and " + variable + "SECRET_ACCESS_KEY");
     }
     const bool lacks_keys = keys.secret.empty() && !given.uses_role;
-    const bool keeps_keys = lacks_keys && former != nullptr && former->has_credentials;
+    const bool keeps_keys = lacks_keys && exists && former->has_credentials;
     if (target.kind == backup::TargetKind::kFile) {
       print_warning(target.path +
                     " is a path on the nodes; it must point to the same shared storage on every node, not to "
@@ -123,44 +123,57 @@ contract::WantedTargets wanted_targets(Cluster& cluster, const SetGiven& given) 
       print_warning("no long-term access keys are set for " + target.name +
                     ", so each node will use its own environment or machine role; see backup set --help");
     }
-    const std::optional<std::string> retention =
-        backup::parameter_in(typed[body.targets.size()], "retention");
-    body.targets.push_back({url_to_send(target, retention, former), keys.key, keys.secret, keeps_keys});
-    body.prunes_now = body.prunes_now || (former != nullptr && cluster.yes());
+    body.targets.push_back({url, keys.key, keys.secret, keeps_keys});
+    body.prunes_now = body.prunes_now || (exists && cluster.yes());
   }
   return body;
 }
 
 int set_targets(Cluster& cluster, const SetGiven& given) {
   const contract::WantedTargets body = wanted_targets(cluster, given);
-  Question question = to(contract::kSetBackupTargets).with(body).repeatable();
+  Question question =
+      to(given.adds ? contract::kAddBackupTargets : contract::kSetBackupTargets).with(body).repeatable();
   question.patience = limits::kArchiveQueryPatience * static_cast<int64_t>(body.targets.size()) +
                       limits::kRequestTimeoutDefault;
   const Answer<contract::StoredTargets> stored(successful(cluster.ask(question)));
   std::ranges::for_each(stored->warnings, print_warning);
-  const auto until = std::chrono::steady_clock::now() + kFirstBasePatience;
-  bool is_seen = true;
+  std::vector<contract::StoredTargetView> named = stored->targets;
+  std::erase_if(named, [&](const contract::StoredTargetView& view) {
+    return !std::ranges::contains(body.targets, place_of_url(view.url),
+                                  [](const auto& wanted) { return place_of_url(wanted.url); });
+  });
+  auto until = std::chrono::steady_clock::now() + kFirstBasePatience;
+  using enum NodeArchives::State;
+  std::set<NodeArchives::State> states;
   const auto listed = call(cluster, to(contract::kListNodes));
   for (const contract::NodeView& node : listed->nodes) {
-    const std::string lacks = await_archives(cluster, node, *stored, until);
-    if (!lacks.empty()) print_warning("node " + node.id + ": " + lacks);
-    is_seen = is_seen && lacks.empty();
+    if (node.is_replica()) continue;
+    const NodeArchives archives = await_archives(cluster, node, named, until);
+    if (archives.state != kSeen) print_warning("node " + node.id + ": " + archives.reason);
+    // The other nodes need time to find a base that has just been stored.
+    if (states.insert(archives.state).second && archives.state == kSeen)
+      until = std::chrono::steady_clock::now() + kFirstBasePatience;
   }
+  // If only some nodes see the base, the same URL leads to different places.
+  const bool has_failed = states.contains(kFailing) || (states.contains(kSeen) && states.contains(kNoBase));
+  const int code = has_failed ? kDegraded : kOk;
   warn_of_outdated_kit(cluster);
-  if (cluster.format() == Format::kJson) return tell(cluster, stored, "");
+  if (cluster.format() == Format::kJson) return std::max(tell(cluster, stored, ""), code);
   print_line(
-      is_seen ? "Continuous archiving is enabled, and all nodes can access the archive."
-              : "Saved the targets. To check when the archive is complete, run patronusctl backup status.");
+      states == std::set{kSeen} ? "Continuous archiving is enabled, and all nodes can access the archive."
+      : has_failed
+          ? "Saved the targets, but not all nodes can use them. For details, run patronusctl backup status."
+          : "Saved the targets. To check when the archive is complete, run patronusctl backup status.");
   for (const contract::StoredTargetView& target : stored->targets) {
     print_line("  " + target.url + " with a retention of " +
                spell_duration(or_stop(backup::parse_target(target.url)).retention));
   }
-  if (attempt(cluster, to(contract::kGetKit))->made_at.unix_ms != 0) return kOk;
+  if (attempt(cluster, to(contract::kGetKit))->made_at.unix_ms != 0) return code;
   print_line("");
   print_line("If all nodes are lost, restoring cluster " + stored->cluster_id +
              " requires the targets, their access keys and the cluster secret.");
   print_line("Save these in a recovery kit and store it outside the cluster: patronusctl backup kit FILE");
-  return kOk;
+  return code;
 }
 
 int unset_targets(Cluster& cluster) {
@@ -256,21 +269,29 @@ int restore_archive_into_cluster(Cluster& cluster, const SourceGiven& source, co
 }
 
 void add_archive_commands(const Verb& backup) {
+  constexpr const char* kAboutTarget =
+      "file:///path, s3://bucket/prefix?region=…, abs://account@container/prefix or gcs://bucket/prefix; "
+      "retention=30d sets how far back you can restore [7d]";
+  constexpr const char* kAboutRole =
+      "do not store access keys; each node uses its own environment or machine role";
   auto& set = backup.keep<SetGiven>();
   backup.add("set",
-             "Test these targets and enable continuous, encrypted backups to them, replacing any previous "
-             "targets. The cluster also encrypts and stores the access keys from these environment "
+             "Test these targets and enable continuous, encrypted backups to them. "
+             "The cluster also encrypts and stores the access keys from these environment "
              "variables: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; LITESTREAM_AZURE_ACCOUNT_KEY; "
              "PATRONUS_GCS_ACCESS_KEY_ID and PATRONUS_GCS_SECRET_ACCESS_KEY; or, for only the target with "
              "name=NAME, PATRONUS_BACKUP_NAME_ACCESS_KEY_ID and PATRONUS_BACKUP_NAME_SECRET_ACCESS_KEY. An "
-             "existing target keeps its keys and retention unless you specify new ones. If you shorten the "
-             "retention, older backups are deleted after an hour, or immediately with --yes.",
+             "existing target keeps its keys and parameters unless you specify new ones. If you shorten the "
+             "retention, older backups are deleted after an hour, or immediately with --yes. Exits with code "
+             "3 if a node can't use a target.",
              {set_targets, set},
-             {{"TARGET", set.targets,
-               "file:///path, s3://bucket/prefix?region=…, abs://account@container/prefix or "
-               "gcs://bucket/prefix; retention=24h sets how far back you can restore"},
-              {"--machine-role", set.uses_role,
-               "do not store access keys; each node uses its own environment or machine role"}});
+             {{"TARGET", set.targets, kAboutTarget},
+              {"--machine-role", set.uses_role, kAboutRole},
+              {"--replace", set.replaces, "stop archiving to the stored targets that are not listed"}});
+  auto& add = backup.keep<SetGiven>();
+  add.adds = true;
+  backup.add("add", "Like backup set, but keep the other stored targets.", {set_targets, add},
+             {{"TARGET", add.targets, kAboutTarget}, {"--machine-role", add.uses_role, kAboutRole}});
   backup.add("unset",
              "Stop archiving to the targets configured with backup set. Existing backups are not deleted.",
              unset_targets);

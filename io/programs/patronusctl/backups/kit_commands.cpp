@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "io/base/random_word.h"
+#include "io/base/unicode.h"
 #include "io/base/values/duration.h"
 #include "io/contract/backups/kit.h"
 #include "io/contract/settings/secrets.h"
@@ -41,8 +42,10 @@ contract::KitContent content_of_kit(const recovery::Kit& kit) {
 
 int unpack_kit(const KitGiven& given, Format format) {
   const recovery::Kit kit = read_kit(given.file);
-  unpack_authority(given.unpacked, kit.authority, {kit.secrets.back()});
-  Rows files{{below(given.unpacked, kSecretFile), "cluster secret active when the kit was created"}};
+  // A kit is written before a switch, so either of its last two secrets may be the active one.
+  unpack_authority(given.unpacked, kit.authority,
+                   {kit.secrets.end() - (kit.secrets.size() > 1 ? 2 : 1), kit.secrets.end()});
+  Rows files{{below(given.unpacked, kSecretFile), "latest cluster secrets, for the nodes"}};
   for (const recovery::KitFile& file : kit.authority)
     files.emplace_back(below(given.unpacked, file.name), "certificate authority file");
   const auto write = [&](const char* name, const std::string& content, const char* what) {
@@ -187,13 +190,34 @@ void print_drill(const DrillResult& one) {
               {"result", (one.ok ? "ok, " : "FAILED: ") + one.detail}});
 }
 
-// Only with a login to the cluster that was restored. Returns kDegraded if that finds the kit outdated.
-int record_drill(const Connection& connection, const recovery::Kit& kit, DrillReport& report) {
+// A drill that has failed may not have found out which cluster descends from the kit's.
+bool is_about(const contract::KitStatus& running, const recovery::Kit& kit, const KitGiven& given,
+              const DrillReport& report) {
+  if (running.cluster_id.empty()) return false;
+  if (std::ranges::contains(report.items, running.cluster_id, &DrillResult::cluster_id)) return true;
+  if (std::ranges::all_of(report.items, &DrillResult::ok)) return false;
+  if (!given.cluster.empty()) return given.cluster == running.cluster_id;
+  return kit.cluster == running.cluster_id || kit.fingerprint == running.fingerprint;
+}
+
+// Only with a login to the cluster that was drilled. Returns kDegraded if that finds the kit outdated.
+int record_drill(const Connection& connection, const recovery::Kit& kit, const KitGiven& given,
+                 DrillReport& report) {
   contract::KitContent content = content_of_kit(kit);
   content.restore_ms = std::ranges::min(report.items, {}, &DrillResult::restore_ms).restore_ms;
+  if (const auto failed = std::ranges::find(report.items, false, &DrillResult::ok);
+      failed != report.items.end()) {
+    // An escape takes six bytes.
+    content.failure =
+        for_terminal((or_stop(backup::parse_target(failed->target)).name + ": " + failed->detail)
+                         .substr(0, contract::kDrillFailureBytesMax / 6));
+  } else if (report.items.size() < kit.targets.size()) {
+    print_warning("this drill is not recorded for the checklist, because it did not test all targets");
+    return kOk;
+  }
   Cluster cluster(connection);
   if (cluster.usable().ok() && !cluster.token().empty() &&
-      attempt(cluster, to(contract::kGetKit))->cluster_id == report.items.front().cluster_id) {
+      is_about(*attempt(cluster, to(contract::kGetKit)), kit, given, report)) {
     const auto answer = attempt(cluster, to(contract::kRecordDrill).with(content).once());
     report.recorded = is_success(answer);
     if (answer.status == 409) {
@@ -225,10 +249,9 @@ int drill(const Connection& connection, const KitGiven& given) {
     print_drill(result);
     flush_output();
   }
-  const int code =
-      std::ranges::all_of(report.items, &DrillResult::ok) ? record_drill(connection, kit, report) : kError;
+  const int code = record_drill(connection, kit, given, report);
   if (connection.format == Format::kJson) print_line(contract::to_json(report));
-  return code;
+  return std::ranges::all_of(report.items, &DrillResult::ok) ? code : kError;
 }
 
 }  // namespace
@@ -252,7 +275,8 @@ void add_kit_commands(const Verb& backup) {
            .excludes("--no-passphrase --authority --cluster-secret-file")});
   backup.add("drill",
              "Restore the cluster from a recovery kit into a temporary directory, read everything back, and "
-             "report the restore time and data age. Does not start a node or write to the targets. Exits "
+             "report the restore time and data age. Does not start a node or write to the targets. If you "
+             "are logged in, the cluster records the result. Exits "
              "with code 3 if the kit works but is outdated.",
              {drill, given},
              {{"KIT", given.file, "recovery kit file created by backup kit"},

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <functional>
 #include <optional>
+#include <ranges>
 #include <sstream>
 #include <utility>
 
@@ -18,6 +19,7 @@
 #include "io/programs/patronusctl/certificates/cluster_secret.h"
 #include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/cluster/join.h"
 #include "io/protocols/tls/revocation.h"
 #include "io/services/backups/archive_targets.h"
@@ -60,7 +62,8 @@ std::vector<KitFile> gather_authority(const Cluster& cluster, const contract::Ki
   return all;
 }
 
-recovery::Secrets gather_secrets(const contract::KitStatus& needs, const KitSources& sources) {
+recovery::Secrets gather_secrets(const Cluster& cluster, const contract::KitStatus& needs,
+                                 const KitSources& sources) {
   recovery::Secrets all = sources.earlier.secrets;
   const auto add = [&](const std::string& secret) {
     if (std::ranges::count(all, secret) == 0) all.push_back(secret);
@@ -68,7 +71,9 @@ recovery::Secrets gather_secrets(const contract::KitStatus& needs, const KitSour
   for (const std::string& directory : {sources.authority, default_authority()}) {
     for (const std::string& secret :
          parse_cluster_secrets(read_small_file(below(directory, kSecretFile)).content)) {
-      if (std::ranges::count(needs.secrets, recovery::fingerprint_of(secret)) > 0) add(secret);
+      const std::string name = recovery::fingerprint_of(secret);
+      if (std::ranges::contains(needs.secrets, name) || std::ranges::contains(needs.new_secrets, name))
+        add(secret);
     }
   }
   if (!sources.secret_file.empty()) std::ranges::for_each(read_cluster_secrets(sources.secret_file), add);
@@ -76,20 +81,27 @@ recovery::Secrets gather_secrets(const contract::KitStatus& needs, const KitSour
   const recovery::Secrets own = has_cluster_secret() ? read_cluster_secrets("") : recovery::Secrets();
   if (std::ranges::count(own, needs.secrets.front(), &recovery::fingerprint_of) > 0)
     std::ranges::for_each(own, add);
-  for (auto name = needs.secrets.rbegin(); name != needs.secrets.rend(); ++name) {
-    const auto found = std::ranges::find(all, *name, &recovery::fingerprint_of);
-    if (found != all.end()) {
-      std::rotate(found, found + 1, all.end());
-    } else if (*name == needs.secrets.front()) {
-      throw Stop{
-          kUsage,
-          "the active cluster secret " + *name +
-              " is not on this machine; run this command as root on a node, or add --cluster-secret-file"};
-    } else {
-      print_warning("the previous cluster secret " + *name +
-                    " is not on this machine, so this kit cannot restore the period that secret status lists "
-                    "for it. To include it, overwrite the previous kit or use --cluster-secret-file");
-    }
+  const auto move_to_end = [&](const std::string& name) {
+    const auto found = std::ranges::find(all, name, &recovery::fingerprint_of);
+    if (found == all.end()) return false;
+    std::rotate(found, found + 1, all.end());
+    return true;
+  };
+  const std::string remedy =
+      " is not on this machine; run this command as root on a node, or add --cluster-secret-file";
+  if (!std::ranges::contains(all, needs.secrets.front(), &recovery::fingerprint_of))
+    throw Stop{kUsage, "the active cluster secret " + needs.secrets.front() + remedy};
+  for (const std::string& name : std::views::reverse(needs.secrets)) {
+    if (move_to_end(name)) continue;
+    print_warning(
+        "the previous cluster secret " + name +
+        " is not on this machine; to include it, overwrite the previous kit or add --cluster-secret-file");
+    if (!may_go_on(cluster,
+                   "write a kit that cannot restore the period that secret status lists for secret " + name))
+      throw Stop{kUsage};
+  }
+  for (const std::string& name : needs.new_secrets) {
+    if (!move_to_end(name)) throw Stop{kUsage, "the new cluster secret " + name + remedy};
   }
   if (all.size() > contract::kKitSecretsMax) all.erase(all.begin(), all.end() - contract::kKitSecretsMax);
   return all;
@@ -200,7 +212,7 @@ recovery::Kit gather_kit(Cluster& cluster, const contract::KitStatus& needs, con
   recovery::Kit kit{.cluster = needs.cluster_id,
                     .made_ms = wall_now_ms(),
                     .fingerprint = needs.fingerprint,
-                    .secrets = gather_secrets(needs, sources),
+                    .secrets = gather_secrets(cluster, needs, sources),
                     .authority = gather_authority(cluster, needs, sources)};
   TargetKeys keys(cluster, kit, sources.earlier);
   for (const contract::KitTarget& needed : needs.targets) kit.targets.push_back(keys.find(needed, notes));
@@ -209,7 +221,8 @@ recovery::Kit gather_kit(Cluster& cluster, const contract::KitStatus& needs, con
     kit.addresses.push_back(cluster.endpoint_at(node.address));
   std::vector<std::string> names(kit.secrets.size());
   std::ranges::transform(kit.secrets, names.begin(), &recovery::fingerprint_of);
-  notes.emplace_back("secrets", shown(names) + " (active)");
+  *std::ranges::find(names, needs.secrets.front()) += " (active)";
+  notes.emplace_back("secrets", shown(names));
   const bool has_key = !kit.file(kKeyFile).empty();
   notes.emplace_back("authority", has_key                 ? "complete, including the private key"
                                   : kit.authority.empty() ? "none: a restore will create a new CA"

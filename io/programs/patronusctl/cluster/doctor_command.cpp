@@ -15,7 +15,6 @@
 #include <system_error>
 #include <utility>
 
-#include "io/contract/backups/backups.h"
 #include "io/contract/cluster/health.h"
 #include "io/contract/findings/findings.h"
 #include "io/contract/findings/zones.h"
@@ -98,10 +97,8 @@ Examined examine(const std::string& endpoint, const Connection& connection, cons
   one.ready = contract::from_json<contract::Readiness>(ready.body).components;
   add_figures(ask(to(contract::kGetMetrics)).body, one);
   one.report = ask(to(contract::kGetNode, one.node))->report.value_or(contract::NodeReport());
-  const auto backup = ask(to(contract::kGetBackupStatus));
-  if (is_success(backup)) one.has_backups = backup->reported_at.unix_ms != 0;
-  if (one.has_backups == true)
-    one.backup_problem = backup->problem.empty() ? backup->warning : backup->problem;
+  one.has_backups = one.report.has_backups;
+  one.backup_problem = one.report.backup_problem;
   return one;
 }
 

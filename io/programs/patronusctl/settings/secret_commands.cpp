@@ -77,7 +77,9 @@ int print_secrets(const Cluster& cluster, const Answer<SecretStatus>& status) {
         "the previous secret is still accepted; once users have refreshed their sessions, run patronusctl "
         "secret retire");
   } else if (!secrets_in(*status, "new").empty()) {
-    print_line("once every node has the new secret, run patronusctl secret switch");
+    print_line(
+        "once every node has the new secret, renew your recovery kit with patronusctl backup kit FILE, then "
+        "run patronusctl secret switch");
   } else if (!secrets_in(*status, "retired").empty()) {
     print_line(
         "delete the retired secret from the nodes' secret files, but keep a copy to restore backups taken "
@@ -165,12 +167,12 @@ void add_secret_commands(const Verb& top) {
              "node, then reload the nodes.",
              {print_new_secret, given});
   secret.add("status", "Show each node's secret fingerprints and the next step.", show_secrets);
-  secret.add(
-      "switch",
-      "Switch the cluster to the new secret. The old secret is still accepted, so no users are logged out.",
-      {switch_to_new_secret, given},
-      {Option("FINGERPRINT", given.fingerprint, "fingerprint from secret status [the only new secret]")
-           .required(false)});
+  secret.add("switch",
+             "Switch the cluster to the new secret. The old secret is still accepted, so no users are logged "
+             "out. If the cluster has a recovery kit, first renew it with backup kit.",
+             {switch_to_new_secret, given},
+             {Option("FINGERPRINT", given.fingerprint, "fingerprint from secret status [the only new secret]")
+                  .required(false)});
   secret.add("retire",
              "Stop accepting the previous secret. Users who have not been active since the switch must log "
              "in again; tokens and probe keys keep working.",

@@ -17,6 +17,7 @@
 #include "io/base/text.h"
 #include "io/base/values/address.h"
 #include "io/contract/cluster/joins.h"
+#include "io/contract/findings/file_system.h"
 #include "io/programs/patronusctl/balancer/set_up.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
@@ -37,6 +38,7 @@
 #include "io/programs/patronusctl/setup/network_check.h"
 #include "io/programs/patronusctl/setup/restore.h"
 #include "io/programs/uv/net/own_addresses.h"
+#include "io/programs/uv/node_settings.h"
 #include "io/protocols/auth/remote.h"
 #include "io/protocols/auth/tokens/join_token.h"
 #include "io/protocols/tls/issue.h"
@@ -66,6 +68,7 @@ struct SetupGiven {
   std::string host;     // as typed: what it means depends on has_balancer
   bool starts = false;
   bool has_balancer = false;
+  bool allows_unsafe_storage = false;
   balancer::Front front;
   RestoreWish restore;
   ChangeWish change;
@@ -175,6 +178,12 @@ std::string completing_command(const SetupGiven& given) {
   return command;
 }
 
+// Empty if the file system of the data directory is safe.
+std::string storage_risk(const SetupGiven& given) {
+  const auto risk = findings::risk_of_file_system(uv::file_system_of(given.place.data));
+  return risk && risk->is_unsafe ? risk->text : "";
+}
+
 void check(const SetupGiven& given) {
   if (!is_node_id(given.spot.id) || given.spot.id == "." || given.spot.id == "..")
     refuse_node_id(given.spot.id);
@@ -189,6 +198,11 @@ void check(const SetupGiven& given) {
                    "'. Use setup --reconfigure to change its address, or setup --remove to undo the setup" +
                    (given.starts ? "; to continue instead, run " + completing_command(given) : "")};
   }
+  if (const std::string risk = storage_risk(given);
+      !risk.empty() && given.token.empty() && !given.allows_unsafe_storage)
+    throw Stop{kUsage,
+               "the data directory '" + given.place.data + "' " + risk +
+                   "; choose a local disk with --data, or accept the risk with --allow-unsafe-storage"};
 }
 
 // Before anything is written, and before the invitation is used.
@@ -232,7 +246,9 @@ NodeFiles found_cluster(const SetupGiven& given) {
 
 void write_files(const SetupGiven& given, const NodeFiles& files,
                  const std::vector<std::pair<std::string, std::string>>& peers) {
-  const std::string text = configuration_of(given.place, given.spot, files, peers);
+  std::string text = configuration_of(given.place, given.spot, files, peers);
+  if (given.allows_unsafe_storage && !storage_risk(given).empty())
+    text += "PATRONUS_ALLOW_UNSAFE_STORAGE=on\n";
   or_stop(write_node(given.place, files, given.has_balancer ? text + balancer::kNodeSettings : text));
 }
 
@@ -391,6 +407,9 @@ void add_setup_commands(const Verb& top) {
        Option("--config-dir", given.place.configuration, "directory for settings and certificates")
            .with_default(),
        Option("--data", given.place.data, "node data directory").with_default(),
+       Option("--allow-unsafe-storage", given.allows_unsafe_storage,
+              "allow a data directory on tmpfs or a network file system [PATRONUS_ALLOW_UNSAFE_STORAGE]")
+           .env("PATRONUS_ALLOW_UNSAFE_STORAGE"),
        Option("--then-run", given.program,
               "program to run after setup, or immediately if the machine is already set up; intended for "
               "patronusd in a container")

@@ -286,6 +286,8 @@ void Server::start_handles() {
 
 void Server::refresh_figures() {
   ProcessFigures figures = process_figures(directory_.path);
+  // A file system that the operator has accepted gives no finding.
+  if (figures.disk && config_.allows_unsafe_storage) figures.disk->file_system.clear();
   figures.memory_bytes = memory_limit(config_.memory_limit);
   figures.script_bytes = scripts_->memory_bytes();
   figures.verification_bytes = offer_memory_to_archive();

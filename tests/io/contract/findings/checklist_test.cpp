@@ -92,6 +92,11 @@ TEST(Checklist, AsksForAKitAndARecentDrill) {
             "recovery: patronusctl backup drill FILE");
 }
 
+TEST(Checklist, AFailedDrillOpensBackupsAndRecovery) {
+  EXPECT_EQ(left_after([](Installation& all) { all.kit.drill_failure = "access denied"; }),
+            "backups: patronusctl backup drill FILErecovery: patronusctl backup drill FILE");
+}
+
 TEST(Checklist, WhatHasFailedSinceIsOpenAgain) {
   EXPECT_EQ(left_after([](Installation& all) { all.status.nodes[2].healthy = false; }),
             "nodes: patronusctl doctor");

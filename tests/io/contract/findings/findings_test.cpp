@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "io/contract/backups/kit.h"
 #include "io/contract/codec.h"
 #include "io/contract/findings/file_system.h"
 
@@ -211,12 +212,27 @@ TEST(Findings, NamesAQuotaThatFillsUp) {
                     "delete unneeded keys"));
 }
 
-TEST(Findings, AdvisesBackupsIfNoNodeHasAny) {
+TEST(Findings, WarnsIfNoNodeHasBackups) {
   std::vector<Examined> all{node("n1", kThree), node("n2", kThree)};
   all[0].has_backups = false;
   EXPECT_TRUE(find(all).empty()) << "the other one may have them";
   all[1].has_backups = false;
-  EXPECT_TRUE(finds(find(all), Severity::kOk, "no backups are configured", "patronusctl backup set"));
+  EXPECT_TRUE(finds(find(all), Severity::kWarning, "no backups are configured", "patronusctl backup set"));
+  all[0].report.replica = all[1].report.replica = true;
+  EXPECT_TRUE(find(all).empty()) << "replicas never archive";
+}
+
+TEST(Findings, WarnsOfWhatMayNotRestore) {
+  const auto warning = [](std::string contract::NodeReport::* field, const std::string& text) {
+    Examined one = node("n1", kThree);
+    one.report.*field = text;
+    const Finding found = find({one}).at(0);
+    return found.severity == Severity::kWarning ? found.code : "";
+  };
+  EXPECT_EQ(warning(&contract::NodeReport::archive_gap, "a gap"), "archive_gap");
+  EXPECT_EQ(warning(&contract::NodeReport::outdated_kit, "it lacks a secret"), "kit_outdated");
+  EXPECT_EQ(warning(&contract::NodeReport::outdated_kit, std::string(contract::kDrillFailed)),
+            "drill_failed");
 }
 
 TEST(Findings, WarnsOfFileSystems) {
@@ -228,7 +244,8 @@ TEST(Findings, WarnsOfFileSystems) {
   EXPECT_TRUE(found(EXT4_SUPER_MAGIC).empty());
   EXPECT_TRUE(finds(found(BTRFS_SUPER_MAGIC), Severity::kOk, "is on btrfs: if the disk fills up", "ext4"));
   EXPECT_TRUE(
-      finds(found(NFS_SUPER_MAGIC), Severity::kOk, "is on nfs, which is not supported", "local disk"));
+      finds(found(NFS_SUPER_MAGIC), Severity::kWarning, "is on nfs, which is not supported", "local disk"));
+  EXPECT_TRUE(finds(found(TMPFS_MAGIC), Severity::kWarning, "is on tmpfs", "PATRONUS_ALLOW_UNSAFE_STORAGE"));
 }
 
 TEST(Findings, NamesANodeWhoseClockIsWrong) {

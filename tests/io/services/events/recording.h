@@ -19,8 +19,14 @@ class Recording : public testing::Test {
  protected:
   using Texts = std::vector<std::string>;
 
-  explicit Recording(protocol::Version version = protocol::kNewest) : api_({}, true, version) {}
+  explicit Recording(protocol::Version version = protocol::kNewest)
+      : api_(without_backups(), true, version) {}
 
+  static api::ServiceOptions without_backups() {
+    api::ServiceOptions options;
+    options.archive.targets = api::kNoBackupTargets;
+    return options;
+  }
   const StateView& state() { return (*api_.node).store(); }
   int64_t wall_ms() { return (*api_.node).cluster_stamp(api_.node.now()).wall_ms; }
   static contract::ClusterEvent about_node(std::string code, const NodeId& id) {

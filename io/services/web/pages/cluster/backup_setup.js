@@ -1,6 +1,6 @@
 // Turns backups on: the dialog for the first target of the archive.
 import { h } from "./view.js";
-import { read, write, Problem } from "./api.js";
+import { write } from "./api.js";
 import { ask_live, invalid } from "./forms.js";
 import { manual_link } from "./manual_links.js";
 import { expire } from "./poll.js";
@@ -12,8 +12,6 @@ const TEST_MS = 75_000; // the node writes to the target before it responds
 async function turn_on(values) {
   const [url, key, secret] = [values.url, values.key, values.secret].map(text => text.trim());
   if (key && !secret) throw invalid("secret", "is required with an access key ID");
-  // The request replaces all targets.
-  if ((await read("backup/targets")).targets.length > 0) throw new Problem(409, { detail: "a backup target is already configured" });
   const target = { url, ...(key && { key }), ...(secret && { secret }) };
   const stored = await write("PUT", "backup/targets", { targets: [target] }, { timeout_ms: TEST_MS });
   expire("backups", "backup", "checklist");
@@ -29,7 +27,7 @@ export const turn_on_backups = () =>
   ask_live({
     title: "Turn on backups",
     label: "Turn on",
-    text: ["The cluster continuously archives every change to this target, encrypted. ", manual_link("reference/backups#targets", "Supported targets")],
+    text: ["The cluster continuously archives every change to this target, encrypted, and keeps 7 days by default. ", manual_link("reference/backups#targets", "Supported targets")],
     fields: [
       {
         name: "url",

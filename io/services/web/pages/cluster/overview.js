@@ -269,7 +269,7 @@ function to_do() {
   if (!all) return null;
   const { kind, covers = [] } = verdict(app.data.status?.value);
   // The first steps include backups.
-  const findings = all.filter(({ code, alarm }) => (!alarm || code === "probes_off") && !covers.includes(code) && !(code === "no_backup" && (is_new() || kind !== "ok")));
+  const findings = all.filter(({ code, alarm }) => (!alarm || code === "probes_off") && !covers.includes(code) && !(code === "no_backup" && is_new() && kind === "ok"));
   const has_alarms = current_alarms().length > 0;
   const trouble = has_alarms ? [] : network_trouble();
   // "Nothing" is said only when the network is known to be well too.
