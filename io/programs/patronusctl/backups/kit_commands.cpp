@@ -191,8 +191,8 @@ void print_drill(const DrillResult& one) {
 }
 
 // A drill that has failed may not have found out which cluster descends from the kit's.
-bool is_about(const contract::KitStatus& running, const recovery::Kit& kit, const KitGiven& given,
-              const DrillReport& report) {
+bool is_drilled(const contract::KitStatus& running, const recovery::Kit& kit, const KitGiven& given,
+                const DrillReport& report) {
   if (running.cluster_id.empty()) return false;
   if (std::ranges::contains(report.items, running.cluster_id, &DrillResult::cluster_id)) return true;
   if (std::ranges::all_of(report.items, &DrillResult::ok)) return false;
@@ -217,7 +217,7 @@ int record_drill(const Connection& connection, const recovery::Kit& kit, const K
   }
   Cluster cluster(connection);
   if (cluster.usable().ok() && !cluster.token().empty() &&
-      is_about(*attempt(cluster, to(contract::kGetKit)), kit, given, report)) {
+      is_drilled(*attempt(cluster, to(contract::kGetKit)), kit, given, report)) {
     const auto answer = attempt(cluster, to(contract::kRecordDrill).with(content).once());
     report.recorded = is_success(answer);
     if (answer.status == 409) {
