@@ -81,6 +81,8 @@ struct ArchivedChange {
   std::string ns = {};
   std::string operation = {};
   uint64_t count = 0;
+  std::string undo_scope = {};
+  std::string undo_name = {};
 
   Object table() {
     return {
@@ -94,7 +96,11 @@ struct ArchivedChange {
          {"caller_name", caller_name, kOrNull, "null if the user or token has since been deleted."},
          {"namespace", ns, kOrNull},
          {"operation", operation, "The operation, such as put, delete range, clear or a Redis command."},
-         {"count", count, "Number of these operations within the same second, including rejected ones."}}};
+         {"count", count, "Number of these operations within the same second, including rejected ones."},
+         {"undo_scope", undo_scope, kOptional,
+          "What to restore to undo these operations: namespace, app or everything. Omitted if no restore "
+          "undoes them."},
+         {"undo_name", undo_name, kOptional, "The name of that namespace or application."}}};
   }
 };
 

@@ -35,7 +35,8 @@ std::string caller_name(const StateView& state, const std::string& id) {
 }
 
 Checked<archive::ChangeQuery> change_query(const BackupService& node, const http::Request& request, Now now) {
-  archive::ChangeQuery query{node.cluster_stamp(now).wall_ms - in_ms(kChangesByDefault)};
+  archive::ChangeQuery query{.since_ms = node.cluster_stamp(now).wall_ms - in_ms(kChangesByDefault),
+                             .now = node.cluster_stamp(now)};
   for (const std::string_view name : {"since", "until"}) {
     const std::string* text = request.param(name);
     if (text == nullptr) continue;
@@ -76,7 +77,9 @@ Step list_changes(BackupService& node, Call& call, Now now) {
                                 caller_name(node.state, one.caller),
                                 one.ns,
                                 one.operation,
-                                one.count});
+                                one.count,
+                                one.undo.scope,
+                                one.undo.name});
         return respond_with(body);
       });
 }
@@ -191,9 +194,10 @@ const Operation kArchiveOperations[] = {
      .handler = get_replay},
     {.route = contract::kBeginReplay,
      .id = "replay",
-     .summary = "Replay the archive up to a time or revision and save the result as a snapshot on this node",
+     .summary = "Replay the archive up to a time or revision into a temporary snapshot on this node",
      .description =
-         "Does not modify the cluster. Use POST /api/v1/snapshots/restore to restore the snapshot.",
+         "Does not modify the cluster. Use POST /api/v1/snapshots/restore to restore the snapshot. The node "
+         "keeps its two most recent temporary snapshots, and does not list them.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kAboutNode},

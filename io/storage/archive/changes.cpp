@@ -15,8 +15,10 @@ namespace {
 
 constexpr size_t kCommandNameBytesMax = 32;
 constexpr uint64_t kSamplesOfSegment = 8;
+// The cluster's time may be this far ahead without being set back.
+constexpr int64_t kClockToleranceMs = 30'000;
 
-using NoteChange = std::function<void(const std::string& ns, const std::string& operation)>;
+using NoteChange = std::function<void(const std::string& ns, const std::string& operation, const Undo& undo)>;
 
 // The name comes from a client, so only letters are kept.
 std::string command_name(std::string_view typed) {
@@ -28,22 +30,32 @@ std::string command_name(std::string_view typed) {
   return name;
 }
 
+// The first of the wanted namespaces that is a Redis database of the application.
+std::optional<std::string> database_among(const std::vector<std::string>& wanted,
+                                          const std::string& application) {
+  const auto found = std::ranges::find_if(wanted, [&](const std::string& ns) {
+    return ns == application || first_database_of(ns) == application;
+  });
+  return found == wanted.end() ? std::nullopt : std::optional(*found);
+}
+
 void describe_redis(const RedisOp& op, const std::vector<std::string>& wanted, const NoteChange& note) {
+  const Undo whole{"app", op.application};
   // Its commands are in earlier entries.
-  if (op.staged != 0) return note(redis_database(op.application, op.units.front().database), "large request");
+  if (op.staged != 0)
+    return note(redis_database(op.application, op.units.front().database), "large request", whole);
   for (const redis::Unit& unit : op.units) {
+    const std::string own = redis_database(op.application, unit.database);
     redis::Unpacker commands(unit.commands.view());
     for (redis::Words arguments = commands.next(); !arguments.empty(); arguments = commands.next()) {
       const std::string name = command_name(arguments.front());
-      std::string ns = redis_database(op.application, unit.database);
       // These change other databases too, so they show in the list of each.
-      if ((name == "FLUSHALL" || name == "SWAPDB") && std::ranges::count(wanted, ns) == 0) {
-        for (int64_t number = 0; number < limits::kRedisDatabases; ++number) {
-          const std::string other = redis_database(op.application, number);
-          if (std::ranges::count(wanted, other) > 0) ns = other;
-        }
+      if (name == "FLUSHALL" || name == "SWAPDB" || name == "MOVE" ||
+          (name == "COPY" && arguments.size() > 4)) {
+        note(database_among(wanted, op.application).value_or(own), name, whole);
+      } else {
+        note(own, name, {"namespace", own});
       }
-      note(ns, name);
     }
   }
 }
@@ -81,28 +93,32 @@ std::string operation_name(const Command& command) {
   return batch != nullptr ? batch_name(*batch) : std::string(listed_name(op));
 }
 
-// The first of the wanted namespaces that has the application's name, or else that name.
-std::string namespace_among(const std::vector<std::string>& wanted, const std::string& application) {
-  const auto found = std::ranges::find_if(wanted, [&](const std::string& ns) {
-    for (int64_t number = 0; number < limits::kRedisDatabases; ++number) {
-      if (ns == redis_database(application, number)) return true;
-    }
-    return ns == application + ".etcd";
-  });
-  return found == wanted.end() ? application : *found;
-}
-
 void describe(const Command& command, const std::vector<std::string>& wanted, const NoteChange& note) {
   if (const auto* redis = std::get_if<RedisOp>(&command.op)) return describe_redis(*redis, wanted, note);
   if (const auto* op = std::get_if<ApplicationOp>(&command.op)) {
-    const auto namespace_changed_by = [&](const auto& one) {
-      if constexpr (requires { one.name; }) return namespace_among(wanted, one.name);
+    const auto name_in = [](const auto& one) {
+      if constexpr (requires { one.name; }) return one.name;
       return std::string(kApiTokenNamespace);
     };
-    return note(std::visit(namespace_changed_by, *op), operation_name(command));
+    const std::string name = std::visit(name_in, *op);
+    const std::string other = std::ranges::contains(wanted, name + ".etcd") ? name + ".etcd" : name;
+    return note(database_among(wanted, name).value_or(other), operation_name(command),
+                std::holds_alternative<RemoveApplicationOp>(*op) ? Undo{"app", name} : Undo{});
   }
-  const std::string* ns = namespace_of(command.op);
-  note(ns != nullptr ? *ns : "", operation_name(command));
+  if (const std::string* ns = namespace_of(command.op))
+    return note(*ns, operation_name(command), is_system_namespace(*ns) ? Undo{} : Undo{"namespace", *ns});
+  const bool is_restored =
+      std::holds_alternative<TableOp>(command.op) || std::holds_alternative<RestoreOp>(command.op);
+  note("", operation_name(command), {is_restored ? "everything" : "", ""});
+}
+
+// Wall time minus lease time. With a correct clock it never falls, and it rises while there is no leader.
+int64_t offset_of(const Stamp& stamp) { return stamp.wall_ms - stamp.lease_ms; }
+
+// The stamp's wall time, or the latest time that it can mean if the clock was ahead.
+int64_t corrected_ms(const Stamp& stamp, const ChangeQuery& query) {
+  const int64_t ahead_ms = offset_of(stamp) - offset_of(query.now.value_or(stamp));
+  return stamp.wall_ms - (ahead_ms > kClockToleranceMs ? ahead_ms : 0);
 }
 
 class PageBuilder {
@@ -110,18 +126,25 @@ class PageBuilder {
   explicit PageBuilder(const ChangeQuery& query) : query_(query) {}
 
   void add(const Entry& entry) {
-    if (entry.kind != EntryKind::kCommand || entry.stamp.wall_ms < query_.since_ms) return;
+    const int64_t at_ms = corrected_ms(entry.stamp, query_);
+    if (entry.kind != EntryKind::kCommand || at_ms < query_.since_ms ||
+        at_ms > query_.until_ms.value_or(at_ms))
+      return;
     const std::optional<Command> command = decode_command(entry.payload.view());
     if (!command) return;
     if (std::exchange(second_, entry.stamp.wall_ms / 1000) != entry.stamp.wall_ms / 1000) rows_.clear();
     const std::string caller = command->authority ? command->authority->user : "";
-    describe(*command, query_.namespaces, [&](const std::string& ns, const std::string& operation) {
-      if (operation.empty() || (!query_.namespaces.empty() && std::ranges::count(query_.namespaces, ns) == 0))
-        return;
-      const auto [row, is_new] = rows_.try_emplace({caller, ns, operation}, page.changes.size());
-      if (is_new) page.changes.push_back({entry.index, entry.stamp.wall_ms, caller, ns, operation, 0});
-      ++page.changes[row->second].count;
-    });
+    describe(*command, query_.namespaces,
+             [&](const std::string& ns, const std::string& operation, const Undo& undo) {
+               if (operation.empty() ||
+                   (!query_.namespaces.empty() && std::ranges::count(query_.namespaces, ns) == 0))
+                 return;
+               const auto [row, is_new] =
+                   rows_.try_emplace({caller, ns, operation, undo.scope}, page.changes.size());
+               if (is_new)
+                 page.changes.push_back({entry.index, entry.stamp.wall_ms, caller, ns, operation, 0, undo});
+               ++page.changes[row->second].count;
+             });
   }
 
   ChangePage page;
@@ -129,18 +152,20 @@ class PageBuilder {
  private:
   const ChangeQuery& query_;
   int64_t second_ = 0;
-  std::map<std::tuple<std::string, std::string, std::string>, size_t> rows_;  // of that second
+  std::map<std::tuple<std::string, std::string, std::string, std::string>, size_t> rows_;  // of that second
 };
 
 // The first segment that the query needs, by a binary search over the folders; nullopt if there is none.
 Result<std::optional<SegmentName>> first_segment(Archive& archive, const ChangeQuery& query) {
   const std::vector<uint64_t> folders = TRY(archive.log_folders());
+  const int64_t since_lease_ms = query.now ? query.since_ms - offset_of(*query.now) - kClockToleranceMs : 0;
+  const uint64_t first_folder = folder_at({std::max<int64_t>(0, since_lease_ms), 0});
   std::optional<SegmentName> first;
   for (size_t low = 0, high = folders.size(); low < high;) {
     const size_t middle = low + (high - low) / 2;
     std::vector<SegmentName> segments = TRY(archive.segments(folders[middle]));
     const auto found = std::ranges::find_if(segments, [&](const SegmentName& one) {
-      return one.last > query.after && one.wall_ms >= query.since_ms;
+      return one.last > query.after && one.wall_ms >= query.since_ms && one.folder >= first_folder;
     });
     if (found == segments.end()) {
       low = middle + 1;
@@ -181,6 +206,10 @@ Result<ChangePage> list_changes(Archive& archive, const ChangeQuery& query) {
   ChangePage& page = builder.page;
   LogReader reader(archive, first->folder);
   Index next = query.after ? query.after.next() : first->first;
+  // A stamp after `until` may be followed by earlier ones, so the lease time decides where the list ends.
+  int64_t lowest_offset = INT64_MAX;
+  const std::vector<BaseName> bases = TRY(archive.bases());
+  for (const BaseName& base : bases) lowest_offset = std::min(lowest_offset, offset_of(base.stamp));
   size_t bytes = 0;
   for (size_t objects = 0; objects < limits::kArchivePageObjects && bytes < limits::kArchivePageBytes;
        ++objects) {
@@ -195,7 +224,9 @@ Result<ChangePage> list_changes(Archive& archive, const ChangeQuery& query) {
     if (!segment) return std::move(page);
     for (const Entry& entry : segment->entries) {
       if (entry.index < next) continue;
-      if (query.until_ms && entry.stamp.wall_ms > *query.until_ms) return std::move(page);
+      lowest_offset = std::min(lowest_offset, offset_of(entry.stamp));
+      if (query.until_ms && entry.stamp.lease_ms + lowest_offset - kClockToleranceMs > *query.until_ms)
+        return std::move(page);
       if (page.changes.size() >= limits::kArchivePageRows) break;
       builder.add(entry);
       bytes += entry.encoded_bytes();

@@ -12,6 +12,12 @@
 
 namespace patronus::archive {
 
+// What a restore must cover to undo an operation.
+struct Undo {
+  std::string scope;  // "namespace", "app" or "everything"; empty if no restore undoes it
+  std::string name;   // of the namespace or application
+};
+
 // The operations of one kind that one caller has sent to one namespace within one second. The log doesn't say
 // whether they succeeded.
 struct Change {
@@ -21,6 +27,7 @@ struct Change {
   std::string ns;       // empty if they don't concern keys
   std::string operation;
   uint64_t count = 0;
+  Undo undo = {};
 };
 
 struct ChangeQuery {
@@ -28,6 +35,7 @@ struct ChangeQuery {
   std::optional<int64_t> until_ms = {};
   Index after = {};                          // the cursor of the previous page
   std::vector<std::string> namespaces = {};  // empty: all changes
+  std::optional<Stamp> now = {};  // the cluster's time, which reveals stamps of a clock that was ahead
 };
 
 struct ChangePage {

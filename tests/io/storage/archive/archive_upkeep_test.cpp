@@ -146,6 +146,32 @@ TEST_F(ArchiveChanges, ShowsFlushallInEachDatabaseOfItsApplication) {
   EXPECT_EQ(changes({.namespaces = {third}}), Lines{"2 token " + third + " FLUSHALL 1"});
 }
 
+TEST_F(ArchiveChanges, NamesTheScopeThatUndoesEachChange) {
+  run_redis("shop", "flushall");
+  run_redis("shop", "del");
+  history_.write(ApplicationOp{PutApplicationOp{"shop", {}, Index{1}}}, Authority{"", "ann"});
+  history_.write(ApplicationOp{RemoveApplicationOp{"shop"}}, Authority{"", "ann"});
+  store(2, 5);
+  Lines scopes;
+  const archive::ChangePage page = *archive::list_changes(archive_, {.namespaces = {"shop-3", "shop"}});
+  for (const archive::Change& one : page.changes) scopes.push_back(one.undo.scope + " " + one.undo.name);
+  EXPECT_EQ(scopes, (Lines{"app shop", "namespace shop", " ", "app shop"}));
+}
+
+TEST_F(ArchiveChanges, AClockThatWasAheadNeitherEndsTheListNorAddsToIt) {
+  constexpr int64_t kAheadMs = 7'200'000;
+  put("before", "shop");
+  history_.now.wall_ms += kAheadMs;
+  put("ahead", "shop");
+  history_.now.wall_ms -= kAheadMs;
+  put("after", "shop");
+  store(2, 4);
+  const int64_t end_ms = history_.now.wall_ms;
+  EXPECT_EQ(changes({.until_ms = end_ms, .now = history_.now}),
+            (Lines{"2 before shop put 1", "3 ahead shop put 1", "4 after shop put 1"}));
+  EXPECT_EQ(changes({.since_ms = end_ms, .now = history_.now}), Lines{"4 after shop put 1"});
+}
+
 TEST_F(ArchiveChanges, ShowsAGapAndGoesOn) {
   for (int i = 0; i < 5; ++i) put("ann", "shop");
   store(2, 2);
