@@ -55,6 +55,7 @@ void describe_application_op(const ApplicationOp& op, model::LogEntry& to) {
                                 {"etcd_namespace", put->application.etcd_namespace},
                                 {"host_count", put->application.hosts.size()},
                                 {"expected", put->expected.value}});
+    if (put->token) to.added_application = put->name;
     if (put->token) to.chosen_id = put->token->id;
     if (put->token) to.creator = put->token->token.created_by;
   }

@@ -201,7 +201,9 @@ void Model::commit(const LogEntry& entry, int64_t now_ms) {
   if (is_known) execute(call, entry, run, now_ms);
   if (entry.founder) run.put_row(next.users, founder_ = entry.chosen_id, *entry.founder);
   if (entry.is_closed && !next.is_closed) close_access(run);
+  if (!is_known && !entry.added_application.empty()) restore_application(entry, run);
   if (entry.restored != 0) {
+    last_restored_ = entry.restored;
     restore(entry, run);
     if (!entry.restored_spaces) restores_.insert(run.revision);
   }

@@ -45,6 +45,7 @@ struct LogEntry {
   int64_t script_ms = 0;  // see Execution, also for the next two
   std::string creator = {};
   Json planned = {};
+  std::string added_application = {};     // with the token `chosen_id`
   std::set<std::string> halfway = {};     // namespaces of large requests that are not complete afterwards
   std::set<std::string> held = {};        // see Execution
   std::set<int64_t> overdue_leases = {};  // their time is over, but they lived when the entry's request began
@@ -129,6 +130,7 @@ class Model {
   void check_quota(const Call& call, const LogEntry& entry, const State& before, const State& after) const;
   // restores.cpp
   void restore(const LogEntry& entry, Execution& run) const;
+  void restore_application(const LogEntry& entry, Execution& run) const;
   // The oldest revision by which a node may judge the call's credential.
   int64_t oldest_known(const Call& call) const;
   // The oldest revision that the call's max_staleness allows.
@@ -161,6 +163,7 @@ class Model {
   std::set<std::string> origins_;
   std::map<std::string, Stored> stored_;  // by principal and Idempotency-Key
   std::string founder_;
+  int64_t last_restored_ = 0;  // the snapshot's revision
   std::set<std::string> halfway_;
   int64_t wall_offset_ms_ = 0;
 };

@@ -38,13 +38,14 @@ void Model::restore(const LogEntry& entry, Execution& run) const {
     run.state.spaces.at(space) = restored;
   }
   std::erase_if(run.done.changes, [&](const Change& change) { return is_restored(change.space); });
-  // Applications stay as they are. Keys whose application or settings were removed are as private as before.
+  // Keys whose application or settings were removed are as private as before, and their grants stay revoked.
   for (const auto& [space, keys] : run.state.spaces) {
     if (!is_restored(space) || run.state.settings.contains(space) || !owner_of(run.state, space).empty())
       continue;
     const bool had_settings = snapshot.state->settings.contains(space);
     if (!had_settings && (keys.empty() || snapshot.state->setting(space, "private") != Json(true))) continue;
-    const Json saved = had_settings ? snapshot.state->settings.at(space).fields : object({{"private", true}});
+    const Json saved = had_settings ? with(snapshot.state->settings.at(space).fields, {{"grants", List()}})
+                                    : object({{"private", true}});
     const Closure* closure = closure_of(run.state, space);
     if (closure != nullptr && is_bare(saved) && saved.get("eviction") == Json()) continue;
     run.put_row(run.state.settings, space,
@@ -61,9 +62,31 @@ void Model::restore(const LogEntry& entry, Execution& run) const {
       const int64_t generation = rows.contains(id) ? number_of(rows.at(id).fields, "key_generation") : 0;
       if (generation > number_of(row.fields, "key_generation"))
         row.fields = with(row.fields, {{"key_generation", generation}});
+      if (table == &State::sites && !rows.contains(id) && run.state.is_closed)
+        row.fields = with(row.fields, {{"key_generation", 100'000'000 + run.revision % 800'000'000}});
       if (!rows.contains(id) || rows.at(id).fields != row.fields) run.put_row(rows, id, row.fields);
     }
   }
+}
+
+// A removed application returns in an entry after its keys, with one new token.
+void Model::restore_application(const LogEntry& entry, Execution& run) const {
+  const std::string& name = entry.added_application;
+  // The entry was refused, or repeats an earlier one.
+  if (entry.chosen_number == 0 || run.state.tokens.contains(entry.chosen_id)) return;
+  const Json& saved = at(last_restored_).state->applications.at(name).fields;
+  Json token = object({{"name", name},
+                       {"role", "operator"},
+                       {"namespaces", List()},
+                       {"created_by", entry.creator},
+                       {"created_ms", entry.chosen_number}});
+  if (flag_of(saved, "redis")) token = with(token, {{"redis_namespace", name}});
+  if (!text_of(saved, "etcd_namespace").empty())
+    token = with(token, {{"etcd_namespace", saved.get("etcd_namespace")}});
+  if (!is_limited(token)) token = with(token, {{"namespaces", List{Json(name)}}});
+  run.put_row(run.state.applications, name, saved);
+  run.put_row(run.state.tokens, entry.chosen_id, token);
+  run.done.audit.push_back({run.revision, entry.creator, "app.add", name, anything(), run.wall_ms});
 }
 
 }  // namespace patronus::sim::model

@@ -85,7 +85,7 @@ List Model::expected_events(const Request& watch, int64_t after, int64_t last) c
   const auto is_within = [&](int64_t revision) { return revision > after && revision <= last; };
   if (is_event_socket(watch)) {
     for (const AuditRecord& record : history_.audit) {
-      if (is_within(record.revision)) add_socket_events(record, events);
+      if (is_within(record.revision) && at(record.revision).is_known) add_socket_events(record, events);
     }
     return events;
   }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/state/rights/role.h"
 #include "core/state/tables/tables.h"
 
 namespace patronus {
@@ -38,9 +39,13 @@ void Tables::replace(Table& table, const Table& wanted, Index at, RestoreCounts&
     const auto* known = table.find(id);
     auto fields = row.fields;
     if constexpr (requires { fields.key_generation; }) {
-      // A probe key that was replaced since the snapshot stays replaced.
-      if (known != nullptr)
+      // A probe key that was replaced since the snapshot stays replaced. That of a deleted site stays
+      // revoked: revisions rise faster than any site's generation, so this generation is unused.
+      if (known != nullptr) {
         fields.key_generation = std::max(fields.key_generation, known->fields.key_generation);
+      } else if (protocol_ >= protocol::kClosedAccess) {
+        fields.key_generation = static_cast<uint32_t>(100'000'000 + at.value % 800'000'000);
+      }
     }
     if (known != nullptr && known->fields == fields) {
       ++counts.unchanged;

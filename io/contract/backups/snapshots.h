@@ -1,9 +1,14 @@
 // The snapshots that a node keeps, and their restore into the running cluster.
 #pragma once
 
+#include "core/base/protocol.h"
 #include "io/contract/fields.h"
 #include "io/contract/limits.h"
 #include "io/contract/route.h"
+
+namespace patronus::protocol {
+inline constexpr Version kTemporarySnapshots = 5;
+}
 
 namespace patronus::contract {
 
@@ -32,20 +37,27 @@ struct RestoreRequest {
   std::optional<std::vector<std::string>> namespaces = {};
   std::optional<std::string> app = {};
   std::optional<std::string> as = {};
+  bool allow_empty = false;
+  bool refuse_later_writes = false;
 
   Object table() {
-    return {{"id", id, text(limits::kOperatorBodyBytesMax)},
-            {"keep_sessions", keep_sessions, kDefaulted},
-            {"dry_run", dry_run, kDefaulted},
-            {"other_cluster", other_cluster, kDefaulted},
-            {"namespaces", namespaces,
-             optional(list_of(text(limits::kNamespaceBytesMax), limits::kRestoredNamespacesMax)),
-             "Restore only the keys in these namespaces. Sites, policies and sessions are not affected."},
-            {"app", app, optional(text(limits::kNamespaceBytesMax)),
-             "Restore only the keys of this application, in the Redis databases and etcd namespaces it had "
-             "at the time of the snapshot."},
-            {"as", as, optional(text(limits::kNamespaceBytesMax)),
-             "Restore a single namespace or application under this name, leaving the original unchanged."}};
+    return {
+        {"id", id, text(limits::kOperatorBodyBytesMax)},
+        {"keep_sessions", keep_sessions, kDefaulted},
+        {"dry_run", dry_run, kDefaulted},
+        {"other_cluster", other_cluster, kDefaulted},
+        {"namespaces", namespaces,
+         optional(list_of(text(limits::kNamespaceBytesMax), limits::kRestoredNamespacesMax)),
+         "Restore only the keys in these namespaces. Sites, policies and sessions are not affected."},
+        {"app", app, optional(text(limits::kNamespaceBytesMax)),
+         "Restore only this application: the Redis databases and etcd namespaces it had at the time of the "
+         "snapshot, and the application itself if it was removed."},
+        {"as", as, optional(text(limits::kNamespaceBytesMax)),
+         "Restore a single namespace or application under this name, leaving the original unchanged."},
+        {"allow_empty", allow_empty, kOptional,
+         "Accept a namespace or application that has no keys in the snapshot, and delete its current keys."},
+        {"refuse_later_writes", refuse_later_writes, kOptional,
+         "Return 409 instead of starting if a dry run would report later writes."}};
   }
 };
 
@@ -69,6 +81,17 @@ struct LeftOut {
   uint64_t keys = 0;
 
   Object table() { return {"LeftOut", {{"namespace", ns}, {"keys", keys}}}; }
+};
+
+struct LaterWrite {
+  std::string ns = {};
+  std::string key = {};
+  Index revision = {};
+
+  Object table() {
+    return {"LaterWrite",
+            {{"namespace", ns, kOrNull, "null for a site or policy."}, {"key", key}, {"revision", revision}}};
+  }
 };
 
 inline constexpr const char* kAboutLeftOut =
@@ -97,6 +120,9 @@ struct RestorePlan {
   std::optional<std::vector<ReplacedNamespace>> namespaces = {};
   uint64_t returning_sites = 0;
   std::vector<std::string> returning_site_names = {};
+  std::optional<uint64_t> later_writes = {};
+  std::vector<LaterWrite> first_later_writes = {};
+  std::vector<std::string> notes = {};
 
   Object table() {
     return {
@@ -123,9 +149,13 @@ struct RestorePlan {
         {"sessions_end", sessions_end},
         {"namespaces", namespaces, kOptional,
          "Present if only some namespaces are restored. The other counts then refer to these namespaces."},
-        {"returning_sites", returning_sites, kOptional,
-         "Number of deleted sites that are restored, along with their probe keys."},
-        {"returning_site_names", returning_site_names, kOptional, "Names of the first 32 of these sites."}};
+        {"returning_sites", returning_sites, kOptional, "Number of deleted sites that are restored."},
+        {"returning_site_names", returning_site_names, kOptional, "Names of the first 32 of these sites."},
+        {"later_writes", later_writes, kOptional,
+         "Number of keys, sites and policies that were written after the snapshot. The restore discards "
+         "these writes."},
+        {"first_later_writes", first_later_writes, kOptional, "The earliest 20 of these."},
+        {"notes", notes, kOptional, "What the restore changes and what it leaves, as sentences for people."}};
   }
 };
 
@@ -148,31 +178,37 @@ struct RestoreStatus {
   std::optional<uint64_t> sessions_ended = {};
   std::string error = {};
   std::optional<std::vector<ReplacedNamespace>> namespaces = {};
+  std::string application = {};
+  std::string token = {};
 
   Object table() {
-    return {
-        "Restore",
-        {{"state", state, one_of("none checking beginning staging finishing discarding done failed")},
-         {"id", id, kOptional, "The snapshot ID."},
-         {"by", by, kOptional, "The ID of the user who requested the restore."},
-         {"driven_here", driven_here, kOptional, "Whether the responding node is running the restore."},
-         {"rows_done", rows_done, kOptional},
-         {"rows_total", rows_total, kOptional},
-         {"keys_left_out", keys_left_out, kOptional, kAboutLeftOut},
-         {"left_out", left_out, kOptional, "The first 32 namespaces with skipped keys."},
-         {"left_out_text", left_out_text, kOptional,
-          "Human-readable summary of the skipped keys and the reasons."},
-         {"began_at", began_at, kOptional},
-         {"ended_at", ended_at, kOptional},
-         {"revision", revision, kOptional},
-         {"keys_put", keys_put, kOptional,
-          "Counts keys, sites and policies, as do keys_deleted and keys_unchanged."},
-         {"keys_deleted", keys_deleted, kOptional},
-         {"keys_unchanged", keys_unchanged, kOptional},
-         {"sessions_ended", sessions_ended, kOptional},
-         {"error", error, kOptional},
-         {"namespaces", namespaces, kOptional,
-          "Present if only some namespaces are restored and the responding node is running the restore."}}};
+    return {"Restore",
+            {{"state", state, one_of("none checking beginning staging finishing discarding done failed")},
+             {"id", id, kOptional, "The snapshot ID."},
+             {"by", by, kOptional, "The ID of the user who requested the restore."},
+             {"driven_here", driven_here, kOptional, "Whether the responding node is running the restore."},
+             {"rows_done", rows_done, kOptional},
+             {"rows_total", rows_total, kOptional},
+             {"keys_left_out", keys_left_out, kOptional, kAboutLeftOut},
+             {"left_out", left_out, kOptional, "The first 32 namespaces with skipped keys."},
+             {"left_out_text", left_out_text, kOptional,
+              "Human-readable summary of the skipped keys and the reasons."},
+             {"began_at", began_at, kOptional},
+             {"ended_at", ended_at, kOptional},
+             {"revision", revision, kOptional},
+             {"keys_put", keys_put, kOptional,
+              "Counts keys, sites and policies, as do keys_deleted and keys_unchanged."},
+             {"keys_deleted", keys_deleted, kOptional},
+             {"keys_unchanged", keys_unchanged, kOptional},
+             {"sessions_ended", sessions_ended, kOptional},
+             {"error", error, kOptional},
+             {"namespaces", namespaces, kOptional,
+              "Present if only some namespaces are restored and the responding node is running the restore."},
+             {"application", application, kOptional,
+              "The removed application that returns. Only the node that runs the restore reports it, and is "
+              "done only once the application exists."},
+             {"token", token, kOptional,
+              "That application's new token. Only the response that starts the restore has it."}}};
   }
 };
 

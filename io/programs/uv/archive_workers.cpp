@@ -103,7 +103,8 @@ class ArchiveWorkers::NodeMachine final : public archive::Machine {
   }
 
   Result<> keep_snapshot(const Snapshot& snapshot) override {
-    return patronus::keep_snapshot(owner_.directory_, snapshot_.path(), snapshot_id(snapshot));
+    return patronus::keep_snapshot(owner_.directory_, snapshot_.path(), snapshot_id(snapshot),
+                                   /*is_temporary=*/true);
   }
 
   archive::ReplayHooks replay_hooks() override {

@@ -49,22 +49,27 @@ std::string reason_of(Outcome outcome) {
       return "the snapshot's keys would exceed the cluster quota; nothing was replaced";
     case Outcome::kExists:
       return "the destination now allows broader access than the original; nothing was replaced";
+    case Outcome::kPreconditionFailed:
+    case Outcome::kNameTaken:
+      return "another application has claimed its name, a namespace or a host";
     case Outcome::kUnauthorized:
       return "the requesting user's session is no longer valid";
     case Outcome::kForbidden:
       return "the requesting user is no longer an administrator";
     default:
-      return "failed to stage the snapshot's keys";
+      return "the cluster has refused a write";
   }
 }
 
 }  // namespace
 
-RestoreRun::RestoreRun(BeginRestoreOp begin, FinishRestoreOp finish, Instant now)
+RestoreRun::RestoreRun(BeginRestoreOp begin, FinishRestoreOp finish, Instant now,
+                       std::deque<WriteOp> afterwards)
     : begin_(std::move(begin)),
-      finish_(std::move(finish)),
+      last_writes_(std::move(afterwards)),
       pause_(limits::kRestoreRetryMin),
       last_step_(now) {
+  last_writes_.emplace_front(std::move(finish));
   put(begin_);
 }
 
@@ -93,9 +98,7 @@ std::optional<RestoreRun::Write> RestoreRun::next_write(Instant now) {
     if (pending.done || pending.ticket != 0) continue;
     if (pending.not_before > now) return std::nullopt;
     pending.ticket = next_ticket_++;
-    const bool for_user = std::holds_alternative<BeginRestoreOp>(pending.op) ||
-                          std::holds_alternative<FinishRestoreOp>(pending.op);
-    return Write{pending.ticket, pending.op, for_user};
+    return Write{pending.ticket, pending.op, stage_ == Stage::kFinishing || pending.op == WriteOp(begin_)};
   }
   return std::nullopt;
 }
@@ -141,10 +144,11 @@ void RestoreRun::move_on(Instant now) {
   } else if (stage_ == Stage::kStaging && pauses) {
     put(begin_);
     if (at_end_) window_.back().not_before = now + limits::kRestoreRetryMin;
-  } else if (stage_ == Stage::kStaging && at_end_) {
+  } else if (at_end_ && !last_writes_.empty()) {
     stage_ = Stage::kFinishing;
     last_step_ = now;
-    put(finish_);
+    put(std::move(last_writes_.front()));
+    last_writes_.pop_front();
   } else if (stage_ == Stage::kFinishing) {
     stage_ = Stage::kDone;
   }

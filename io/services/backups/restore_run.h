@@ -25,12 +25,12 @@ class RestoreRun {
   };
   struct Write {
     uint64_t ticket = 0;
-    RestoreOp op;
+    WriteOp op;
     bool for_user = false;  // checked with the permissions of the user who requested the restore
   };
 
-  // `begin` and `finish` have the same id.
-  RestoreRun(BeginRestoreOp begin, FinishRestoreOp finish, Instant now);
+  // `begin` and `finish` have the same id. The run is done once `afterwards` is written too, in its order.
+  RestoreRun(BeginRestoreOp begin, FinishRestoreOp finish, Instant now, std::deque<WriteOp> afterwards = {});
 
   // True if the next piece should be read, one at a time. piece() or source_failed() must follow.
   [[nodiscard]] bool wants_piece() const;
@@ -60,14 +60,14 @@ class RestoreRun {
 
  private:
   struct Pending {
-    RestoreOp op;
+    WriteOp op;
     uint64_t rows = 0;
     uint64_t ticket = 0;  // of the pending write; 0: not sent
     Instant not_before{};
     bool done = false;
   };
 
-  void put(RestoreOp op, uint64_t rows = 0) { window_.push_back({std::move(op), rows, 0, {}, false}); }
+  void put(WriteOp op, uint64_t rows = 0) { window_.push_back({std::move(op), rows, 0, {}, false}); }
   void move_on(Instant now);
   void retry(Pending& pending, Instant now);
   void fail(Outcome outcome, std::string reason, Instant now);
@@ -76,7 +76,7 @@ class RestoreRun {
   void give_up_if_stuck(Instant now);
 
   BeginRestoreOp begin_;
-  FinishRestoreOp finish_;
+  std::deque<WriteOp> last_writes_;  // from FinishRestoreOp on
   Stage stage_ = Stage::kBeginning;
   std::deque<Pending> window_;
   uint64_t next_ticket_ = 1;

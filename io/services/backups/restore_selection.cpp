@@ -6,6 +6,9 @@
 
 #include "core/state/restore/restored_settings.h"
 #include "io/contract/limits.h"
+#include "io/node/operations/settings_keys.h"
+#include "io/services/applications/catalogue.h"
+#include "io/services/applications/claims.h"
 
 namespace patronus::api {
 namespace {
@@ -30,9 +33,26 @@ uint64_t saved_keys(const SnapshotContent& content, const std::string& ns) {
 }
 
 Problem not_in_snapshot(const std::string& what) {
-  return Problem::invalid("not_in_snapshot", "the snapshot contains no keys to restore for " + what +
-                                                 ", so nothing was changed; check the name, or delete its "
-                                                 "current keys with patronusctl namespace clear NAMESPACE");
+  return Problem::invalid("not_in_snapshot",
+                          "the snapshot contains no keys to restore for " + what +
+                              ", so nothing was changed; check the name and the time, or add --allow-empty "
+                              "(allow_empty) to delete its current keys");
+}
+
+std::optional<Problem> check_application(const std::string& name, const Application& application,
+                                         const StateView& store) {
+  const Registry& registry = store.registry();
+  for (const LoginHost& one : application.hosts) {
+    if (const std::string_view owner = registry.application_at(one.host); !owner.empty())
+      return Problem::conflict("name_overlaps",
+                               "host " + one.host + " now belongs to application " + std::string(owner) +
+                                   "; remove it there, or restore only the keys under a different name (as)");
+  }
+  if (registry.applications().size() >= limits::kApplicationsMax ||
+      registry.tokens().size() >= limits::kApiTokensMax)
+    return Problem::conflict("limit_reached",
+                             "the cluster has too many applications or tokens; remove any that are unused");
+  return check_namespaces(store, name, application, Claim::kInUse);
 }
 
 }  // namespace
@@ -72,14 +92,25 @@ Checked<RestoreSelection> selection_in(const contract::RestoreRequest& request,
   return selection;
 }
 
+bool application_returns(const contract::RestoreRequest& request, const SnapshotContent& content,
+                         const StateView& store) {
+  return request.app && content.application && request.as.value_or(*request.app) == *request.app &&
+         !find_application(store, *request.app);
+}
+
 std::optional<Problem> check_selection(const contract::RestoreRequest& request,
                                        const RestoreSelection& selection, const SnapshotContent& content,
                                        const StateView& store) {
-  // Most databases of an application are empty.
-  if (request.app && content.keys == 0) return not_in_snapshot("application " + *request.app);
+  if (application_returns(request, content, store)) {
+    if (auto problem = check_application(*request.app, *content.application, store)) return problem;
+  } else if (request.app && content.keys == 0 && !request.allow_empty) {
+    return not_in_snapshot("application " + *request.app);
+  }
   size_t configured = store.registry().configured().size();
   for (const RestoredNamespace& one : selection) {
-    if (!request.app && saved_keys(content, one.from) == 0) return not_in_snapshot("namespace " + one.from);
+    // Most databases of an application are empty.
+    if (!request.app && !request.allow_empty && saved_keys(content, one.from) == 0)
+      return not_in_snapshot("namespace " + one.from);
     if (const auto why = check_exposure(one, content.selected_settings, store.kv())) {
       return Problem::conflict("destination_more_open",
                                "the copy would allow broader access than the original: " + *why +
@@ -97,14 +128,27 @@ std::optional<Problem> check_selection(const contract::RestoreRequest& request,
   return std::nullopt;
 }
 
-std::vector<contract::ReplacedNamespace> replaced_namespaces(const RestoreSelection& selection,
-                                                             const SnapshotContent& content,
-                                                             const StateView& store) {
-  std::vector<contract::ReplacedNamespace> all;
-  all.reserve(selection.size());
-  for (const auto& [from, to] : selection)
-    all.push_back({from, to, saved_keys(content, from), store.kv().count(to)});
-  return all;
+std::deque<WriteOp> application_writes(const std::string& name, const SnapshotContent& content,
+                                       const StateView& store, NamedToken token) {
+  Application application = *content.application;
+  // A later group with the name of a deleted one must not inherit its access.
+  for (LoginHost& host : application.hosts) {
+    for (LoginRule& rule : host.rules) {
+      const auto is_deleted = [&](const std::string& group) {
+        return store.registry().group(group) == nullptr;
+      };
+      if (std::erase_if(rule.groups, is_deleted) > 0 && rule.groups.empty())
+        rule.groups.emplace_back(kDeletedGroup);
+    }
+  }
+  if (application.has_redis) token.token.redis_namespace = name;
+  token.token.etcd_namespace = application.etcd_namespace;
+  if (!token.token.is_limited()) token.token.namespaces.push_back(name);
+  std::deque<WriteOp> writes;
+  if (!content.key_events.empty())
+    writes.emplace_back(settings_batch(kKeyEventsNamespace, name, content.key_events, {}));
+  writes.emplace_back(PutApplicationOp{name, std::move(application), Index{}, std::move(token)});
+  return writes;
 }
 
 }  // namespace patronus::api

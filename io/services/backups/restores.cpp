@@ -1,6 +1,7 @@
 #include "io/services/backups/restores.h"
 
 #include <algorithm>
+#include <array>
 
 #include "core/node/memory/limits.h"
 #include "core/node/node.h"
@@ -13,6 +14,7 @@
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
+#include "io/protocols/auth/tokens/api_token_text.h"
 #include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/services/backups/restore_selection.h"
 #include "io/services/backups/service.h"
@@ -21,47 +23,11 @@ namespace patronus::api {
 namespace {
 
 constexpr Duration kQueryRetry = std::chrono::milliseconds(50);
-
-std::string_view text_of(RestoreRun::Stage stage) {
-  switch (stage) {
-    case RestoreRun::Stage::kBeginning:
-      return "beginning";
-    case RestoreRun::Stage::kStaging:
-      return "staging";
-    case RestoreRun::Stage::kFinishing:
-      return "finishing";
-    case RestoreRun::Stage::kDiscarding:
-      return "discarding";
-    case RestoreRun::Stage::kDone:
-      return "done";
-    case RestoreRun::Stage::kFailed:
-      return "failed";
-  }
-  return "failed";
-}
-
-std::string_view text_of(RestoreStage stage) {
-  switch (stage) {
-    case RestoreStage::kStaging:
-      return "staging";
-    case RestoreStage::kDone:
-      return "done";
-    case RestoreStage::kAbandoned:
-      return "failed";
-  }
-  return "failed";
-}
+constexpr Duration kPlanPause = std::chrono::milliseconds(1);
+// In the order of RestoreRun::Stage.
+constexpr std::array kStageNames{"beginning", "staging", "finishing", "discarding", "done", "failed"};
 
 std::string name_of(const BeginRestoreOp& begun) { return snapshot_id({begun.snapshot, begun.hash, 0}); }
-
-// For a plan or a status.
-void put_left_out(auto& body, const KeysLeftOut& left_out) {
-  std::vector<contract::LeftOut> namespaces;
-  for (const auto& [ns, keys] : left_out.namespaces) namespaces.push_back({ns, keys});
-  body.left_out = std::move(namespaces);
-  body.keys_left_out = left_out.all();
-  if (left_out.all() > 0) body.left_out_text = left_out.text();
-}
 
 }  // namespace
 
@@ -103,6 +69,10 @@ std::optional<Problem> RestoreHandler::obstacle(Now now) const {
 
 std::optional<SnapshotQuery> RestoreHandler::next_query(uint64_t ticket, Now now) {
   if (!asked_ || ticket_ || now.mono < next_query_) return std::nullopt;
+  if (planner_) {
+    advance_plan(now);
+    return std::nullopt;
+  }
   SnapshotQuery query;
   query.ticket = ticket;
   query.id = asked_->wish.id;
@@ -144,43 +114,49 @@ bool RestoreHandler::snapshot_answered(SnapshotAnswer& answer, Now now) {
     run_->set_preparing(node_.store().is_restore_behind());
     run_->piece(Blob(std::move(answer.bytes)), answer.rows, answer.at_end, now.mono);
   }
-  tell(now);
+  tell();
   return true;
 }
 
 void RestoreHandler::checked(const SnapshotAnswer& looked, Now now) {
   check_begun_ = true;
-  const Origin& origin = asked_->origin;
-  if (!looked.failure.empty())
-    return answer(problem_response(Problem::unavailable("snapshot_failed", looked.failure), origin));
-  if (!looked.damage.empty()) {
-    return answer(
-        problem_response(Problem::invalid("damaged_snapshot",
-                                          "snapshot " + asked_->wish.id + " is not valid: " + looked.damage),
-                         origin));
-  }
+  if (!looked.failure.empty()) return refuse(Problem::unavailable("snapshot_failed", looked.failure));
+  if (!looked.damage.empty())
+    return refuse(Problem::invalid("damaged_snapshot",
+                                   "snapshot " + asked_->wish.id + " is not valid: " + looked.damage));
   if (looked.found.empty()) {
-    return answer(problem_response(
-        Problem::not_found("no_such_snapshot",
-                           "this node does not have snapshot " + asked_->wish.id +
-                               "; list its snapshots with GET /api/v1/snapshots, or upload one with PUT"),
-        origin));
+    return refuse(Problem::not_found("no_such_snapshot",
+                                     "this node does not have snapshot " + asked_->wish.id +
+                                         "; replay the archive again, or upload the snapshot with PUT"));
   }
   if (!looked.at_end || !looked.content) return;
   // The first reading finds an application's namespaces, and the second counts their keys.
   if (asked_->wish.app && readings_ < 2) {
     Checked<RestoreSelection> found =
         selection_in(asked_->wish, *looked.content, readings_++ > 0, node_.store());
-    if (!found.ok()) return answer(problem_response(found.error(), origin));
+    if (!found.ok()) return refuse(found.error());
     check_begun_ = *found == target_.selection && readings_ == 2;
     target_.selection = std::move(*found);
     if (!check_begun_) return;
   }
-  if (const auto problem = misfit(*looked.content)) return answer(problem_response(*problem, origin));
-  if (const auto problem = lack_of_memory(*looked.content, now))
-    return answer(problem_response(*problem, origin));
-  if (asked_->wish.dry_run) return answer(dry_run(*looked.content, now));
-  start(*looked.content, now);
+  if (const auto problem = misfit(*looked.content)) return refuse(*problem);
+  if (const auto problem = lack_of_memory(*looked.content, now)) return refuse(*problem);
+  planner_.emplace(asked_->wish, target_.selection, *looked.content, is_own(looked.content->cluster));
+  advance_plan(now);
+}
+
+void RestoreHandler::advance_plan(Now now) {
+  next_query_ = now.mono + kPlanPause;
+  const contract::RestoreRequest& request = asked_->wish;
+  if ((request.dry_run || request.refuse_later_writes) && !planner_->scan(node_.store().kv())) return;
+  RestorePlanner planner = *std::exchange(planner_, std::nullopt);
+  const contract::RestorePlan plan = planner.finish(node_.store(), node_.cluster_stamp(now).wall_ms);
+  if (request.dry_run) return answer(respond_with(plan));
+  if (request.refuse_later_writes && plan.later_writes != 0U)
+    return refuse(Problem::conflict("later_writes",
+                                    "there are new writes that this restore would discard, so nothing was "
+                                    "changed; preview the restore again"));
+  start(planner.content(), plan, now);
 }
 
 // A snapshot of another cluster is easily chosen by mistake, and its keys may mean something else here. So it
@@ -217,59 +193,44 @@ bool RestoreHandler::is_own(const ClusterId& cluster) const {
          std::find(former.begin(), former.end(), cluster) != former.end();
 }
 
-http::Response RestoreHandler::dry_run(const SnapshotContent& content, Now now) const {
-  const size_t sessions = node_.store().accounts().session_count();
-  contract::RestorePlan plan{
-      .id = asked_->wish.id,
-      .dry_run = true,
-      .cluster_id = content.cluster.hex(),
-      .same_cluster = is_own(content.cluster),
-      .revision = content.snapshot.index,
-      .keys = content.keys,
-      .sites = content.sites,
-      .policies = content.policies,
-      .taken_at = {content.wall_ms},
-      .age_ms = std::max<int64_t>(0, node_.cluster_stamp(now).wall_ms - content.wall_ms),
-      .keys_now = node_.store().keys(),
-      .sites_now = node_.store().tables().sites().size(),
-      .policies_now = node_.store().tables().policies().size(),
-      .replaces_tables = true,
-      .restores_settings = true,
-      // The caller's own session is kept.
-      .sessions_end = asked_->wish.keep_sessions || sessions == 0 ? 0 : sessions - 1};
-  put_left_out(plan, content.left_out);
-  plan.returning_sites = content.returning_sites;
-  plan.returning_site_names = content.returning_site_names;
-  if (!target_.selection.empty()) {
-    plan.namespaces = replaced_namespaces(target_.selection, content, node_.store());
-    plan.keys_now = plan.sites_now = plan.policies_now = plan.sessions_end = 0;
-    for (const contract::ReplacedNamespace& one : *plan.namespaces) plan.keys_now += one.keys_now;
-    plan.replaces_tables = false;
-  }
-  return respond_with(plan);
-}
-
-void RestoreHandler::start(const SnapshotContent& content, Now now) {
+void RestoreHandler::start(const SnapshotContent& content, const contract::RestorePlan& plan, Now now) {
   const std::string id = auth::new_id(crypto_);
   const BeginRestoreOp begun{id,           content.snapshot.index, content.snapshot.hash, content.cluster,
                              content.rows, target_.selection};
   const bool is_whole = target_.selection.empty();
   const FinishRestoreOp finish{id, content.rows, content.rows_hash, is_whole && !asked_->wish.keep_sessions,
                                is_whole ? content.quota : 0};
-  run_.emplace(begun, finish, now.mono);
+  contract::RestoreStatus response{
+      .state = kStageNames[0], .id = plan.id, .rows_done = 0, .rows_total = content.rows};
+  told_ = Told{id,
+               {.id = plan.id,
+                .by = asked_->caller.user,
+                .driven_here = true,
+                .rows_total = content.rows,
+                .keys_left_out = plan.keys_left_out,
+                .left_out = plan.left_out,
+                .left_out_text = plan.left_out_text,
+                .namespaces = plan.namespaces}};
+  std::deque<WriteOp> afterwards;
+  if (application_returns(asked_->wish, content, node_.store())) {
+    const std::string& name = told_->status.application = response.application = *asked_->wish.app;
+    response.token = auth::new_api_token(crypto_);
+    told_->token_id = auth::api_token_id(response.token, crypto_);
+    const std::string creator(node_.store().registry().user_behind(asked_->caller.user));
+    const ApiToken token{name, UserRole::kOperator, {}, node_.cluster_stamp(now).wall_ms, 0, creator};
+    afterwards = application_writes(name, content, node_.store(), {told_->token_id, token});
+  }
+  run_.emplace(begun, finish, now.mono, std::move(afterwards));
+  next_query_ = now.mono;
   reading_begun_ = false;
   const std::string rest = is_whole ? ", " + std::to_string(content.sites) + " sites and " +
                                           std::to_string(content.policies) + " policies"
                                     : " from " + selection_text(target_.selection);
   notice_ = "restoring snapshot " + asked_->wish.id + " into the cluster: " + std::to_string(content.keys) +
             " keys" + rest + ", requested by user " + asked_->caller.user;
-  told_ = Told{id, asked_->wish.id, asked_->caller.user, "", 0, content.rows, "", {}, content.left_out};
-  if (!is_whole) told_->namespaces = replaced_namespaces(target_.selection, content, node_.store());
   if (content.left_out.all() > 0) *notice_ += "; " + content.left_out.text();
-  tell(now);
-  const contract::RestoreStatus status{
-      .state = told_->state, .id = asked_->wish.id, .rows_done = 0, .rows_total = content.rows};
-  answer_ = {asked_->request, respond_with(status, 202)};
+  tell();
+  answer_ = {asked_->request, respond_with(response, 202)};
 }
 
 // Answers the request without starting a restore.
@@ -282,7 +243,7 @@ std::optional<ClientWrite> RestoreHandler::next_write(RequestId request, Now now
   if (!run_) return std::nullopt;
   std::optional<RestoreRun::Write> wanted = run_->next_write(now.mono);
   if (!wanted) {
-    tell(now);
+    tell();
     return std::nullopt;
   }
   ClientWrite write;
@@ -301,22 +262,25 @@ bool RestoreHandler::answered(RequestId request, const WriteResult& result, Now 
   writes_.erase(at);
   if (run_) {
     run_->set_preparing(node_.store().is_restore_behind());
-    run_->answered(ticket, result, now.mono);
+    // The write that creates the application fails if it is repeated after a lost response.
+    run_->answered(ticket, node_.store().api_token(told_->token_id) != nullptr ? WriteResult() : result,
+                   now.mono);
   }
-  tell(now);
+  tell();
   return true;
 }
 
 // Updates what GET reports; if the run is over, makes room for the next one.
-void RestoreHandler::tell(Now) {
+void RestoreHandler::tell() {
   if (!run_) return;
-  told_->state = text_of(run_->stage());
-  told_->rows_done = run_->rows_staged();
+  contract::RestoreStatus& status = told_->status;
+  status.state = kStageNames.at(std::to_underlying(run_->stage()));
+  status.rows_done = run_->rows_staged();
   told_->as_of = node_.store().applied();
-  if (run_->failure()) told_->error = run_->failure()->reason;
+  if (run_->failure()) status.error = run_->failure()->reason;
   if (!run_->is_over()) return;
   // On success every node logs that itself, when it applies the last entry.
-  if (run_->failure()) notice_ = "failed to restore snapshot " + told_->snapshot + ": " + told_->error;
+  if (run_->failure()) notice_ = "failed to restore snapshot " + status.id + ": " + status.error;
   run_.reset();
   asked_.reset();
 }
@@ -326,6 +290,7 @@ std::optional<std::pair<RequestId, http::Response>> RestoreHandler::take_answer(
 }
 
 Instant RestoreHandler::deadline() const {
+  if (answer_) return next_query_;
   if (!asked_) return Instant::never();
   const bool asks = !ticket_ && (!run_ || run_->wants_piece());
   return std::min(run_ ? run_->deadline() : Instant::never(), asks ? next_query_ : Instant::never());
@@ -343,22 +308,24 @@ http::Response RestoreHandler::show() const {
   const Restoration* of_log = last && (!is_told_here || is_same) ? &*last : nullptr;
   contract::RestoreStatus status{.state = "none"};
   if (is_told_here) {
-    status = {told_->state, told_->snapshot, told_->by, true, told_->rows_done, told_->rows_total};
-    status.error = told_->error;
-    status.namespaces = told_->namespaces;
-    put_left_out(status, told_->left_out);
+    status = told_->status;
   } else if (of_log != nullptr) {
-    status = {std::string(text_of(of_log->stage)), name_of(of_log->begun), of_log->by, false};
-    if (of_log->stage == RestoreStage::kAbandoned)
-      status.error = "the restore was aborted; query the node that started it for the reason";
+    const bool has_failed = of_log->stage == RestoreStage::kAbandoned;
+    status = {has_failed ? "failed" : "staging", name_of(of_log->begun), of_log->by, false};
+    if (has_failed) status.error = "the restore was aborted; query the node that started it for the reason";
   }
   if (of_log == nullptr) return respond_with(status);
   status.rows_done = of_log->rows;
   status.rows_total = of_log->begun.rows;
   status.began_at = contract::Time{of_log->began_wall_ms};
   if (of_log->stage == RestoreStage::kDone) {
-    status.state = "done";
-    status.error.clear();
+    if (status.application.empty() || node_.store().api_token(told_->token_id) != nullptr) {
+      status.state = "done";
+      status.error.clear();
+    } else if (!status.error.empty()) {
+      status.error = "the keys were restored, but application " + status.application +
+                     " was not: " + status.error + ". Run the restore again";
+    }
     status.ended_at = contract::Time{of_log->ended_wall_ms};
     status.revision = of_log->revision;
     status.keys_put = of_log->counts.put;
@@ -394,13 +361,12 @@ const Operation kRestoreOperations[] = {
      .description =
          "The entire snapshot is read and verified first. Its keys, sites and policies are then staged in "
          "the log without taking effect, and a single entry replaces the state atomically on every node. "
-         "Unchanged items keep their revisions; all others get the revision of that entry. Users, passwords, "
-         "roles, signing keys, stored responses, members, the audit log, probe results and probe keys "
-         "replaced since the snapshot are not affected. All sessions except the caller's are revoked unless "
-         "keep_sessions is set. With namespaces or app, only the keys in those namespaces are replaced, and "
-         "no sessions are revoked. With dry_run, the snapshot is only verified. A snapshot from another "
-         "cluster requires other_cluster. Returns 409 if another restore is in progress, the snapshot is "
-         "from another cluster, a copy would allow broader access than its original, or a node has "
+         "Unchanged items keep their revisions; all others get the revision of that entry. Users, tokens, "
+         "grants, probe keys, members and the audit log are not restored. All sessions except the caller's "
+         "are revoked unless keep_sessions is set. With namespaces or app, only the keys in those namespaces "
+         "are replaced, and no sessions are revoked. A removed app returns with a new token. With dry_run, "
+         "nothing changes. Returns 409 if another restore is in progress, the snapshot is from another "
+         "cluster, a copy would allow broader access than its original, a name is taken, or a node has "
          "insufficient memory.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,

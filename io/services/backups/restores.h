@@ -10,7 +10,6 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "io/contract/backups/snapshots.h"
 #include "io/contract/cluster/report.h"
@@ -20,6 +19,7 @@
 #include "io/node/operations/subjects.h"
 #include "io/protocols/auth/crypto.h"
 #include "io/protocols/http/message.h"
+#include "io/services/backups/restore_plan.h"
 #include "io/services/backups/restore_run.h"
 #include "io/storage/snapshot/snapshot_file.h"
 
@@ -62,15 +62,9 @@ class RestoreHandler final : public Job {
   // The last restore that this node ran, for later GET requests.
   struct Told {
     std::string id;
-    std::string snapshot;
-    std::string by;
-    std::string state;
-    uint64_t rows_done = 0;
-    uint64_t rows_total = 0;
-    std::string error;
-    Index as_of;  // what this node had applied when this was last updated
-    KeysLeftOut left_out;
-    std::optional<std::vector<contract::ReplacedNamespace>> namespaces = {};
+    contract::RestoreStatus status;
+    Index as_of = {};           // what this node had applied when this was last updated
+    std::string token_id = {};  // of the application that returns
   };
 
   std::optional<Problem> obstacle(Now now) const;
@@ -78,16 +72,18 @@ class RestoreHandler final : public Job {
   std::optional<Problem> misfit(const SnapshotContent& content) const;
   std::optional<Problem> lack_of_memory(const SnapshotContent& content, Now now) const;
   bool is_own(const ClusterId& cluster) const;
-  void start(const SnapshotContent& content, Now now);
+  void advance_plan(Now now);
+  void start(const SnapshotContent& content, const contract::RestorePlan& plan, Now now);
   void answer(http::Response&& response);
-  void tell(Now now);
-  http::Response dry_run(const SnapshotContent& content, Now now) const;
+  void refuse(const Problem& problem) { answer(problem_response(problem, asked_->origin)); }
+  void tell();
 
   const Node& node_;
   auth::Crypto& crypto_;
   Reports reports_;
-  std::optional<Asked> asked_;  // set while its snapshot is checked and restored
-  RestoreTarget target_;        // as it was when the restore was asked for
+  std::optional<Asked> asked_;             // set while its snapshot is checked and restored
+  RestoreTarget target_;                   // as it was when the restore was asked for
+  std::optional<RestorePlanner> planner_;  // between the check and the run
   std::optional<RestoreRun> run_;
   bool check_begun_ = false;
   int readings_ = 0;  // that have ended

@@ -32,6 +32,7 @@ Checked<SnapshotQuery> part_query(const http::Request& request) {
     if (request.body.empty()) return Problem::invalid("empty_part", sizes);
     if (request.body.size() > limits::kSnapshotPartBytes) return Problem::too_large("body_too_large", sizes);
     query.bytes = request.body;
+    query.is_temporary = request.param("temporary") != nullptr;
   }
   const std::string* offset = request.param("offset");
   if (offset == nullptr) return query;
@@ -156,7 +157,10 @@ const Operation kSnapshotOperations[] = {
          "node stores it like a local snapshot (201). Content that does not match is deleted (422). Only one "
          "upload can run at a time: others are rejected (503) for one minute after its most recent part.",
      .need = Need::kAdmin,
-     .query = {kOffset, kAboutNode},
+     .query = {kOffset,
+               {"temporary", one_of("1"),
+                "Keep the file only for a restore: it is not listed, and replaces no listed snapshot."},
+               kAboutNode},
      .body = {.schema = kBytes, .media_type = "application/octet-stream", .is_large = true},
      .results = {{201, "The upload is complete and verified."},
                  {202,

@@ -19,24 +19,33 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::string_view kSuffix = ".snapshot";
+constexpr std::string_view kTemporarySuffix = ".temporary";
 
-std::string path_of(const std::string& directory, const std::string& id) {
-  return snapshots_place(directory) + "/" + id + std::string(kSuffix);
+std::string path_of(const std::string& directory, const std::string& id, std::string_view suffix) {
+  return snapshots_place(directory) + "/" + id + std::string(suffix);
 }
 
-std::optional<SnapshotInfo> look_at(const std::string& directory, const std::string& id) {
-  // Only a valid snapshot id becomes part of a path.
+std::optional<SnapshotInfo> look_at(const std::string& path, const std::string& id) {
+  // Only a path with a valid snapshot id is used.
   const std::optional<Index> index = index_in_snapshot_id(id);
   struct stat file{};
-  if (!index || ::stat(path_of(directory, id).c_str(), &file) != 0 || file.st_size <= 0) return std::nullopt;
+  if (!index || ::stat(path.c_str(), &file) != 0 || file.st_size <= 0) return std::nullopt;
   const int64_t ms = int64_t{file.st_mtim.tv_sec} * 1000 + file.st_mtim.tv_nsec / 1'000'000;
   return SnapshotInfo{id, *index, static_cast<uint64_t>(file.st_size), WallTime{ms}};
 }
 
-void remove_old(const std::string& directory) {
-  std::vector<SnapshotInfo> all = list_snapshots(directory);
-  for (size_t i = limits::kSnapshotsKept; i < all.size(); ++i)
-    ::unlink(path_of(directory, all[i].id).c_str());
+std::vector<SnapshotInfo> list_files(const std::string& directory, std::string_view suffix) {
+  std::vector<SnapshotInfo> all;
+  std::error_code error;
+  for (fs::directory_iterator at(snapshots_place(directory), error), end; !error && at != end;
+       at.increment(error)) {
+    if (at->path().extension() != suffix) continue;
+    if (auto info = look_at(at->path(), at->path().stem())) all.push_back(*info);
+  }
+  std::sort(all.begin(), all.end(), [](const SnapshotInfo& a, const SnapshotInfo& b) {
+    return std::pair(a.made.unix_ms, a.id) > std::pair(b.made.unix_ms, b.id);
+  });
+  return all;
 }
 
 }  // namespace
@@ -52,41 +61,37 @@ Result<SnapshotInfo> save_snapshot(CheckpointStore& checkpoint_store, const std:
   TRY(TRY(File::open(unnamed, O_RDWR)).sync_data());
   const std::string id = snapshot_id(snapshot);
   TRY(keep_snapshot(directory, unnamed, id));
-  const std::optional<SnapshotInfo> info = look_at(directory, id);
-  if (!info) return Error::failed("the snapshot " + path_of(directory, id) + " no longer exists");
+  const std::optional<SnapshotInfo> info = find_snapshot(directory, id);
+  if (!info) return Error::failed("the snapshot " + snapshot_path(directory, id) + " no longer exists");
   return *info;
 }
 
 std::vector<SnapshotInfo> list_snapshots(const std::string& directory) {
-  std::vector<SnapshotInfo> all;
-  std::error_code error;
-  for (fs::directory_iterator at(snapshots_place(directory), error), end; !error && at != end;
-       at.increment(error)) {
-    const std::string name = at->path().filename().string();
-    if (!name.ends_with(kSuffix)) continue;
-    if (auto info = look_at(directory, name.substr(0, name.size() - kSuffix.size()))) all.push_back(*info);
-  }
-  std::sort(all.begin(), all.end(), [](const SnapshotInfo& a, const SnapshotInfo& b) {
-    return std::pair(a.made.unix_ms, a.id) > std::pair(b.made.unix_ms, b.id);
-  });
-  return all;
+  return list_files(directory, kSuffix);
 }
 
 std::string snapshots_place(const std::string& directory) { return directory + "/snapshots"; }
 
 std::string snapshot_path(const std::string& directory, const std::string& id) {
-  return path_of(directory, id);
+  const bool is_temporary =
+      !look_at(path_of(directory, id, kSuffix), id) && look_at(path_of(directory, id, kTemporarySuffix), id);
+  return path_of(directory, id, is_temporary ? kTemporarySuffix : kSuffix);
 }
 
 std::optional<SnapshotInfo> find_snapshot(const std::string& directory, const std::string& id) {
-  return look_at(directory, id);
+  return look_at(snapshot_path(directory, id), id);
 }
 
-Result<> keep_snapshot(const std::string& directory, const std::string& path, const std::string& id) {
-  if (std::rename(path.c_str(), path_of(directory, id).c_str()) != 0)
-    return file_error("create", path_of(directory, id));
+Result<> keep_snapshot(const std::string& directory, const std::string& path, const std::string& id,
+                       bool is_temporary) {
+  const std::string_view suffix = is_temporary ? kTemporarySuffix : kSuffix;
+  const std::string kept = path_of(directory, id, suffix);
+  if (std::rename(path.c_str(), kept.c_str()) != 0) return file_error("create", kept);
   TRY(sync_directory(snapshots_place(directory)));
-  remove_old(directory);
+  const std::vector<SnapshotInfo> all = list_files(directory, suffix);
+  for (size_t i = is_temporary ? limits::kTemporarySnapshotsKept : limits::kSnapshotsKept; i < all.size();
+       ++i)
+    ::unlink(path_of(directory, all[i].id, suffix).c_str());
   return {};
 }
 
@@ -97,9 +102,9 @@ SnapshotAnswer answer_query(const std::string& directory, const SnapshotQuery& q
     answer.found = list_snapshots(directory);
     return answer;
   }
-  const std::optional<SnapshotInfo> info = look_at(directory, query.id);
+  const std::optional<SnapshotInfo> info = find_snapshot(directory, query.id);
   if (!info || query.offset >= info->bytes) return answer;
-  Result<File> opened = File::open(path_of(directory, query.id), O_RDONLY);
+  Result<File> opened = File::open(snapshot_path(directory, query.id), O_RDONLY);
   if (!opened.ok()) {
     answer.failure = opened.message();
     return answer;

@@ -22,7 +22,6 @@
 #include "io/storage/log/segments.h"
 #include "io/storage/snapshot/first_release.h"
 #include "io/storage/snapshot/format.h"
-#include "io/storage/snapshot/restore_source.h"
 
 namespace patronus {
 namespace {
@@ -216,12 +215,6 @@ Result<> drop_interrupted_restore(const std::string& directory) {
 
 Result<SnapshotSummary> check_snapshot(const std::string& file, const StateLook& look) {
   return TRY(read_all(file, false, look)).summary;
-}
-
-Result<SnapshotContent> restorable_content(const std::string& file, const RestoreTarget& target) {
-  RestoreSource source(false, limits::kStagedPieceRowsMax, target);
-  TRY(feed_file(file, source));
-  return source.content();
 }
 
 Result<SnapshotSummary> restore_snapshot(const RestoreOptions& options) {

@@ -31,9 +31,6 @@ struct SnapshotSummary {
 using StateLook = std::function<void(const Store&)>;
 Result<SnapshotSummary> check_snapshot(const std::string& file, const StateLook& look = {});
 
-// What a restore into a running cluster takes from the file.
-Result<SnapshotContent> restorable_content(const std::string& file, const RestoreTarget& target = {});
-
 // Revisions of the new cluster begin that much above the backup's: more than a cluster writes in half a day.
 inline constexpr uint64_t kRevisionsSkipped = 1'000'000'000;
 

@@ -14,6 +14,7 @@ inline constexpr size_t kSnapshotBlockBytesMax = kSnapshotBlockBytes + 3 * kMiB;
 
 // Files for operators.
 inline constexpr size_t kSnapshotsKept = 4;
+inline constexpr size_t kTemporarySnapshotsKept = 2;
 inline constexpr size_t kLeftOutNamespacesMax = 32;      // that a restore names
 inline constexpr size_t kSnapshotPartBytes = kMiB;       // of one response
 inline constexpr size_t kSnapshotCheckBytes = 8 * kMiB;  // per turn of the snapshot thread

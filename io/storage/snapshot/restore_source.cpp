@@ -85,7 +85,9 @@ Result<> RestoreSource::add_settings(std::string_view key, std::string_view valu
   if (!is_whole() && !selected_keys_.contains(row->key)) return {};
   std::optional<NamespaceSettings> settings = deserialized<NamespaceSettings>(row->value);
   if (!settings) return Error::corrupt(kFault);
-  // The snapshot's tokens are not restored.
+  // The snapshot's tokens are not restored. Nor are its grants: these settings are used only for a namespace
+  // that has lost its own, and that has revoked the grants.
+  if (!std::exchange(settings->grants, {}).empty()) with_grants_.emplace_back(row->key);
   settings->admits_earlier_tokens = false;
   if (!is_whole()) selected_settings_.insert_or_assign(std::string(row->key), *settings);
   return put({kSettingsNamespace, row->key, {}, serialized(*settings)});
@@ -109,9 +111,11 @@ Result<> RestoreSource::add_closing(std::string_view key, std::string_view value
 
 Result<> RestoreSource::add_key(std::string_view key, std::string_view value) {
   const KeyName name = key_name(key);
-  if (!target_.application.empty() && (name.ns == kApplicationNamespace || name.ns == kApiTokenNamespace)) {
-    if (const std::optional<KeyView> row = decode_key_row(key, value))
-      registry_.note(name.ns, row->key, row->value);
+  if (!target_.application.empty() && is_system_namespace(name.ns)) {
+    const KeyView row = decode_key_row(key, value).value_or(KeyView{});
+    if (name.ns == kApplicationNamespace || name.ns == kApiTokenNamespace)
+      registry_.note(name.ns, row.key, row.value);
+    if (name.ns == kKeyEventsNamespace && row.key == target_.application) key_events_ = row.value;
   }
   if (name.ns == kSettingsNamespace) return add_settings(key, value);
   if (name.ns == kClosureNamespace && target_.version < protocol::kClosedAccess)
@@ -153,7 +157,6 @@ Result<> RestoreSource::add_key(std::string_view key, std::string_view value) {
   }
   ++keys_;
   if (!is_whole()) ++selected->second;
-  if (row->lease) ++leased_;
   std::string_view stored = row->stored();
   std::string staged_head;
   if (row->is_collection()) {
@@ -211,7 +214,9 @@ SnapshotContent RestoreSource::content() const {
   content.rows_hash = sum_.hash;
   content.wall_ms = base.stamp.wall_ms;
   content.left_out = left_out_;
-  content.leased = leased_;
+  content.with_grants = with_grants_;
+  content.key_events = key_events_;
+  if (const Application* stored = registry_.application(target_.application)) content.application = *stored;
   content.selected_keys = selected_keys_;
   content.selected_settings = selected_settings_;
   content.staged_bytes = staged_bytes_;

@@ -68,10 +68,11 @@ class RestoreSource {
   std::deque<Piece> done_;
   StagedSum sum_;
   uint64_t keys_ = 0;
-  uint64_t leased_ = 0;
   uint64_t staged_bytes_ = 0;
   std::optional<size_t> quota_;  // that the snapshot sets
   KeysLeftOut left_out_;
+  std::string key_events_;
+  std::vector<std::string> with_grants_;
   decltype(SnapshotContent::selected_keys) selected_keys_;  // has all namespaces of the selection
   decltype(SnapshotContent::selected_settings) selected_settings_;
   std::map<std::string, Index, std::less<>> cleared_;  // namespaces whose keys are deleted up to a revision

@@ -17,7 +17,7 @@
 #include "core/snapshot/snapshot.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/restore/restore_ops.h"
-#include "core/state/rights/namespace_settings.h"
+#include "core/state/rights/application.h"
 
 namespace patronus {
 
@@ -71,7 +71,6 @@ struct SnapshotContent {
   uint64_t rows_hash = 0;  // of the staged rows (core/state/restore/staged_rows.h)
   int64_t wall_ms = 0;     // the cluster's wall time at the last entry
   KeysLeftOut left_out = {};
-  uint64_t leased = 0;  // of `keys`: they return only if their lease lives
   // Only with a selection; by the snapshot's namespace.
   std::map<std::string, uint64_t, std::less<>> selected_keys = {};
   std::map<std::string, NamespaceSettings, std::less<>> selected_settings = {};
@@ -79,7 +78,10 @@ struct SnapshotContent {
   uint64_t cost = 0;   // of the staged rows, in the quota
   uint64_t quota = 0;  // of its cluster
   std::vector<std::string> application_namespaces = {};
-  // Sites that the running cluster lacks. Their probe keys work again after a whole restore.
+  std::optional<Application> application = {};  // that the target names
+  std::string key_events = {};                  // that application's notify-keyspace-events
+  std::vector<std::string> with_grants = {};    // namespaces whose settings are staged without their grants
+  // Sites that the running cluster lacks.
   uint64_t returning_sites = 0;
   std::vector<std::string> returning_site_names = {};  // the first kLeftOutNamespacesMax
 
@@ -101,7 +103,8 @@ struct SnapshotQuery {
   uint64_t offset = 0;
   bool from_start = false;
   std::string bytes;
-  RestoreTarget target{};  // for kCheck and kRows; the same for both
+  RestoreTarget target{};     // for kCheck and kRows; the same for both
+  bool is_temporary = false;  // for kKeep; see keep_snapshot()
 };
 // The answer to a query, or to a request for a new snapshot.
 struct SnapshotAnswer {

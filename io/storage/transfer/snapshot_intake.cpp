@@ -34,7 +34,9 @@ bool is_recent(const std::string& path) {
 }  // namespace
 
 void SnapshotIntake::take(const std::string& directory, const SnapshotQuery& query, SnapshotAnswer& out) {
-  if (std::optional<SnapshotInfo> there = find_snapshot(directory, query.id)) {
+  // A temporary copy doesn't count for an upload that must be listed afterwards.
+  if (std::optional<SnapshotInfo> there = find_snapshot(directory, query.id);
+      there && (query.is_temporary || std::ranges::contains(list_snapshots(directory), *there))) {
     out.found = {std::move(*there)};
     out.at_end = true;
     return;
@@ -61,7 +63,7 @@ void SnapshotIntake::take(const std::string& directory, const SnapshotQuery& que
     return throw_away();
   }
   feed(query.bytes, out);
-  if (out.damage.empty() && decoder_->finish().ok()) complete(directory, out);
+  if (out.damage.empty() && decoder_->finish().ok()) complete(directory, query.is_temporary, out);
 }
 
 bool SnapshotIntake::open(const std::string& directory, const SnapshotQuery& query, SnapshotAnswer& out) {
@@ -133,13 +135,13 @@ void SnapshotIntake::feed(std::string_view bytes, SnapshotAnswer& out) {
   }
 }
 
-void SnapshotIntake::complete(const std::string& directory, SnapshotAnswer& out) {
+void SnapshotIntake::complete(const std::string& directory, bool is_temporary, SnapshotAnswer& out) {
   if (snapshot_id(decoder_->snapshot()) != id_) {
     out.damage = "its contents do not match its ID";
     return throw_away();
   }
   Result<> done = file_.sync_data();
-  if (done.ok()) done = keep_snapshot(directory, path_, id_);
+  if (done.ok()) done = keep_snapshot(directory, path_, id_, is_temporary);
   if (!done.ok()) {
     out.failure = done.message();
     return throw_away();

@@ -24,7 +24,7 @@ class SnapshotIntake {
   bool make_way(const std::string& directory, const SnapshotQuery& query, SnapshotAnswer& out);
   // Checks the next bytes of the file. If they are wrong, deletes the file and sets `out.damage`.
   void feed(std::string_view bytes, SnapshotAnswer& out);
-  void complete(const std::string& directory, SnapshotAnswer& out);
+  void complete(const std::string& directory, bool is_temporary, SnapshotAnswer& out);
   void throw_away();
 
   std::string id_;  // empty if no upload is open

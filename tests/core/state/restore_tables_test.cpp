@@ -67,12 +67,18 @@ struct Taken {
 };
 
 template <typename Entities>
-void expect_entities(const Entities& before, const Entities& wanted, const Entities& after, Index at) {
+void expect_entities(const Entities& before, const Entities& wanted, const Entities& after, Index at,
+                     bool revokes_keys = false) {
   RC_ASSERT(after.size() == wanted.size());
   for (const auto& [id, one] : wanted) {
     const auto& now = after.at(id);
-    RC_ASSERT(now.fields == one.fields);
     const auto had = before.find(id);
+    auto fields = one.fields;
+    if constexpr (requires { fields.key_generation; }) {
+      if (had == before.end() && revokes_keys)
+        fields.key_generation = static_cast<uint32_t>(100'000'000 + at.value);
+    }
+    RC_ASSERT(now.fields == fields);
     if (had != before.end() && had->second.fields == one.fields) {
       RC_ASSERT(now == had->second);
       continue;
@@ -97,7 +103,8 @@ RC_GTEST_PROP(RestoreTables, MakesThemThoseOfTheSnapshot, (uint64_t seed)) {
 
   const Tables& had = before.tables();
   const Tables& now = cluster.store.tables();
-  expect_entities(had.sites(), wanted.tables().sites(), now.sites(), cluster.store.applied());
+  expect_entities(had.sites(), wanted.tables().sites(), now.sites(), cluster.store.applied(),
+                  cluster.store.version() >= protocol::kClosedAccess);
   expect_entities(had.policies(), wanted.tables().policies(), now.policies(), cluster.store.applied());
   RC_ASSERT(now.entity_bytes() == wanted.tables().entity_bytes());
   RC_ASSERT(now.endpoint_count() == wanted.tables().endpoint_count());

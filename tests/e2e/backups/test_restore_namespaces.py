@@ -6,6 +6,7 @@ import json
 import tempfile
 import threading
 from pathlib import Path
+from typing import Any
 
 from case import Case, main
 from cluster import Cluster
@@ -67,6 +68,7 @@ class RestoreNamespaces(Case):
                 plan = json.loads(restore("--app", "shop", "--dry-run", "-o", "json"))
                 self.assertEqual([(one["as"], one["keys_now"], one["keys"]) for one in plan["namespaces"] if one["keys"]],
                                  [("shop", 1, 2), ("shop-7", 0, 1)])
+                self.assertEqual([(one["namespace"], one["key"]) for one in plan["first_later_writes"]], [("shop", "later")])
                 restore("--app", "shop", "--as", "before", "--yes")
                 self.assertEqual(shop.ask(b"DBSIZE").value, b"1")
                 told = restore("--app", "shop", "--yes")
@@ -81,30 +83,73 @@ class RestoreNamespaces(Case):
             self.assertEqual([int(one.value) for one in blog.ask(b"LRANGE", b"posts", b"0", b"-1").value], list(range(len(lengths))))
             self.saw(f"{len(lengths)} writes of the other application, none refused or lost:\n{told}")
 
-    def test_a_removed_application_returns_whole_and_alone(self) -> None:
-        with tempfile.TemporaryDirectory(prefix="patronus-e2e-") as home, Cluster(size=1).start() as cluster:
-            node = cluster.nodes[0]
+    def test_a_removed_application_returns_whole_and_revoked_access_does_not(self) -> None:
+        ports, cluster = Ports(), Cluster(size=1)
+        self.addCleanup(ports.release)
+        node, redis_port = cluster.nodes[0], ports.take()
+        node.environment["PATRONUS_REDIS_ADDR"] = f"127.0.0.1:{redis_port}"
+        with tempfile.TemporaryDirectory(prefix="patronus-e2e-") as home, cluster.start():
+            file = f"{home}/state.snapshot"
 
             def ctl(*arguments: str) -> str:
                 done = run_at([node], Path(home), *arguments)
                 self.assertEqual(done.returncode, 0, done.stderr)
                 return done.stdout
 
+            def get(path: str) -> Any:
+                return self.assert_status(node.ask("GET", f"/api/v1/{path}"), 200).json()
+
+            def settings(name: str) -> dict[str, Any]:
+                return {key: value for key, value in get(f"applications/{name}").items() if key not in ("mod_revision", "usage", "tokens")}
+
             ctl("backup", "set", f"file://{home}/backups")
-            for arguments in (("shop", "--redis", "--etcd"), ("pg", "--etcd"), ("pg-2", "--etcd")):
+            old_token = json.loads(ctl("app", "add", "shop", "--redis", "--etcd", "--quota", "8MiB", "-o", "json"))["token"]
+            for arguments in (("pg", "--etcd"), ("pg-2", "--etcd"), ("wiki", "--host", "wiki.example.org", "--upstream", "127.0.0.1:1")):
                 ctl("app", "add", *arguments)
-            for namespace in ("shop-3", "shop.etcd", "pg", "pg-2"):
+            shop = Wire(redis_port)
+            shop.ask(b"AUTH", old_token.encode())
+            self.assertEqual(shop.ask(*b"CONFIG SET notify-keyspace-events Ex".split()).kind, "+")
+            shop.close()
+            for namespace in ("shop-3", "shop.etcd", "pg", "pg-2", "team"):
                 self.assert_status(node.put(namespace, "key", b"before"), 201)
-            revision = str(node.applied_index())
-            for name in ("shop", "pg"):
+            ctl("group", "add", "staff")
+            ctl("app", "rule", "add", "wiki", "--path", "/admin", "--group", "staff")
+            ctl("namespace", "set", "shop-3", "--quota", "1MiB")
+            ctl("namespace", "grant", "team", "--group", "staff")
+            site = node.post("/api/v1/sites", {"name": "Oslo", "endpoints": []}).json()["id"]
+            probe_key = get(f"sites/{site}/probe-key")["key"]
+            before = [settings(name) for name in ("shop", "pg", "wiki")]
+            ctl("snapshot", "save", file)
+            snapshots, revision = get("snapshots"), node.applied_index()
+            for name in ("shop", "pg", "wiki"):
                 ctl("app", "remove", name, "--yes")
+            ctl("namespace", "remove", "team", "--yes")
+            self.assert_status(node.ask("DELETE", f"/api/v1/sites/{site}"), 204)
             self.assert_status(node.put("pg-2", "key", b"after"), 200)
             ctl("backup", "now")
             self.assertIn("remove application", ctl("backup", "log", "--namespace", "shop.etcd"))
-            for name in ("shop", "pg"):
-                ctl("backup", "restore", "--into-cluster", "--app", name, "--revision", revision, "--yes")
+
+            restore = ("backup", "restore", "--into-cluster", "--revision")
+            for later in range(1, 5):
+                plan = ctl(*restore, str(revision + later), "--namespace", "pg-2", "--dry-run")
+                self.assertRegex(plan, r"\n\d+ +pg-2 +key\n")
+            self.assertEqual(get("snapshots"), snapshots)
+
+            token = json.loads(ctl(*restore, str(revision), "--app", "shop", "--yes", "-o", "json"))["token"]
+            ctl(*restore, str(revision), "--app", "pg", "--yes")
+            self.saw(plan + ctl("snapshot", "restore", file, "--into-cluster", "--app", "wiki", "--yes"))
             self.assertEqual([node.get(namespace, "key").body for namespace in ("shop-3", "shop.etcd", "pg", "pg-2")],
                              [b"before", b"before", b"before", b"after"])
+            self.assertEqual([settings(name) for name in ("shop", "pg", "wiki")], before)
+            self.assertEqual(get("namespaces/shop-3")["quota_bytes"], 1 << 20)
+            shop = Wire(redis_port)
+            self.addCleanup(shop.close)
+            self.assertEqual([shop.ask(b"AUTH", one.encode()).kind for one in (old_token, token)], ["-", "+"])
+            self.assertEqual(shop.ask(*b"CONFIG GET notify-keyspace-events".split()).value[1].value, b"xE")
+
+            self.saw(ctl("snapshot", "restore", file, "--into-cluster", "--yes"))
+            self.assertEqual((node.get("team", "key").body, get("namespaces/team")["grants"]), (b"before", []))
+            self.assertNotEqual(get(f"sites/{site}/probe-key")["key"], probe_key)
 
 
 if __name__ == "__main__":

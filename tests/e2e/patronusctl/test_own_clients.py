@@ -120,7 +120,7 @@ class Failing(Ctl):
             self.assert_status(node.ask("DELETE", f"/api/v1/leases/{lease}"), 204)
             restore = ["snapshot", "restore", "-", "--into-cluster", "--keep-sessions", *there]
             plan = self.ok(me.run(*restore, "--dry-run", stdin=saved.stdout, **settings))
-            self.assertIn("leased keys are restored only if their lease is still active; leased keys in the snapshot: 1", plan)
+            self.assertIn("1 key with an expired or revoked lease (1 in app)", plan)
             told = self.ok(me.run(*restore, "--yes", stdin=saved.stdout, **settings))
             self.assertEqual(told.count("1 key with an expired or revoked lease (1 in app)"), 2, told)
             self.assert_status(node.get("app", "leased"), 404)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shlex
 import time
 from datetime import datetime
@@ -10,6 +11,8 @@ from balanced import BalancedCluster
 from browser import Browser, Page
 from case import Case, main
 from pages_data_case import CTL, PAGES_FROM_DISK, accessibility_findings, close_dialog, go, log_in, run_shown, shown
+from ports import Ports
+from redis_wire import Wire
 from waiting import wait_for
 
 MARKUP = "<img src=x>"
@@ -20,12 +23,17 @@ class Archive(Case):
 
     cluster: BalancedCluster
     page: Page
+    redis_port: int
 
     @classmethod
     def setUpClass(cls) -> None:
         browser = Browser()
         cls.addClassCleanup(browser.__exit__, None, None, None)
         cls.cluster = BalancedCluster()
+        ports = Ports()
+        cls.addClassCleanup(ports.release)
+        cls.redis_port = ports.take()
+        cls.cluster.nodes[0].environment["PATRONUS_REDIS_ADDR"] = f"127.0.0.1:{cls.redis_port}"
         for node in cls.cluster.nodes:
             node.environment.update(PAGES_FROM_DISK)
         cls.addClassCleanup(cls.cluster.start().close)
@@ -56,11 +64,12 @@ class Archive(Case):
         self.page.click("dialog button.main")
         self.page.wait_text(*expected, selector="dialog")
 
-    def confirm(self, name: str) -> None:
+    def confirm(self, name: str) -> str:
         self.page.fill({"confirm": name})
         self.page.click("dialog button.danger")
-        self.page.wait_text("Restore complete.", selector="dialog")
+        text = self.page.wait_text("Restore complete.", selector="dialog")
         close_dialog(self.page)
+        return text
 
     def test_a_listed_change_is_undone_and_other_namespaces_stay(self) -> None:
         page, client = self.page, self.client
@@ -77,7 +86,7 @@ class Archive(Case):
         self.assertNotIn("other", page.wait_text(MARKUP, "1 × delete", "1 × put", selector="#changes"))
         self.assertEqual(accessibility_findings(page), [])
         page.click("#changes tr:has-text('delete') button")
-        self.preview("Keys in shop\t0\t1", "Other namespaces are not affected")
+        self.preview("Keys in shop\t0\t1", "Other namespaces, sites, policies and sessions are not affected")
         self.assertEqual(accessibility_findings(page), [])
         line = shown(page, "backup restore --into-cluster", "dialog")
         self.assertRegex(line, r"--revision \d+ --namespace shop$")
@@ -85,6 +94,39 @@ class Archive(Case):
         self.assert_status(client.get("shop", "cart"), 404)
         self.confirm("shop")
         self.assertEqual((client.get("shop", "cart").body, client.get("other", "key").body), (b"full", b"later"))
+
+    def roll_back(self, namespace: str, operation: str, *expected: str) -> None:
+        """Previews the first such change with the dialog's defaults."""
+        self.shell("patronusctl backup now")
+        self.page.click("text=List changes")
+        self.page.fill({"namespace": namespace})
+        self.page.click("dialog button.main")
+        self.page.wait_text(f"Changes to {namespace} since")
+        self.page.click(f"#changes tr:has-text('× {operation}') >> nth=-1 >> button")
+        self.preview(*expected)
+
+    def test_the_defaults_undo_the_whole_operation_and_name_what_is_lost(self) -> None:
+        def connect(token: str) -> Wire:
+            wire = Wire(self.redis_port)
+            self.addCleanup(wire.close)
+            wait_for("the token to be known", lambda: wire.ask(b"AUTH", token.encode()).kind == "+")
+            return wire
+
+        jobs = connect(json.loads(self.shell("patronusctl app add jobs --redis -o json"))["token"])
+        for line in (b"MSET a 1 b 2", b"SELECT 3", b"RPUSH list 3", b"FLUSHALL"):
+            jobs.ask(*line.split())
+        self.roll_back("jobs-3", "FLUSHALL", "Keys in jobs\t0\t2", "Keys in jobs-3\t0\t1")
+        self.confirm("jobs")
+        for line in (b"SELECT 0", b"DEL a", b"SET good 1", b"DEL b"):
+            jobs.ask(*line.split())
+        self.roll_back("jobs", "DEL", "Keys in jobs\t1\t2", "good in jobs")
+        close_dialog(self.page)
+        self.roll_back("jobs-3", "RPUSH", "Keys in jobs-3\t1\t0", "--allow-empty")
+        close_dialog(self.page)
+        self.shell("patronusctl app remove jobs --yes")
+        self.roll_back("jobs", "remove application", "Keys in jobs-3\t0\t1", "new token")
+        jobs = connect(self.confirm("jobs").split("shown again.")[1].split()[0])
+        self.assertEqual(jobs.ask(b"GET", b"good").value, b"1")
 
     def test_an_application_is_restored_to_a_time_under_another_name(self) -> None:
         page, client = self.page, self.client

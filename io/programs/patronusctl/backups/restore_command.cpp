@@ -11,7 +11,6 @@
 #include <thread>
 #include <utility>
 
-#include "io/base/json/writer.h"
 #include "io/contract/backups/snapshots.h"
 #include "io/contract/cluster/nodes.h"
 #include "io/programs/patronusctl/base/counted.h"
@@ -38,57 +37,43 @@ class Restoring {
   Restoring(Cluster& cluster, const RestoreIntoCluster& given) : cluster_(cluster), given_(given) {}
 
   int run() {
-    check_selection();
+    // Before a large file is read and uploaded.
+    if (given_.selection.as && !given_.selection.app && given_.selection.namespaces.size() != 1)
+      throw Stop{kUsage, "--as requires exactly one --namespace, or --app"};
     const protocol::Version version = require_supported_version(cluster_);
-    id_ = given_.file.empty() ? given_.snapshot_id : read_file(version);
+    const Snapshot snapshot =
+        given_.file.empty() ? Snapshot{} : or_stop(check_snapshot(given_.file)).snapshot;
+    id_ = given_.file.empty() ? given_.snapshot_id : snapshot_id(snapshot);
     print_stake(cluster_, "before");
     // The first node that answers is used for everything, since the snapshot is uploaded there.
     node_ = given_.node;
     if (node_.empty()) node_ = call(cluster_, to(contract::kListSnapshots)).header("x-patronus-node");
     address_ = call(cluster_, to(contract::kGetNode, node_))->address;
-    const Answer<contract::List<contract::KeptSnapshot>> kept(successful(ask(to(contract::kListSnapshots))));
-    const bool is_there =
-        given_.file.empty() || std::ranges::count(kept->items, id_, &contract::KeptSnapshot::id) > 0;
-    // Only a node can tell what a selection means, and whether it is allowed.
-    if (given_.dry_run && !is_there && !given_.selection.is_given()) {
-      tell_without_node();
-      return kOk;
-    }
-    if (!is_there) bring();
-    look_ahead();
+    if (!given_.file.empty()) bring(snapshot.bytes, version >= protocol::kTemporarySnapshots);
+    const Answer<contract::RestorePlan> plan(successful(ask(post(true))));
+    if (for_people()) print_plan(*plan);
+    if (given_.dry_run && !for_people()) print_line(plan.body);
     if (given_.dry_run) return kOk;
     if (!given_.yes && ::isatty(STDIN_FILENO) == 0)
       throw Stop{kUsage, "cannot prompt for confirmation without a terminal; add --yes to restore"};
     if (!given_.yes && !person_agrees("restore")) return kUsage;
-    const HttpReply begun = ask(post(false));
-    if (begun.status != 202) return explain(begun);
-    return wait();
+    // A person has agreed only to what the plan showed.
+    const Answer<contract::RestoreStatus> begun(
+        successful(ask(post(false, !given_.yes && plan->later_writes == 0U))));
+    return wait(*begun);
   }
 
  private:
   HttpReply ask(const Question& question) { return cluster_.ask_about(node_, address_, question); }
   bool for_people() const { return cluster_.format() != Format::kJson; }
 
-  // Before a large file is read and uploaded.
-  void check_selection() {
-    const SelectionGiven& selection = given_.selection;
-    if (selection.as && !selection.app && selection.namespaces.size() != 1)
-      throw Stop{kUsage, "--as requires exactly one --namespace, or --app"};
-  }
-
-  // Returns the snapshot's id.
-  std::string read_file(protocol::Version cluster_version) {
-    const SnapshotSummary summary = or_stop(check_snapshot(given_.file));
-    content_.snapshot = summary.snapshot;
-    if (!given_.selection.is_given()) content_ = or_stop(restorable_content(given_.file, {cluster_version}));
-    return snapshot_id(content_.snapshot);
-  }
-
-  Question post(bool dry_run) const {
+  Question post(bool dry_run, bool refuses_later_writes = false) const {
     contract::RestoreRequest request{id_, given_.keep_sessions, dry_run, given_.other_cluster};
     if (!given_.selection.namespaces.empty()) request.namespaces = given_.selection.namespaces;
     request.app = given_.selection.app;
     request.as = given_.selection.as;
+    request.allow_empty = given_.selection.allow_empty;
+    request.refuse_later_writes = refuses_later_writes;
     Question question = to(contract::kBeginRestore).with(request);
     if (!request.dry_run) question.response = &contract::table_of<contract::RestoreStatus>();
     question.is_safe_to_repeat = dry_run;
@@ -96,40 +81,9 @@ class Restoring {
     return question;
   }
 
-  // The node knows more than the file: which leases live.
-  void tell_left_out(const contract::RestoreStatus& answer = {}) const {
-    if (!answer.left_out_text.empty()) return print_line(answer.left_out_text);
-    if (content_.left_out.all() > 0) print_line(content_.left_out.text());
-    if (content_.leased > 0 && !answer.keys_left_out)
-      print_line(
-          "leased keys are restored only if their lease is still active; leased keys in the snapshot: " +
-          std::to_string(content_.leased));
-  }
-
-  void tell_without_node() const {
-    if (!for_people()) {
-      std::string text;
-      json::Writer out(text);
-      out.begin_object().field("id", id_).field("dry_run", true).field("cluster_id", content_.cluster.hex());
-      out.field("revision", content_.snapshot.index.value).field("keys", content_.keys);
-      out.field("sites", content_.sites).field("policies", content_.policies);
-      out.field("keys_left_out", content_.left_out.all()).finish();
-      return print_line(text);
-    }
-    print_line("would upload snapshot " + id_ + " to node " + node_ + " and restore " +
-               counted(content_.keys, "key") + " from revision " +
-               std::to_string(content_.snapshot.index.value) + " (sites: " + std::to_string(content_.sites) +
-               ", policies: " + std::to_string(content_.policies) +
-               "); all other keys, sites and policies would be deleted");
-    print_line(given_.keep_sessions ? "sessions would be kept"
-                                    : "all sessions except yours would be revoked");
-    tell_left_out();
-  }
-
   // Uploads the file in parts. The node says which offset it needs next, since it may have a part already.
-  void bring() {
+  void bring(uint64_t all, bool is_temporary) {
     const File file = or_stop(File::open(given_.file, O_RDONLY));
-    const uint64_t all = content_.snapshot.bytes;
     uint64_t at = 0;
     int tries = 0;
     while (true) {
@@ -139,7 +93,10 @@ class Restoring {
         throw Stop{kError, n < 0 ? file_error("read", given_.file).message
                                  : given_.file + " changed while it was being read"};
       part.resize(static_cast<size_t>(n));
-      Question question = to(contract::kUploadSnapshot, id_).query("offset", std::to_string(at)).repeatable();
+      Question question = to(contract::kUploadSnapshot, id_)
+                              .query("offset", std::to_string(at))
+                              .query("temporary", is_temporary ? "1" : "")
+                              .repeatable();
       question.content_type = "application/octet-stream";
       question.body = std::move(part);
       const HttpReply reply = ask(question);
@@ -160,61 +117,31 @@ class Restoring {
     }
   }
 
-  // Shows what the restore would change.
-  void look_ahead() {
-    const HttpReply reply = ask(post(true));
-    if (reply.status != 200) throw Stop{explain(reply)};
-    const auto body = contract::from_json<contract::RestorePlan>(reply.body);
-    if (body.returning_sites > 0) {
-      print_warning("deleted sites will be restored, and their probe keys will be valid again: " +
-                    shown(body.returning_site_names) +
-                    (body.returning_sites > body.returning_site_names.size() ? " and others" : "") +
-                    "; to replace a key, update its site with the next key_generation");
-    }
-    if (!for_people()) {
-      if (given_.dry_run) print_line(reply.body);
-      return;
-    }
-    print_line("snapshot " + id_ + " of cluster " + body.cluster_id + ", taken at " + shown(body.taken_at) +
-               (body.same_cluster ? "" : " (from a different cluster)"));
-    body.namespaces ? tell_selection(body) : tell_everything(body);
-    // A status has the same fields for this.
-    tell_left_out(contract::from_json<contract::RestoreStatus>(reply.body));
-  }
-
-  void tell_selection(const contract::RestorePlan& body) const {
-    print_line((given_.dry_run ? "would" : "will") +
-               std::string(" replace the keys in these namespaces with those from revision ") +
-               shown(body.revision) + ", atomically on every node, discarding their current contents");
+  void print_plan(const contract::RestorePlan& plan) const {
+    print_line("snapshot " + id_ + " of cluster " + plan.cluster_id + ", taken at " + shown(plan.taken_at) +
+               (plan.same_cluster ? "" : " (from a different cluster)"));
+    print_line((given_.dry_run ? "would restore " : "will restore ") + counted(plan.keys, "key") +
+               " from revision " + shown(plan.revision) + ", replacing the current " +
+               counted(plan.keys_now, "key"));
     Table rows;
-    bool has_copy = false;
-    for (const contract::ReplacedNamespace& one : *body.namespaces) {
+    for (const contract::ReplacedNamespace& one :
+         plan.namespaces.value_or(std::vector<contract::ReplacedNamespace>())) {
       if (one.keys + one.keys_now > 0) rows.push_back({one.as, shown(one.keys_now), one.ns, shown(one.keys)});
-      has_copy = has_copy || one.as != one.ns;
     }
-    print_table({"NAMESPACE", "CURRENT KEYS", "FROM", "RESTORED KEYS"}, rows);
-    if (const size_t empty = body.namespaces->size() - rows.size(); empty > 0)
-      print_line("the application has " + counted(empty, "other empty namespace") +
-                 ", which will remain empty");
-    print_line(has_copy ? "a copy without settings inherits the settings and grants of its original, and "
-                          "never allows broader access"
-                        : "namespaces without settings inherit the settings and grants from the snapshot");
-    print_line("other namespaces, sites, policies and sessions are not affected");
+    if (!rows.empty()) print_table({"NAMESPACE", "CURRENT KEYS", "FROM", "RESTORED KEYS"}, rows);
+    if (!plan.namespaces)
+      print_line("sites: " + shown(plan.sites_now) + " now, " + shown(plan.sites) +
+                 " after the restore; policies: " + shown(plan.policies_now) + " now, " +
+                 shown(plan.policies) + " after the restore");
+    if (!plan.left_out_text.empty()) print_line(plan.left_out_text);
+    for (const std::string& note : plan.notes) print_line(note);
+    rows.clear();
+    for (const contract::LaterWrite& one : plan.first_later_writes)
+      rows.push_back({shown(one.revision), shown(one.ns), shown(one.key)});
+    if (!rows.empty()) print_table({"REVISION", "NAMESPACE", "KEY"}, rows);
   }
 
-  void tell_everything(const contract::RestorePlan& body) const {
-    print_line((given_.dry_run ? "would replace" : "will replace") + std::string(" the cluster's ") +
-               counted(body.keys_now, "key") + " with " + counted(body.keys, "key") + " from revision " +
-               shown(body.revision) + ", atomically on every node, discarding all later writes");
-    print_line("sites: " + shown(body.sites_now) + " now, " + shown(body.sites) +
-               " after the restore; policies: " + shown(body.policies_now) + " now, " + shown(body.policies) +
-               " after the restore");
-    print_line(counted(body.sessions_end, "session") + (given_.dry_run ? " would" : " will") +
-               " be revoked; users, passwords, roles, signing keys and nodes are not affected");
-    print_line("namespaces without settings inherit the settings and grants from the snapshot");
-  }
-
-  int wait() {
+  int wait(const contract::RestoreStatus& begun) {
     auto heard = std::chrono::steady_clock::now();
     while (true) {
       std::this_thread::sleep_for(kPollInterval);
@@ -229,10 +156,12 @@ class Restoring {
       const bool is_of_it = reply.status == 200 && body.id == id_;
       const std::string state = is_of_it ? body.state : "unknown";
       if (reply.status == 401 || reply.status == 403) return explain(reply);
-      if (state == "done") return report(reply, body);
+      if (state == "done") return report(reply, body, begun);
       if (state == "failed") {
         if (!for_people()) print_line(reply.body);
-        throw Stop{kError, "the restore failed and the cluster is unchanged: " + shown(body.error)};
+        throw Stop{kError, (body.revision ? "the restore is incomplete: "
+                                          : "the restore failed and the cluster is unchanged: ") +
+                               shown(body.error)};
       }
       const bool goes_on = is_of_it && body.driven_here.value_or(false);
       if (goes_on) {
@@ -246,14 +175,24 @@ class Restoring {
     }
   }
 
-  int report(const HttpReply& reply, const contract::RestoreStatus& body) {
+  int report(HttpReply reply, contract::RestoreStatus body, const contract::RestoreStatus& begun) {
+    if (body.application != begun.application)
+      throw Stop{kError, "the keys were restored, but node " + node_ +
+                             " stopped responding before it confirmed the application. Run the restore "
+                             "again; if that prints no token, run patronusctl app rotate " +
+                             begun.application};
+    body.token = begun.token;
+    if (!body.token.empty()) reply.body = contract::to_json(body);
     if (!for_people()) return ctl::tell(cluster_, reply, "");
     const bool is_whole = !given_.selection.is_given();
     print_line("restored at revision " + shown(body.revision) + ": " + shown(body.keys_put) +
                (is_whole ? " keys, sites and policies written, " : " keys written, ") +
                shown(body.keys_deleted) + " deleted, " + shown(body.keys_unchanged) + " unchanged" +
                (is_whole ? "; sessions revoked: " + shown(body.sessions_ended) : ""));
-    tell_left_out(body);
+    if (!body.left_out_text.empty()) print_line(body.left_out_text);
+    if (!body.token.empty())
+      print_line("restored application " + body.application +
+                 "; its new token will not be shown again: " + body.token);
     print_stake(cluster_, "after");
     return kOk;
   }
@@ -264,7 +203,6 @@ class Restoring {
 
   Cluster& cluster_;
   const RestoreIntoCluster& given_;
-  SnapshotContent content_;
   std::string id_;
   std::string node_;
   std::string address_;
@@ -279,11 +217,15 @@ void add_selection_options(const Verb& verb, SelectionGiven& given) {
            .repeated()
            .needs("--into-cluster"),
        Option("--app", given.app,
-              "restore only this application's keys: its 16 Redis databases and its etcd namespace")
+              "restore only this application's Redis databases and etcd namespace; a removed application "
+              "returns, with a new token")
            .needs("--into-cluster")
            .excludes("--namespace"),
        Option("--as", given.as,
               "restore the namespace or application under this name, leaving the original unchanged")
+           .needs("--into-cluster"),
+       Option("--allow-empty", given.allow_empty,
+              "accept a namespace or application that had no keys, and delete its current keys")
            .needs("--into-cluster")});
 }
 

@@ -25,11 +25,12 @@ struct SelectionGiven {
   std::vector<std::string> namespaces = {};
   std::optional<std::string> app = {};
   std::optional<std::string> as = {};
+  bool allow_empty = false;
 
   [[nodiscard]] bool is_given() const { return !namespaces.empty() || app; }
 };
 
-// Adds --namespace, --app and --as to a verb that has --into-cluster.
+// Adds --namespace, --app, --as and --allow-empty to a verb that has --into-cluster.
 void add_selection_options(const Verb& verb, SelectionGiven& given);
 
 struct RestoreIntoCluster {

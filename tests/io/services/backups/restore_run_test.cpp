@@ -33,7 +33,8 @@ class World {
   BeginRestoreOp begin() const { return {"r", Index{9}, 8, {{1, 2}}, sum.rows}; }
   FinishRestoreOp finish() const { return {"r", sum.rows, sum.hash, true}; }
 
-  WriteResult apply(const RestoreOp& op) {
+  WriteResult apply(const WriteOp& write) {
+    const auto& op = std::get<RestoreOp>(write);
     ++index;
     if (const auto* finishing = std::get_if<FinishRestoreOp>(&op)) {
       WriteResult result;
@@ -138,7 +139,7 @@ TEST_F(RestoreRunTest, ASelectionIsRenewedWhileNoRowsAreFoundAndWhileTheNodePrep
   run = RestoreRun(begin, world.finish(), world.now);
   const auto expect_renewal = [&] {
     const RestoreRun::Write write = run.next_write(world.now).value();
-    EXPECT_EQ(write.op, RestoreOp(begin));
+    EXPECT_EQ(write.op, WriteOp(begin));
     run.answered(write.ticket, world.apply(write.op), world.now);
   };
   expect_renewal();
@@ -258,7 +259,7 @@ TEST_F(RestoreRunTest, PausesGrowUntilASuccessAndPatienceCountsFromIt) {
   EXPECT_EQ(world.now, end_of_patience);
   for (const uint64_t pieces_left : {2U, 2U, 0U}) {
     const RestoreRun::Write drop = writes().at(0);
-    EXPECT_EQ(std::get<DropStagedOp>(drop.op), (DropStagedOp{"r", false}));
+    EXPECT_EQ(std::get<DropStagedOp>(std::get<RestoreOp>(drop.op)), (DropStagedOp{"r", false}));
     EXPECT_FALSE(drop.for_user);
     WriteResult dropped;
     dropped.number = pieces_left;

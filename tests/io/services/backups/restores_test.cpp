@@ -200,17 +200,56 @@ TEST_F(Restores, ADryRunComparesTheSnapshotWithTheStateAndWritesNothing) {
     api_.write(OpenSessionOp{name, "u", 1, test::ApiNode::kHourMs, test::ApiNode::kHourMs, "", ""});
   }
   EXPECT_EQ(api_.ask("POST /api/v1/sites", R"({"name":"s","endpoints":[]})").status, 201);
-  const picojson::value plan = ask(R"(,"dry_run":true)").json();
+  picojson::value plan = ask(R"(,"dry_run":true)").json();
+  EXPECT_EQ(plan.get<picojson::object>().erase("notes"), 1U);
   const int64_t age_ms = (*api_.node).cluster_stamp(now_).wall_ms - intact().content->wall_ms;
   EXPECT_EQ(plan, parsed_json(R"({"id":"70-0123456789abcdef","dry_run":true,"same_cluster":true,"revision":70,
       "keys":41,"sites":42,"policies":43,"keys_left_out":0,"left_out":[],"taken_at":"2020-09-13T12:26:40.123Z",
       "keys_now":2,"sites_now":1,"policies_now":0,"replaces_tables":true,"restores_settings":true,
-      "sessions_end":2,"age_ms":)" +
+      "sessions_end":2,"later_writes":0,"age_ms":)" +
                               std::to_string(age_ms) + R"(,"cluster_id":")" + test::LoneNode::kCluster.hex() +
                               "\"}"));
   EXPECT_EQ(ask(R"(,"dry_run":true,"keep_sessions":true)").text("sessions_end"), "0");
   EXPECT_EQ(handler_.deadline(), Instant::never());
   EXPECT_FALSE(handler_.next_write(RequestId{++number_}, now_));
+}
+
+TEST_F(Restores, ThePlanNamesLaterWritesAndNewOnesCanRefuseTheRestore) {
+  SnapshotAnswer file = intact();
+  EXPECT_EQ(api_.ask("PUT /api/v1/state/shop/earlier").status, 201);
+  file.content->snapshot.index = (*api_.node).store().applied();
+  for (const std::string key : {"shop/later", "blog/later"})
+    EXPECT_EQ(api_.ask("PUT /api/v1/state/" + key).status, 201);
+  const test::ApiAnswer plan = ask(R"(,"namespaces":["shop"],"allow_empty":true,"dry_run":true)", file);
+  EXPECT_EQ(plan.text("later_writes"), "1");
+  EXPECT_EQ(plan.json().get("first_later_writes").get(0).get("key").to_str(), "later");
+  EXPECT_EQ(ask(R"(,"dry_run":true)", file).text("later_writes"), "2");
+  EXPECT_EQ(ask(R"(,"refuse_later_writes":true)", file).outcome(), "409 later_writes");
+}
+
+TEST_F(Restores, ARemovedApplicationIsDoneOnlyOnceItExistsAgain) {
+  SnapshotAnswer file = intact();
+  file.content->application_namespaces = {"wiki"};
+  file.content->keys = 0;
+  file.content->application =
+      Application{.hosts = {{"wiki.example.org", {}, {{.path = "/", .groups = {"gone"}}}}}};
+  EXPECT_EQ(ask(R"(,"app":"wiki","as":"copy")", file).outcome(), "422 not_in_snapshot");
+  EXPECT_TRUE(ask(R"(,"app":"wiki")", file).json().contains("token"));
+  // The log has a complete restore of no rows.
+  auto begun = written<BeginRestoreOp>();
+  begun.rows = 0;
+  api_.node.write(begun);
+  read(SnapshotTask::kRows, true, file);
+  ASSERT_EQ(api_.node.write(FinishRestoreOp{written<FinishRestoreOp>().id}).value().outcome, Outcome::kOk);
+  const auto status = [&] { return test::ApiAnswer{200, "", handler_.show().body}; };
+  EXPECT_EQ(status().text("state"), "finishing");
+  EXPECT_FALSE(status().json().contains("token"));
+  const ClientWrite write = handler_.next_write(RequestId{++number_}, now_).value();
+  const auto& put = std::get<PutApplicationOp>(std::get<ApplicationOp>(write.op));
+  EXPECT_EQ(put.application.hosts.at(0).rules.at(0).groups, std::vector{std::string(kDeletedGroup)});
+  EXPECT_TRUE(handler_.answered(write.request, refused(Outcome::kNameTaken), now_));
+  (void)written<DropStagedOp>();
+  EXPECT_EQ(status().text("state"), "failed");
 }
 
 TEST_F(Restores, StagesTheRowsOfTheFileAndEndsSessionsUnlessTheyAreKept) {

@@ -83,7 +83,8 @@ async function end_of_restore(snapshot, begun, tell) {
   let now = { ...begun, driven_here: true };
   for (let heard = Date.now(); ; await wait(500)) {
     const is_it = now?.id === snapshot.id;
-    if (is_it && (now.state === "done" || now.state === "failed")) return now;
+    // Only the node that runs the restore knows whether a removed application has returned.
+    if (is_it && (now.state === "failed" || (now.state === "done" && now.application === begun.application))) return now;
     if (is_it && now.driven_here) {
       heard = Date.now();
       tell(`Restoring: ${now.rows_done ?? 0} of ${now.rows_total ?? "?"} rows…`);
@@ -120,6 +121,20 @@ function confirm_restore(snapshot, preview, line, selection = {}) {
   const some = preview.namespaces;
   const name = some && (selection.as ?? selection.app ?? some[0].as);
   const when = snapshot.at ? `${time_of(snapshot.at)} (revision ${snapshot.revision})` : `${duration(preview.age_ms)} ago`;
+  const details = () =>
+    h(
+      "div",
+      { class: "stack", key: "plan" },
+      [preview.left_out_text, ...(preview.notes ?? [])].filter(Boolean).map(note => h("p", {}, sentence(note), note.endsWith(":") ? "" : ".")),
+      preview.first_later_writes &&
+        h(
+          "ul",
+          {},
+          preview.first_later_writes.map((/** @type {Values} */ one) =>
+            h("li", {}, h("b", {}, h("bdi", {}, one.key)), one.namespace && ` in ${one.namespace}`, `, revision ${one.revision}`),
+          ),
+        ),
+    );
   ask({
     title: `Restore ${name ?? "everything"}`,
     danger: true,
@@ -127,13 +142,10 @@ function confirm_restore(snapshot, preview, line, selection = {}) {
     confirm: name ?? "restore",
     text: [
       !preview.same_cluster && h("b", {}, "This snapshot is from a different cluster. "),
-      some
-        ? `These keys will be replaced with the data from ${when}. Other namespaces are not affected. `
-        : `Keys, sites and policies will be replaced with the data from ${when}. All later writes will be lost. Users, passwords and nodes are not affected. Other sessions to be revoked: ${preview.sessions_end}. `,
-      preview.left_out_text && h("b", {}, `${sentence(preview.left_out_text)}. `),
-      preview.returning_sites && h("b", {}, `These deleted sites will be restored with their probe keys: ${list(preview.returning_site_names)}. `),
+      `${some ? "These keys" : "Keys, sites and policies"} will be replaced with the data from ${when}. `,
       !snapshot.at && "To use the command below, download the snapshot first.",
     ],
+    fields: [{ name: "plan", view: details }],
     effects: some
       ? some.filter((one, at) => !at || one.keys || one.keys_now).map(one => [`Keys in ${one.as}`, one.keys_now, one.keys])
       : [
@@ -143,15 +155,15 @@ function confirm_restore(snapshot, preview, line, selection = {}) {
         ],
     command: line,
     run: async (/** @type {unknown} */ _, /** @type {Tell} */ tell) => {
-      const begun = await request_restore(snapshot, { ...selection, other_cluster: !preview.same_cluster });
+      const options = { other_cluster: !preview.same_cluster, ...(preview.later_writes === 0 && { refuse_later_writes: true }) };
+      const begun = await request_restore(snapshot, { ...selection, ...options });
       const now = await end_of_restore(snapshot, begun, tell);
-      return now.state === "failed"
-        ? state("critical", now.error)
-        : h(
-            "p",
-            {},
-            `Restore complete. Entries: ${now.keys_put} written, ${now.keys_deleted} deleted, ${now.keys_unchanged} unchanged.`,
-          );
+      if (now.state === "failed") return state("critical", sentence(now.error));
+      return [
+        h("p", {}, `Restore complete. Entries: ${now.keys_put} written, ${now.keys_deleted} deleted, ${now.keys_unchanged} unchanged.`),
+        begun.token && h("p", {}, `The application ${begun.application} has a new token. Copy it now. It won't be shown again.`),
+        begun.token && command(begun.token, { is_elsewhere: true }),
+      ];
     },
   });
 }
@@ -183,7 +195,6 @@ async function replay({ node }, point, tell) {
 // Restores to a time, or to just before `change`.
 /** @type {(source: Source, change?: Values) => void} */
 function restore_archive(source, change) {
-  const is_app = /^(FLUSHALL|SWAPDB)$/.test(change?.operation);
   ask({
     title: change ? `Restore to before revision ${change.revision}` : "Point-in-time restore",
     label: "Preview",
@@ -193,25 +204,33 @@ function restore_archive(source, change) {
       {
         name: "scope",
         label: "Scope",
-        value: is_app ? "app" : change && !change.namespace ? "" : "namespace",
+        value: change?.undo_scope === "everything" ? "" : (change?.undo_scope ?? "namespace"),
         options: [
           ["namespace", "A namespace"],
           ["app", "An application and all its databases"],
           ["", "Everything"],
         ],
       },
-      { name: "name", label: "Name", value: change?.namespace },
+      { name: "name", label: "Name", value: change?.undo_name },
       { name: "as", label: "Restore as", hint: "Leave empty to restore in place." },
     ].filter(Boolean),
     run: async (/** @type {Values} */ { at, scope, name, as }, /** @type {Tell} */ tell) => {
       if (scope ? !name : name || as) throw invalid("name", scope ? "is required" : "must be empty to restore everything");
       const form = app.dialog;
       const point = { target: source.target, ...(change ? { revision: change.revision - 1 } : { at: new Date(at).toISOString() }) };
+      /** @type {Values} */
       const selection = { ...(scope === "app" ? { app: name } : scope && { namespaces: [name] }), ...(as && { as }) };
       const options = Object.entries({ ...point, [scope]: name, as }).map(([key, value]) => (value ? ` --${key} ${quoted(`${value}`)}` : ""));
       try {
         const snapshot = await replay(source, point, tell);
-        const preview = await request_restore(snapshot, { ...selection, dry_run: true });
+        const plan = () => request_restore(snapshot, { ...selection, dry_run: true });
+        const preview = await plan().catch(problem => {
+          // The name of a listed change is no typo: it had no keys before that change.
+          if (problem.code !== "not_in_snapshot" || name !== change?.undo_name) throw problem;
+          selection.allow_empty = true;
+          options.push(" --allow-empty");
+          return plan();
+        });
         // The user may have closed the form and opened another one.
         while (app.dialog && app.dialog !== form) await wait(500);
         confirm_restore(snapshot, preview, `patronusctl backup restore --into-cluster${options.join("")}`, selection);
@@ -261,12 +280,7 @@ const changes = known =>
           name: "Restore",
           class: "end",
           value: () => "",
-          // A restore leaves accounts, nodes and the cluster's own namespaces as they are. A row without a time is a gap.
-          view: one =>
-            one.at &&
-            !/^(accounts|nodes)$/.test(one.operation) &&
-            !one.namespace?.startsWith("_") &&
-            button("Roll back…", () => restore_archive(known.source, one), { kind: "plain", role: "admin" }),
+          view: one => one.undo_scope && button("Roll back…", () => restore_archive(known.source, one), { kind: "plain", role: "admin" }),
         },
       ]),
       one => `${one.revision} ${one.namespace} ${one.operation}`,
