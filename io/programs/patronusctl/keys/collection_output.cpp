@@ -47,14 +47,18 @@ int print_collection(Cluster& cluster, const Question& question, const HttpReply
     Request<contract::WholeKey, contract::Nothing> next{question};
     page = *call(cluster, next.query("limit", "1000").query("cursor", **page.cursor));
   }
-  if (has_changed)
-    print_warning("the collection changed while it was being read, so elements may be missing or repeated");
-  if (std::ranges::any_of(elements, [](const auto& one) { return one.truncated_from.has_value(); }))
-    print_warning("elements larger than 1.5 MiB are truncated; use a Redis client to read them in full");
+  const bool is_truncated =
+      std::ranges::any_of(elements, [](const auto& one) { return one.truncated_from.has_value(); });
   whole.elements = std::move(elements);
   whole.cursor.reset();
   cluster.format() == Format::kJson ? print_line(contract::to_json(whole))
                                     : print_elements(whole.type, **whole.elements);
+  flush_output();
+  if (has_changed)
+    throw Stop{kConflict,
+               "the collection changed while it was being read, so elements may be missing or repeated"};
+  if (is_truncated)
+    throw Stop{kError, "elements larger than 1.5 MiB are truncated; use a Redis client to read them in full"};
   return kOk;
 }
 

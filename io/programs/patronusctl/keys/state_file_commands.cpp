@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <filesystem>
+#include <fstream>
 #include <map>
 #include <optional>
 #include <string>
@@ -22,6 +23,7 @@
 #include "io/base/json/writer.h"
 #include "io/base/limits.h"
 #include "io/base/text.h"
+#include "io/contract/keys/namespaces.h"
 #include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
@@ -36,6 +38,7 @@ struct StateFileGiven {
   std::string ns;
   std::string file;
   bool dry_run = false;
+  bool allows_partial = false;
 };
 
 struct FileKey {
@@ -60,17 +63,63 @@ contract::KeyItem with_long_value(Cluster& cluster, const std::string& ns, contr
   return item;
 }
 
+// The keys that an export file can't hold.
+class SkippedKeys {
+ public:
+  void add(const contract::KeyItem& item) {
+    const char* kind = !item.lease_text().empty() ? "leased key"
+                       : item.type == "string"    ? "long or changing Redis string"
+                                                  : "Redis collection";
+    ++kinds_.try_emplace(kind, 0, item.key.shown()).first->second.first;
+  }
+
+  // Throws Stop if there are any, unless the user has allowed that.
+  void check(bool allows_partial) const {
+    std::string text;
+    for (const auto& [kind, keys] : kinds_)
+      text += (text.empty() ? "" : " and ") + counted(keys.first, kind) + " (such as '" + keys.second + "')";
+    if (text.empty()) return;
+    if (allows_partial) return print_warning("skipped " + text);
+    throw Stop{kError, "nothing was exported, because the file cannot hold " + text +
+                           "; use patronusctl snapshot save, patronusctl redis export or patronusctl etcd "
+                           "export, or add --allow-partial to skip these keys"};
+  }
+
+ private:
+  std::map<std::string, std::pair<size_t, std::string>> kinds_;  // how many keys, and the first one
+};
+
+// A name without keys, settings and application is probably mistyped.
+void require_namespace(Cluster& cluster, const std::string& ns) {
+  const auto space = call(cluster, to(contract::kGetNamespace, ns).query("consistency", "linearizable"));
+  if (space->usage.keys == 0 && !space->mod_revision && space->application.empty())
+    throw Stop{kError, "nothing was exported, because namespace " + ns +
+                           " has neither keys nor settings; see patronusctl namespace list"};
+}
+
+// Only an earlier export of the same namespace is replaced without a confirmation, and only if the new one
+// has keys. `head` is how the exports of this namespace begin.
+bool may_replace_file(const Cluster& cluster, const StateFileGiven& given, const std::string& head,
+                      size_t keys) {
+  if (std::error_code ignored; !std::filesystem::is_regular_file(given.file, ignored) ||
+                               std::filesystem::is_empty(given.file, ignored))
+    return true;
+  std::string present(head.size(), '\0');
+  std::ifstream(given.file).read(present.data(), std::ssize(present));
+  if (present != head)
+    return may_go_on(cluster, "replace " + given.file + ", which is not an export of namespace " + given.ns);
+  return keys > 0 || may_go_on(cluster, "replace " + given.file + " with an empty export");
+}
+
 int export_keys(Cluster& cluster, const StateFileGiven& given) {
   std::string revision;
   std::string items;
   size_t count = 0;
-  size_t leased = 0;
-  size_t collections = 0;
-  size_t long_strings = 0;
+  SkippedKeys skipped;
   read_keys(cluster, given.ns, &revision, [&](const contract::KeyItem& listed) {
-    if (!listed.lease_text().empty()) return static_cast<void>(++leased);
+    if (!listed.lease_text().empty()) return skipped.add(listed);
     const contract::KeyItem item = with_long_value(cluster, given.ns, listed);
-    if (!item.type.empty()) return static_cast<void>(++(item.type == "string" ? long_strings : collections));
+    if (!item.type.empty()) return skipped.add(item);
     items += count++ == 0 ? "\n" : ",\n";
     const contract::KeyContent content{
         .key = item.key, .value = item.value, .content_type = item.content_type};
@@ -79,26 +128,18 @@ int export_keys(Cluster& cluster, const StateFileGiven& given) {
     if (item.seconds_left() != 0) out.field("ttl_seconds", item.seconds_left());
     out.finish();
   });
-  if (leased > 0) print_warning("skipped " + counted(leased, "leased key"));
-  if (collections > 0) {
-    print_warning("skipped " + counted(collections, "Redis collection") +
-                  "; to include such keys, use a snapshot or patronusctl redis export");
-  }
-  if (long_strings > 0) {
-    print_warning("skipped " + counted(long_strings, "Redis string") +
-                  " that exceeded 1.5 MiB or changed during the export; to include such keys, use a snapshot "
-                  "or patronusctl redis export");
-  }
-  if (std::error_code ignored;
-      count == 0 && std::filesystem::is_regular_file(given.file, ignored) &&
-      !may_go_on(cluster, "replace " + given.file + " with an empty export, because namespace " + given.ns +
-                              " has no exportable keys"))
-    return kUsage;
-  const std::string text =
-      R"({"namespace":")" + given.ns + R"(","revision":)" + revision + R"(,"items":[)" + items + "\n]}\n";
+  skipped.check(given.allows_partial);
+  if (count == 0) require_namespace(cluster, given.ns);
+  const std::string head = R"({"namespace":")" + given.ns + R"(",)";
+  const std::string text = head + R"("revision":)" + revision + R"(,"items":[)" + items + "\n]}\n";
+  if (text.size() > limits::kStateFileBytesMax)
+    throw Stop{kError,
+               "nothing was exported, because the file would be too large for state import; use patronusctl "
+               "snapshot save"};
   if (given.file == "-") {
     print_data(text);
   } else {
+    if (!may_replace_file(cluster, given, head, count)) return kUsage;
     or_stop(write_file(given.file, text, kPrivate, IfThere::kReplace));
     print_done(cluster, "exported",
                "exported " + counted(count, "key") + " to " + given.file + " (revision " + revision + ")");
@@ -218,11 +259,14 @@ int import_keys(Cluster& cluster, const StateFileGiven& given) {
 void add_state_file_commands(const Verb& top) {
   auto& given = top.keep<StateFileGiven>();
   const Verb state = top.group("state");
-  state.add("export",
-            "Export the keys in a namespace to a JSON file, as of a single revision. Leased keys, Redis "
-            "collections and strings larger than 1.5 MiB are skipped.",
-            {export_keys, given},
-            {{"NAMESPACE", given.ns}, {"FILE", given.file, "output file; - for standard output"}});
+  state.add(
+      "export",
+      "Export the keys in a namespace to a JSON file, as of a single revision. Fails without writing if "
+      "the namespace has leased keys, Redis collections or strings larger than 1.5 MiB.",
+      {export_keys, given},
+      {{"NAMESPACE", given.ns},
+       {"FILE", given.file, "output file; - for standard output"},
+       {"--allow-partial", given.allows_partial, "skip the keys that the file cannot hold"}});
   state.add("import",
             "Import keys from an exported file into a namespace. Identical keys and keys not in the file are "
             "left unchanged. The whole file is validated first, then written in batches.",
