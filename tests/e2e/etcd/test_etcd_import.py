@@ -71,8 +71,8 @@ class Import(Case):
                  lambda: "etcd changed during the copy" in self.cluster.ctl("etcd", "import", address, "--prefix", "/").stderr)
         self.saw("20,003 keys and 3 leases; a repetition, a conflict, a value that is too large, and a client that still writes")
 
-    def test_a_lock_keeps_its_holder(self) -> None:
-        etcd = self.enterContext(EtcdCluster(1))
+    def test_a_lock_keeps_its_holder_and_a_cut_off_member_is_no_source(self) -> None:
+        etcd = self.enterContext(EtcdCluster(2))
         theirs = self._client(etcd.members[0].port)
         queue = [b"job/%x" % lease for lease in (30, 10, 20)]
         for key, lease in zip(queue, (30, 10, 20)):
@@ -82,6 +82,8 @@ class Import(Case):
         ours = self._client(self.cluster.etcd_port, self.cluster.add_token("moved")["token"])
         by_age = {one["create_revision"]: one["key"] for one in ours.ask("range", EVERYTHING)["kvs"]}
         self.assertEqual([by_age[revision] for revision in sorted(by_age)], queue)
+        etcd.programs[1].kill()
+        self.assertIsNone(self._import(ERROR, f"127.0.0.1:{etcd.members[0].port}", "--namespace", "moved", "--timeout", "1s")[0])
 
     def test_a_protected_etcd_and_wrong_addresses(self) -> None:
         authority = self.cluster.authority

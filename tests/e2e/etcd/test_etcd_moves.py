@@ -6,6 +6,7 @@ import json
 from typing import Any
 
 from case import Case, main
+from confirmation import UNCONFIRMED
 from etcd_cluster import Etcdctl, GrpcCluster
 from etcd_server import EtcdCluster
 from etcd_wire import GrpcClient
@@ -103,6 +104,7 @@ class Moves(Case):
         self.assertEqual((codes(report, "problem"), codes(report, "warning")), ({"exists", "quota", "not_copied"}, {"extra"}))
         self.assertEqual(self._move(OK, "import", "--app", "shop", "--check", "--mirror", "--prefix", "a/")[0]["keys"], 1)
         self.assertIn("will not delete", self._move(ERROR, "import", "--app", "shop", "--mirror", "--prefix", "b/")[1])
+        self.assertIn("already connected", self._move(USAGE, "import", "--app", "shop", "--replace", UNCONFIRMED)[1])
         self.assertEqual(contents(ours), before)
 
         self.assertEqual(kinds(self._move(CONFLICT, "import", "--app", "shop", "--replace", "--prefix", "a/")[0]), [("extra", "a/done")])
@@ -127,6 +129,8 @@ class Moves(Case):
             self.theirs.ask("put", {"key": b"old%d" % number})
         report = self._move(ERROR, "export", "--app", "shop", "--check")[0]
         self.assertEqual((codes(report, "problem"), len(contents(self.theirs))), ({"not_copied"}, 40))
+        self._move(USAGE, "export", "--app", "shop", "--mirror", UNCONFIRMED)
+        self.assertEqual(len(contents(self.theirs)), 40)
 
         report = self._move(ERROR, "export", "--app", "shop", "--mirror")[0]
         self.assertEqual(sorted(kinds(report)), [("not_copied", "hash"), ("not_copied", "large")])

@@ -17,6 +17,7 @@ import redis
 from case import Case, SharedClusterCase
 from certificates import patronusctl
 from cluster import Cluster, Node, clean_environment
+from confirmation import confirmed
 from ports import Ports
 from processes import end_with_parent
 from programs import require_program
@@ -98,14 +99,18 @@ class MoveTools(Case):
         self.port = self.start_redis()
         self.source = self.client(self.port)
 
-    def start_redis(self, *options: str, program: Optional[Path] = None, port: int = 0) -> int:
-        port = port or self.ports.take()
+    def spawn_redis(self, port: int, *options: str, program: Optional[Path] = None) -> subprocess.Popen[bytes]:
         process = subprocess.Popen([program or require_program("redis-server"), "--bind", "127.0.0.1", "--port", str(port),
                                     "--save", "", "--requirepass", SECRET, "--databases", "20", *options],
                                    cwd=self.directory, stdout=subprocess.DEVNULL, preexec_fn=end_with_parent)
         self.servers[port] = process
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
+        return process
+
+    def start_redis(self, *options: str, program: Optional[Path] = None, port: int = 0) -> int:
+        port = port or self.ports.take()
+        self.spawn_redis(port, *options, program=program)
 
         def answers() -> bool:
             try:
@@ -122,8 +127,9 @@ class MoveTools(Case):
 
     def ctl(self, code: int, *arguments: str, **environment: str) -> subprocess.CompletedProcess[str]:
         settings = {"PATRONUS_TOKEN": str(self.node.token), "XDG_STATE_HOME": str(self.directory), **environment}
-        done = subprocess.run([str(patronusctl()), "--endpoint", f"http://{self.node.address}", *arguments],
-                              env=clean_environment(settings), capture_output=True, text=True, timeout=300, check=False)
+        done = subprocess.run([str(patronusctl()), "--endpoint", f"http://{self.node.address}", *confirmed(arguments)],
+                              env=clean_environment(settings), capture_output=True, text=True, timeout=300, check=False,
+                              stdin=subprocess.DEVNULL)
         self.assertEqual(done.returncode, code, done.stdout[-2000:] + done.stderr)
         self.assertNotIn("s3cr", done.stdout + done.stderr)
         return done
@@ -151,7 +157,8 @@ class MoveTools(Case):
     def follow(self, verb: str, *options: str, port: int = 0, terminal: Optional[int] = None) -> Following:
         endpoints = [word for node in (self.node, *self.cluster.others(self.node)) for word in ("--endpoint", f"http://{node.address}")]
         following = Following([str(patronusctl()), *endpoints, "-o", "json", "redis", verb, self.url(port), "--namespace", self.namespace,
-                               "--follow", *options], {"PATRONUS_TOKEN": str(self.node.token), "XDG_STATE_HOME": str(self.directory)},
+                               "--follow", "--yes", *options],
+                              {"PATRONUS_TOKEN": str(self.node.token), "XDG_STATE_HOME": str(self.directory)},
                               Path(tempfile.mkdtemp(dir=self.directory)), terminal)
         self.addCleanup(following.kill)
         return following

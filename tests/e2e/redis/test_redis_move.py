@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import json
+import signal
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from types import SimpleNamespace
 from typing import Any
 
+import redis
+
 from case import main
 from certificates import Authority
+from confirmation import UNCONFIRMED
 from redis_moving import HOUR_MS, LOGIN, MIB, SECRET, MoveCase, contents_of
+from waiting import wait_for
 
 
 def fill(client: Any) -> None:
@@ -44,6 +49,13 @@ def fill(client: Any) -> None:
     client.xgroup_create("capped", "workers", "9", entries_read=9)
 
 
+def is_loading(client: Any) -> bool:
+    try:
+        return bool(client.info("persistence")["loading"])
+    except redis.ConnectionError:
+        return False
+
+
 class Move(MoveCase):
     def test_all_types_go_there_and_back(self) -> None:
         fill(self.source)
@@ -75,7 +87,7 @@ class Move(MoveCase):
         self.assertTrue(contents_of(self.client(port)) == contents_of(self.source))
 
     def test_what_does_not_fit_is_named(self) -> None:
-        self.source.mset({"fine": "1", "": "1", "..": "1", "k" * 5000: "1", "huge": b"v" * (32 * MIB + 1)})
+        self.source.mset({"fine": "1", "": "1", "..": "1", "k" * 5000: "1"})
         self.source.rpush("huge element", "small", b"v" * (32 * MIB + 1))
         self.source.xgroup_create("jobs", "w" * 400, mkstream=True)
         self.source.xadd("trimmed", {"n": 1})
@@ -86,7 +98,7 @@ class Move(MoveCase):
         self.client(self.port, 17).set("far", "1")
         report = self.move(1, "import")
         found = {one.get("key", one["database"]): one for one in report["differences"]}
-        self.assertEqual(set(found), {"", "..", "k" * 5000, "huge", "huge element", "jobs", 17})
+        self.assertEqual(set(found), {"", "..", "k" * 5000, "huge element", "jobs", 17})
         self.assertEqual({one["kind"] for one in found.values()}, {"not_copied"})
         self.assertIn("at most 384 bytes", found["jobs"]["reason"])
         self.assertEqual(report["shortened"], 1)
@@ -142,7 +154,10 @@ class Move(MoveCase):
         self.assertEqual(self.ctl(0, "state", "get", self.namespace, "list").stdout.split()[-2:], ["1499", "1499"])
         whole = json.loads(self.ctl(0, "-o", "json", "state", "get", self.namespace, "list").stdout)
         self.assertEqual(whole["elements"], [{"value": str(number)} for number in range(1500)])
-        exported = self.ctl(0, "state", "export", self.namespace, "-")
+        file = self.directory / "keys.json"
+        self.assertIn("'list'", self.ctl(1, "state", "export", self.namespace, str(file), "--yes").stderr)
+        self.assertFalse(file.exists())
+        exported = self.ctl(0, "state", "export", self.namespace, "-", "--allow-partial")
         self.assertEqual([one["key"] for one in json.loads(exported.stdout)["items"]], ["text"])
         self.assertIn("skipped 1 Redis collection", exported.stderr)
 
@@ -162,9 +177,10 @@ class Move(MoveCase):
         self.assertEqual(run("read", "PFCOUNT visitors"), b":%d\r\n" % self.source.pfcount("visitors"))
         self.assertIn("string of 10001 bytes", self.ctl(0, "state", "list", self.namespace).stdout)
         self.assertTrue(self.ctl(0, "state", "get", self.namespace, "huge").stdout == "\0" * 20_000_000 + "end")
-        exported = self.ctl(0, "state", "export", self.namespace, "-")
+        self.assertEqual(self.ctl(1, "state", "export", self.namespace, "-").stdout, "")
+        exported = self.ctl(0, "state", "export", self.namespace, "-", "--allow-partial")
         self.assertEqual(json.loads(exported.stdout)["items"][0]["value"], "b" + "\0" * 9999 + "@")
-        self.assertIn("skipped 1 Redis string that exceeded 1.5 MiB or changed during the export", exported.stderr)
+        self.assertIn("'huge'", exported.stderr)
 
 
 class Interruptions(MoveCase):
@@ -199,13 +215,83 @@ class Leaving(MoveCase):
         members = [bytes([number]) * MIB for number in range(9)] + [b"a" * (30 * MIB), b"b" * (30 * MIB)]
         entry = [word for number in range(9) for word in (f"f{number}", b"e" * MIB)]
         commands = [*(("SADD", "set", member) for member in members), *(("HSET", "hash", member, "v") for member in members[:9]),
-                    ("XADD", "stream", "1-1", *entry), ("XADD", "stream", "2-1", *entry), ("SETBIT", "bitmap", 8 * 65 * MIB, 1)]
+                    ("XADD", "stream", "1-1", *entry), ("XADD", "stream", "2-1", *entry), ("SETBIT", "bitmap", 8 * 65 * MIB, 1),
+                    ("SETRANGE", "bitmap", 39 * MIB, bytes(range(256)) * 8192), ("SETBIT", "bitmap", 8 * 70_000_000 - 1, 0)]
         for command in commands:
             self.over_http("write", command)
             self.source.execute_command(*command)
         port = self.start_redis()
         self.assertEqual(self.move(0, "export", port=port)["verified"], 4)
         self.assertTrue(contents_of(self.client(port)) == contents_of(self.source))
+        self.client(port).delete("set", "hash", "stream")
+        self.namespace = "returned"
+        self.assertLess(self.move(0, "import", "--check", port=port)["bytes"], 3 * MIB)
+        self.assertEqual(self.move(0, "import", port=port)["verified"], 1)
+        self.assertEqual(self.over_http("read", ("STRLEN", "bitmap"), ("BITCOUNT", "bitmap")),
+                         b":70000000\r\n:%d\r\n" % self.source.bitcount("bitmap"))
+
+    def test_nothing_is_left_out_silently(self) -> None:
+        field = b"f" * (2 * MIB)
+        self.over_http("write", ("HSET", "hash", field, "v"))
+        self.over_http("write", ("HPEXPIRE", "hash", HOUR_MS, "FIELDS", 1, field))
+        self.assertEqual([one["kind"] for one in self.move(1, "export")["differences"]], ["not_copied"])
+        self.assertEqual(self.source.hget("hash", field), b"v")
+        self.over_http("write", ("DEL", "hash"), ("SET", "k", "v"))
+        self.ctl(0, "namespace", "set", f"{self.namespace}-3", "--private")
+        viewer = self.ctl(0, "token", "add", "viewer").stdout.strip()
+        for code, path in ((5, ""), (0, "/0")):
+            self.ctl(code, "redis", "export", self.url() + path, "--namespace", self.namespace, PATRONUS_TOKEN=viewer)
+
+
+class Replicas(MoveCase):
+    def assert_refused(self, url: str, *options: str) -> None:
+        for more in ((), ("--check",)):
+            self.assertNotIn("differences: 0", self.ctl(1, "redis", "import", url, "--namespace", self.namespace, *options, *more).stdout)
+
+    def test_a_replica_must_hear_from_its_primary(self) -> None:
+        self.source.mset({f"key:{number}": number for number in range(3000)})
+        self.source.config_set("repl-ping-replica-period", 1)
+        self.source.config_set("repl-diskless-sync-delay", 0)
+        port = self.start_redis("--replicaof", "127.0.0.1", str(self.port), "--masterauth", SECRET, "--replica-read-only", "no")
+        replica = self.client(port)
+        wait_for("the link", lambda: replica.info("replication")["master_link_status"] == "up")
+        self.assertEqual(self.move(0, "import", port=port)["verified"], 3000)
+        self.assertIn("replica", self.ctl(1, "redis", "export", self.url(port), "--namespace", self.namespace).stderr)
+        replica.execute_command("ACL", "SETUSER", "blind", "on", ">pw", "~*", "+@all", "-info")
+        blind = f"redis://blind:pw@127.0.0.1:{port}/0"
+        self.assert_refused(blind)
+
+        # The replica still reports the link as up.
+        self.servers[self.port].send_signal(signal.SIGSTOP)
+        wait_for("the last PING to arrive", lambda: replica.info("replication")["master_last_io_seconds_ago"] >= 1)
+        self.assert_refused(self.url(port), "--timeout", "1s")
+
+        # The link breaks during the copy.
+        self.servers[self.port].send_signal(signal.SIGCONT)
+        self.namespace += "-b"
+        replica.config_resetstat()
+        with ThreadPoolExecutor() as pool:
+            running = pool.submit(self.ctl, 1, "--json", "redis", "import", self.url(port), "--namespace", self.namespace)
+            while "cmdstat_scan" not in replica.info("commandstats") and not running.done():
+                pass
+            self.servers[self.port].kill()
+        self.assertFalse(json.loads(running.result().stdout)["finished"])
+        self.assert_refused(self.url(port))
+        self.assertIn(("problem", "replication"), self.check(1, "import", port=port))
+
+        replica.execute_command("REPLICAOF", "NO", "ONE")
+        self.ctl(0, "redis", "import", blind, "--namespace", self.namespace)
+        self.ctl(5, "redis", "import", blind, "--namespace", self.namespace, "--follow", "--mirror")
+
+    def test_a_server_that_is_loading(self) -> None:
+        self.source.mset({f"key:{number}": "v" * 20 for number in range(20000)})
+        self.source.save()
+        port = self.ports.take()
+        loading = self.spawn_redis(port, "--key-load-delay", "5000", "--loading-process-events-interval-bytes", "1024")
+        wait_for("the server to load", lambda: is_loading(self.client(port)))
+        for options in ((), ("--follow",)):
+            self.assertIn("loading", self.ctl(1, "redis", "import", self.url(port), "--namespace", self.namespace, *options).stderr)
+        loading.kill()
 
 
 class Mirror(MoveCase):
@@ -229,6 +315,7 @@ class Mirror(MoveCase):
         self.assertIn("differences: 2", self.ctl(0, "redis", "import", self.url(), "--namespace", self.namespace).stdout)
         self.assertIn("will delete 2 keys not present in the source: 'session', 'jobs' in database 2",
                       self.check(0, "import", "--mirror")["warning", "extra"])
+        self.ctl(2, "redis", "import", self.url(), "--namespace", self.namespace, "--mirror", UNCONFIRMED)
         self.assertIn("session", self.node.list_all(self.namespace))
         report = self.move(0, "import", "--mirror")
         self.assertEqual((report["deleted"], report["differences"]), (2, []))
@@ -247,7 +334,9 @@ class Mirror(MoveCase):
     def test_a_source_that_seems_empty_deletes_nothing(self) -> None:
         self.source.mset({"mine": "1", "hidden": "2"})
         refused = self.ctl(1, "redis", "export", self.url(), "--namespace", "mistyped", "--mirror")
-        self.assertIn("has no keys", refused.stderr)
+        self.assertIn("does not exist", refused.stderr)
+        self.ctl(0, "namespace", "set", self.namespace, "--private")
+        self.assertIn("has no keys", self.ctl(1, "redis", "export", self.url(), "--namespace", self.namespace, "--mirror").stderr)
         self.assertIn(("problem", "mirror"), self.check(1, "export", "--mirror"))
         self.assertEqual(self.source.dbsize(), 2)
         self.move(0, "import")
@@ -265,9 +354,9 @@ class Mirror(MoveCase):
         self.source.set("k", "v")
         self.assertNotIn("warning", self.ctl(0, "redis", "import", self.url(), "--app", self.namespace).stderr)
         self.assertEqual(set(self.node.list_all(self.namespace)), {"k"})
-        for options, text in (((), "namespace redis does not exist"), (("--namespace", "shpo"), "namespace shpo does not exist"),
-                              (("--namespace", f"{self.namespace}.etcd"), f"use namespace {self.namespace}, not")):
-            self.assertIn(text, self.ctl(0, "redis", "export", self.url(), *options).stderr)
+        for code, options, text in ((1, (), "namespace redis does not exist"), (1, ("--namespace", "shpo"), "shpo does not exist"),
+                                    (0, ("--namespace", f"{self.namespace}.etcd"), f"use namespace {self.namespace}, not")):
+            self.assertIn(text, self.ctl(code, "redis", "export", self.url(), *options).stderr)
         self.assert_status(self.node.put("only-etcd", "/registry", b"1"), 201)
         self.assertIn("belongs to", self.ctl(1, "redis", "import", self.url(), "--namespace", "only-etcd", "--mirror").stderr)
         for options, text in ((("shpo",), "application 'shpo' not found"), (("only-etcd",), "Redis is not enabled"),

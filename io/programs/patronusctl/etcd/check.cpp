@@ -184,8 +184,6 @@ CheckReport check_import(Cluster& cluster, const MoveTarget& target, EtcdSide& e
 CheckReport check_export(Cluster& cluster, const MoveTarget& target, EtcdSide& etcd,
                          const MoveOptions& options) {
   CheckReport report{{target.finding}};
-  if (target.finding.code == "namespace_missing")
-    report.findings.front().level = CheckFinding::Level::kProblem;
   ClusterSide ours(cluster, target.ns);
   const Survey survey = survey_sides(ours, etcd, options, report);
   judge_survey(survey, ours, options, report);

@@ -18,7 +18,7 @@ struct MoveOptions {
   std::string prefix;
   bool replaces = false;
   bool mirrors = false;
-  // Asked before --mirror deletes most of the destination's keys. It gets the step, as may_go_on() does.
+  // Asked before --mirror deletes keys. It gets the step, as may_go_on() does.
   std::function<bool(const std::string& step)> confirm;
 };
 

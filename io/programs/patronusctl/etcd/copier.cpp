@@ -27,6 +27,7 @@ class Copier {
 
   void run() {
     const Contents present = read_contents(destination_, options_.prefix);
+    if (options_.mirrors && !present.empty()) confirm_deletions(present);
     source_.for_each_key(options_.prefix, Side::Read::kSnapshot,
                          [&](MovedKey&& key) { copy(std::move(key), present); });
     report_.revision = source_.snapshot_revision();
@@ -45,6 +46,27 @@ class Copier {
     bool may_end = false;  // by its lease or its time to live
     bool is_still_there = false;
   };
+
+  // Before the first change, so that a refusal leaves the destination as it is.
+  void confirm_deletions(const Contents& present) {
+    size_t source_keys = 0;
+    size_t extra = present.size();
+    source_.for_each_key(options_.prefix, Side::Read::kNames, [&](const MovedKey& key) {
+      progress_.tell(++source_keys, "listed");
+      extra -= present.count(key.key);
+    });
+    // run() refuses an empty source.
+    if (source_keys > 0) confirm_deletions(extra, present.size());
+  }
+
+  // Asks again only if there are more keys to delete than were confirmed.
+  void confirm_deletions(size_t extra, size_t present) {
+    if (extra <= confirmed_deletions_) return;
+    if (!options_.confirm("delete " + std::to_string(extra) + " of the " + counted(present, "key") + " in " +
+                          destination_.name()))
+      throw Stop{kUsage};
+    confirmed_deletions_ = extra;
+  }
 
   void add_difference(Difference::Kind kind, std::string_view key, std::string reason) {
     report_.differences.push_back({kind, {}, contract::AnyBytes::of(key), std::move(reason)});
@@ -190,11 +212,7 @@ class Copier {
   // A source that loses keys while it is read may be the wrong one, or be emptied by mistake.
   void handle_extra_keys(std::span<const std::string> extra, bool is_source_unchanged) {
     if (options_.mirrors && is_source_unchanged) {
-      const size_t present = extra.size() + report_.verified;
-      if (2 * extra.size() > present &&
-          !options_.confirm("delete " + std::to_string(extra.size()) + " of the " + counted(present, "key") +
-                            " in " + destination_.name()))
-        throw Stop{kUsage};
+      confirm_deletions(extra.size(), extra.size() + report_.verified);
       while (!extra.empty()) {
         const size_t count = std::min(extra.size(), limits::kBatchOpsMax);
         destination_.remove(extra.first(count));
@@ -215,6 +233,7 @@ class Copier {
   CopyReport& report_;
   KeyProgress progress_;
   bool is_prepared_ = false;
+  size_t confirmed_deletions_ = 0;
   std::map<std::string, Seen, std::less<>> seen_;  // the source's keys
   Contents expected_;
   std::map<uint64_t, bool> leases_;               // whether each lives

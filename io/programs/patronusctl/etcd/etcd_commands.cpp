@@ -1,7 +1,6 @@
 // patronusctl etcd import and export: copies between a running etcd and the cluster.
 #include <cstdlib>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -11,8 +10,6 @@
 #include "io/base/unicode.h"
 #include "io/base/values/address.h"
 #include "io/base/values/url.h"
-#include "io/contract/applications/activity.h"
-#include "io/contract/keys/namespaces.h"
 #include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
@@ -67,20 +64,6 @@ EtcdSide connect_to_etcd(const RawConnection::Options& options, const std::strin
   return {options, user.substr(0, colon), password};
 }
 
-std::string connected_clients(Cluster& cluster, const std::string& ns) {
-  const std::string application = attempt(cluster, to(contract::kGetNamespace, ns))->application;
-  if (application.empty()) return "";
-  const auto clients =
-      attempt(cluster, to(contract::kGetApplicationClients, application).query("limit", "1000"));
-  std::set<std::string> hosts;
-  for (const contract::ConnectedClient& client : clients->items) {
-    if (client.protocol == "etcd") hosts.insert(client.address.substr(0, client.address.rfind(':')));
-  }
-  return hosts.empty() ? ""
-                       : "the clients still connected to the cluster from " +
-                             shown(std::vector(hosts.begin(), hosts.end()));
-}
-
 // `are_compacted`: the destination tells clients that the revisions which they remember are compacted.
 std::vector<std::string> clients_to_restart(const CopyReport& report, bool are_compacted) {
   std::vector<std::string> clients;
@@ -122,8 +105,10 @@ int copy_and_report(Cluster& cluster, const RawConnection::Options& address, con
     imports ? copy_keys(theirs, ours, given.options, report) : copy_keys(ours, theirs, given.options, report);
     report.is_finished = true;
     report.restart = clients_to_restart(report, ours.has_raised_revisions());
-    if (std::string connected = imports ? "" : connected_clients(cluster, ns); !connected.empty())
-      report.restart.push_back(std::move(connected));
+    const auto hosts =
+        imports ? std::vector<std::string>() : connected_hosts(cluster, ns, MovedProtocol::kEtcd);
+    if (!hosts.empty())
+      report.restart.push_back("the clients still connected to the cluster from " + shown(hosts));
   } catch (Stop& thrown) {
     stop = std::move(thrown);
     if (!stop->message.empty()) print_error(stop->message);
@@ -160,8 +145,7 @@ int move_etcd_keys(Cluster& cluster, const Connection& connection, const MoveArg
     return print_check((imports ? check_import : check_export)(cluster, target, theirs, given.options),
                        cluster.format());
   }
-  if (!imports && target.finding.code == "namespace_missing") throw Stop{kError, target.finding.message};
-  if (target.is_doubtful()) print_warning(target.finding.message);
+  accept_target(cluster, given.target, target, given.options.replaces);
   return copy_and_report(cluster, address, given, target.ns);
 }
 

@@ -1,5 +1,6 @@
 #include "io/programs/patronusctl/moving/target.h"
 
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -7,12 +8,15 @@
 #include "core/state/accounts/api_token.h"
 #include "core/state/kv/key_ops.h"
 #include "io/base/text.h"
+#include "io/contract/applications/activity.h"
 #include "io/contract/applications/applications.h"
 #include "io/contract/keys/namespaces.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/client/verbs.h"
 
 namespace patronus::ctl {
 namespace {
@@ -64,7 +68,9 @@ MoveTarget target_of_application(Cluster& cluster, const TargetOptions& options)
 bool is_unused_namespace(Cluster& cluster, const std::string& ns, MovedProtocol protocol) {
   const int64_t databases = protocol == MovedProtocol::kRedis ? limits::kRedisDatabases : 1;
   for (int64_t number = 0; number < databases; ++number) {
-    const auto space = attempt(cluster, to(contract::kGetNamespace, redis_database(ns, number)));
+    const auto space =
+        attempt(cluster,
+                to(contract::kGetNamespace, redis_database(ns, number)).query("consistency", "linearizable"));
     if (space->usage.keys > 0 || space->mod_revision || (number == 0 && !is_success(space))) return false;
   }
   return true;
@@ -98,9 +104,10 @@ MoveTarget target_of_namespace(Cluster& cluster, const std::string& ns, const Ta
   // An import creates the shared namespace, which is right for a cluster without applications.
   const bool may_be_new = is_shared && options.imports && candidates.empty();
   if (!may_be_new && is_unused_namespace(cluster, ns, protocol)) {
-    return warn("namespace_missing", "namespace " + ns + " does not exist" +
-                                         (options.imports ? " yet, and no application uses it" : "") +
-                                         advice);
+    const std::string missing = "namespace " + ns + " does not exist";
+    if (options.imports)
+      return warn("namespace_missing", missing + " yet, and no application uses it" + advice);
+    return {ns, {CheckFinding::Level::kProblem, "namespace_missing", missing + advice}};
   }
   if (is_shared) return target_read_by("tokens that belong to no application", ns, protocol);
   return warn("namespace_unread",
@@ -113,6 +120,30 @@ MoveTarget resolve_target(Cluster& cluster, const TargetOptions& options) {
   const std::string ns = options.ns.value_or(shared_namespace(options.protocol));
   if (const std::optional<std::string> error = namespace_fault(ns)) throw Stop{kUsage, *error};
   return options.app ? target_of_application(cluster, options) : target_of_namespace(cluster, ns, options);
+}
+
+void accept_target(Cluster& cluster, const TargetOptions& options, const MoveTarget& target,
+                   bool overwrites) {
+  if (target.finding.level == CheckFinding::Level::kProblem) throw Stop{kError, target.finding.message};
+  if (target.is_doubtful()) print_warning(target.finding.message);
+  if (!options.imports || !overwrites) return;
+  const std::vector<std::string> hosts = connected_hosts(cluster, target.ns, options.protocol);
+  if (!hosts.empty() && !may_go_on(cluster, "overwrite keys in namespace " + target.ns +
+                                                ", whose clients are already connected from " + shown(hosts)))
+    throw Stop{kUsage};
+}
+
+std::vector<std::string> connected_hosts(Cluster& cluster, const std::string& ns, MovedProtocol protocol) {
+  const std::string application = attempt(cluster, to(contract::kGetNamespace, ns))->application;
+  if (application.empty()) return {};
+  const auto clients =
+      attempt(cluster, to(contract::kGetApplicationClients, application).query("limit", "1000"));
+  std::set<std::string> hosts;
+  for (const contract::ConnectedClient& client : clients->items) {
+    if (client.protocol == ascii_lower(protocol_name(protocol)))
+      hosts.insert(client.address.substr(0, client.address.rfind(':')));
+  }
+  return {hosts.begin(), hosts.end()};
 }
 
 }  // namespace patronus::ctl

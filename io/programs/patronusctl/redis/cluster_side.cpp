@@ -8,11 +8,11 @@
 
 #include "core/base/result.h"
 #include "core/state/accounts/api_token.h"
+#include "core/state/kv/collections/long_string.h"
 #include "core/state/kv/key_ops.h"
 #include "io/contract/keys/keys.h"
 #include "io/contract/keys/namespaces.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
-#include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/redis/limits.h"
 
@@ -97,7 +97,9 @@ class ClusterSide : public Side {
       }
     }
     if (!closed.empty() && is_source_)
-      print_warning("skipping namespaces that you do not have permission to read: " + closed);
+      throw Stop{kNotAllowed,
+                 "the export could be incomplete, because you may not read these namespaces: " + closed +
+                     "; to export a single database, specify it in the URL, such as /0"};
     return found;
   }
 
@@ -131,8 +133,8 @@ class ClusterSide : public Side {
   }
 
   std::optional<std::string> refusal(std::string_view key, size_t bytes) const override {
-    if (bytes > limits::kRedisValueBytesMax)
-      return too_large_text("the value", bytes, limits::kRedisValueBytesMax);
+    constexpr size_t kStringBytesMax = kBitOffsetsMax / 8;  // that SETBIT can make
+    if (bytes > kStringBytesMax) return too_large_text("the value", bytes, kStringBytesMax);
     return new_key_fault(key);
   }
   int64_t ttl_ms_max() const override { return limits::kKeyTtlSecondsMax * 1'000; }

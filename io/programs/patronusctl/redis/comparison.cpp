@@ -61,6 +61,9 @@ Comparison compare_key(const Reading& source, const Reading& copy, const CopyRec
   using State = CopyRecord::State;
   if (!source.exists) return compare_vanished_key(record);
   if (!source.fault.empty()) return different(Kind::kNotCopied, source.fault);
+  if (source.has_unknown_field_expiry)
+    return different(Kind::kNotCopied,
+                     "the TTL of a field was not copied, because its name is too long to look up");
   const bool is_readable = copy.exists && copy.fault.empty();
   const bool has_content = is_readable && copy.digest() == source.digest();
   if (is_readable && has_same_fields(source, copy, destination) &&

@@ -6,12 +6,19 @@
 #include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/base/stop.h"
-#include "io/programs/patronusctl/redis/info_text.h"
+#include "io/programs/patronusctl/redis/limits.h"
 
 namespace patronus::ctl::moving {
 
+Result<> Copier::check_servers() {
+  TRY(context_.to.check_writable());
+  return context_.from.await_current();
+}
+
 void Copier::run() {
+  or_stop(check_servers());
   find_databases();
   // First, so that the new keys can use the quota that the old ones leave.
   if (options_.mirrors) delete_extra_keys();
@@ -19,6 +26,7 @@ void Copier::run() {
   // One that was empty may have keys by now.
   find_databases();
   for (auto& [number, database] : databases_) database.verify_all();
+  or_stop(context_.from.check_current());
 }
 
 CopyReport Copier::report() const {
@@ -43,7 +51,7 @@ std::vector<int64_t> Copier::find_databases() {
   for (const int64_t number : or_stop(context_.from.databases())) add(number);
   const Result<std::vector<int64_t>> at_destination = context_.to.databases();
   if (!at_destination.ok()) {
-    if (options_.mirrors || options_.follows) throw Stop{kError, at_destination.message()};
+    if (options_.refuses_extra) throw Stop{kError, at_destination.message()};
     warn_once("comparing only the source's databases: " + at_destination.message());
     return added;
   }
@@ -70,8 +78,7 @@ std::optional<std::string> Copier::mirror_refusal(int64_t source_keys) {
   if (source_keys == 0)
     return source.name() + " has no keys; if this is intended, clear the destination manually";
   if (key_count(source) * 2 < source_keys) return source.name() + " has just lost most of its keys";
-  if (info_line(source.read_one({"INFO", "replication"}).text, "master_link_status:") == "down")
-    return source.name() + " is a replica that is disconnected from its primary";
+  if (const Result<> current = source.check_current(); !current.ok()) return current.message();
   return std::nullopt;
 }
 
@@ -81,15 +88,23 @@ void Copier::delete_extra_keys() {
   const int64_t source_keys = key_count(context_.from);
   std::map<int64_t, KeyNames> extra;
   size_t count = 0;
-  for (auto& [number, database] : databases_) count += (extra[number] = database.find_extra_keys()).size();
-  if (count == 0) return;
-  if (const std::optional<std::string> refusal = mirror_refusal(source_keys))
-    throw Stop{kError, "--mirror did not delete any keys because " + *refusal};
-  const int64_t present = key_count(context_.to);
-  if (std::cmp_greater(2 * count, present) && options_.confirm &&
-      !options_.confirm("delete " + std::to_string(count) + " of the " +
-                        counted(static_cast<uint64_t>(present), "key") + " in " + context_.to.name()))
-    throw Stop{kUsage};
+  std::vector<std::string> numbers;  // of the databases that have extra keys
+  for (auto& [number, database] : databases_) {
+    extra[number] = database.find_extra_keys();
+    // Unfinished collections of an interrupted copy are no loss.
+    const auto lost = std::ranges::count_if(
+        extra[number], [](const std::string& key) { return !key.starts_with(kDraftPrefix); });
+    count += static_cast<size_t>(lost);
+    if (lost > 0) numbers.push_back(shown(number));
+  }
+  if (count > 0) {
+    if (const std::optional<std::string> refusal = mirror_refusal(source_keys))
+      throw Stop{kError, "--mirror did not delete any keys because " + *refusal};
+    if (!options_.confirm("delete " + shown(count) + " of the " +
+                          counted(static_cast<uint64_t>(key_count(context_.to)), "key") + " in " +
+                          context_.to.name() + " (database " + shown(numbers) + ")"))
+      throw Stop{kUsage};
+  }
   for (auto& [number, database] : databases_) database.delete_missing(extra[number]);
 }
 

@@ -19,16 +19,20 @@ struct CopyOptions {
   bool replaces = false;
   bool mirrors = false;
   bool follows = false;
-  // Asked before --mirror deletes most of the destination's keys. It gets the step, as may_go_on() does.
+  // Asked before --mirror deletes keys. It gets the step, as may_go_on() does.
   std::function<bool(const std::string&)> confirm = {};
+  bool refuses_extra = false;  // keys that only the destination has are a failure
 };
 
 // All calls may throw Stop.
 class Copier {
  public:
   Copier(Side& from, Side& to, const CopyOptions& options)
-      : options_(options), context_{from, to, options.replaces || options.mirrors || options.follows} {}
+      : options_(options),
+        context_{from, to, options.replaces || options.mirrors || options.follows, options.refuses_extra} {}
 
+  // Fails if the source may be outdated, or if the destination would lose the copy. Call it first.
+  [[nodiscard]] Result<> check_servers();
   // A whole move without --follow.
   void run();
   // What was done so far.

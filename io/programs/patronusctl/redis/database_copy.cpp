@@ -229,8 +229,9 @@ KeyNames DatabaseCopy::find_extra_keys() {
 }
 
 void DatabaseCopy::note_extra_keys() {
-  // The user of an export needs no right to list the keys.
-  if (const Reply listed = context_.to.read_one({"SCAN", "0", "COUNT", "1"}); listed.is_error())
+  // Where extra keys are allowed, the user of an export needs no right to list the keys.
+  if (const Reply listed = context_.to.read_one({"SCAN", "0", "COUNT", "1"});
+      listed.is_error() && !context_.refuses_extra)
     return print_warning("cannot check the destination for extra keys: " + listed.text);
   KeyNames extra = find_extra_keys();
   std::erase_if(extra, [&](const std::string& key) {

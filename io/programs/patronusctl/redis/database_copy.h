@@ -51,6 +51,7 @@ struct CopyContext {
   Side& from;
   Side& to;
   bool replaces = false;
+  bool refuses_extra = false;
   // Only with --follow. It is called before and after each change that clients of the destination can see,
   // and regularly during long work. It may select other databases, and throws Stop to end the copy.
   std::function<void()> check_sides = {};

@@ -39,6 +39,7 @@ class Follower {
   ~Follower() { context_.check_sides = nullptr; }
 
   void copy_everything() {
+    or_stop(copier_.check_servers());
     copier_.find_databases();
     prepare_destination();
     for (auto& [number, database] : databases_) database.copy_all();

@@ -28,8 +28,9 @@ inline constexpr int64_t kMoveExpiryToleranceMs = 2'000;
 inline constexpr int kMoveAttempts = 20;
 inline constexpr std::chrono::milliseconds kMoveRetryPause{500};
 inline constexpr int kMoveUncertainAttempts = 5;  // for a write that may have been carried out
-// A string above kRedisValueBytesMax, such as a bitmap, is read in pieces of this size.
+// A string above kRedisValueBytesMax, such as a bitmap, is read and written in pieces of this size.
 inline constexpr size_t kMoveStringPieceBytes = 8 * kMiB;
+inline constexpr std::chrono::milliseconds kMoveReplicaPoll{100};
 
 // --follow looks for changes this often, and for new databases less often.
 inline constexpr int64_t kFollowPollMs = 50;

@@ -166,8 +166,11 @@ CheckReport check_move(Cluster& cluster, const MoveTarget& target, Copier& copie
   if (imports) check_source_features(cluster, target, server, report);
   check_key_events(sides.from, sides.to, sides.replaces, report);
   if (copier.options().follows) check_following(copier, report);
+  Result<> usable = copier.check_servers();
   copier.find_databases();
   const SourceSurvey survey = survey_source(copier, imports);
+  if (usable.ok()) usable = sides.from.check_current();
+  if (!usable.ok()) report.problem("replication", usable.message());
   check_keys(survey, copier, report);
   check_destination_keys(survey, copier, report);
   // What --mirror frees in one database doesn't count for another, which may have a quota of its own.

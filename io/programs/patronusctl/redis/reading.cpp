@@ -151,11 +151,8 @@ void Reading::read_field_expiries(Side& side, std::span<Reading> group,
         command.push_back(rest[count][0]);
       }
       command[3] = std::to_string(count);
-      // No read over HTTP can name a field of this size.
-      if (bytes <= limits::kWideValueBytesMax) {
-        commands.push_back(std::move(command));
-        asked.emplace_back(&group[i], rest.first(count));
-      }
+      commands.push_back(std::move(command));
+      asked.emplace_back(&group[i], rest.first(count));
       rest = rest.subspan(count);
     }
   }
@@ -164,7 +161,12 @@ void Reading::read_field_expiries(Side& side, std::span<Reading> group,
   const int64_t answered_ms = steady_ms();
   for (size_t i = 0; i < asked.size(); ++i) {
     const auto [hash, fields] = asked[i];
-    if (replies[i].is_error()) hash->take_error(replies[i].text);
+    // No read over HTTP can name a huge field. The hash is still copied.
+    if (replies[i].is_error() && fields.front().front().size() > limits::kMoveCommandBytes) {
+      hash->has_unknown_field_expiry = true;
+    } else if (replies[i].is_error()) {
+      hash->take_error(replies[i].text);
+    }
     for (size_t n = 0; n < std::min(fields.size(), replies[i].items.size()); ++n) {
       const int64_t left_ms = replies[i].items[n].number;
       if (left_ms >= 0) {

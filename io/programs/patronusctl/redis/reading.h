@@ -62,6 +62,7 @@ class Reading {
   bool exists = false;
   std::string fault;  // why it can't be read
   bool is_of_module = false;
+  bool has_unknown_field_expiry = false;
   ValueType type = ValueType::kBytes;
   size_t size = 0;  // elements, or the bytes of a string
   std::optional<Expiry> expiry;

@@ -37,6 +37,8 @@ struct MoveGiven {
   bool follows = false;
   bool checks = false;
   TlsFiles tls;
+
+  [[nodiscard]] bool refuses_extra() const { return target.app || mirrors || follows; }
 };
 
 std::string seconds_text(int64_t ms) {
@@ -87,8 +89,8 @@ void judge_move(Cluster& cluster, const MoveGiven& given, const MoveTarget& targ
   if (std::ranges::any_of(report.differences,
                           [](const Difference& found) { return found.reason.starts_with("OOM"); }))
     print_error("the destination is full; use --check to see how much space the keys need");
-  const bool is_strict = given.target.app || given.mirrors || given.follows;
-  judge_differences(report.differences, "the source changed during the copy; stop all writers", is_strict);
+  judge_differences(report.differences, "the source changed during the copy; stop all writers",
+                    given.refuses_extra());
   if (given.follows) print_error("cutover complete; point your clients at the destination and start them");
 }
 
@@ -138,9 +140,9 @@ int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& g
   const std::unique_ptr<Side> ours = cluster_side(cluster, target.ns, !imports);
   Copier copier(imports ? *theirs : *ours, imports ? *ours : *theirs,
                 {url.database, given.replaces, given.mirrors, given.follows,
-                 [&](const std::string& step) { return may_go_on(cluster, step); }});
+                 [&](const std::string& step) { return may_go_on(cluster, step); }, given.refuses_extra()});
   if (given.checks) return print_check(check_move(cluster, target, copier, imports), cluster.format());
-  if (target.is_doubtful()) print_warning(target.finding.message);
+  accept_target(cluster, given.target, target, given.replaces || given.mirrors);
   return copy_and_report(cluster, given, target, copier, requests);
 }
 

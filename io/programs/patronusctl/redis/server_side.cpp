@@ -1,9 +1,12 @@
 #include "io/programs/patronusctl/redis/server_side.h"
 
+#include <chrono>
+#include <thread>
 #include <utility>
 
 #include "core/base/result.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/redis/info_text.h"
 #include "io/programs/patronusctl/redis/limits.h"
 
@@ -85,6 +88,10 @@ class TrackingFeed : public ChangeFeed {
   // Returns how often SWAPDB was called, which sends no invalidation.
   int64_t check_server() {
     const Replies info = side_.read({{"INFO", "replication"}, {"INFO", "commandstats"}});
+    for (const Reply& reply : info) {
+      if (reply.is_error())
+        throw Stop{kNotAllowed, "--follow requires INFO, but " + side_.name() + " returned: " + reply.text};
+    }
     if (info_line(info[0].text, "role:") == "slave")
       throw Stop{kError,
                  side_.name() + " is a replica; --follow requires the primary, which receives all writes"};
@@ -110,6 +117,31 @@ class ServerSide : public Side {
   }
 
   std::string name() const override { return options_.name; }
+
+  // A replica reports a silently broken link as up for a minute. But a primary sends a PING through the link
+  // every ten seconds, which advances the offset.
+  Result<> await_current() override {
+    const std::optional<int64_t> first = TRY(replica_offset());
+    if (!first) return {};
+    print_error(name() + " is a replica; waiting until it hears from its primary");
+    const auto until = std::chrono::steady_clock::now() + options_.timeout;
+    while (std::chrono::steady_clock::now() < until) {
+      std::this_thread::sleep_for(limits::kMoveReplicaPoll);
+      const std::optional<int64_t> offset = TRY(replica_offset());
+      if (offset != first) return {};
+    }
+    return outdated("has not heard from its primary within --timeout");
+  }
+
+  Result<> check_current() override {
+    TRY(replica_offset());
+    return {};
+  }
+
+  Result<> check_writable() override {
+    if (info_line(read_one({"INFO", "replication"}).text, "role:") != "slave") return {};
+    return Error::failed(name() + " is a replica; export to its primary");
+  }
 
   Result<std::vector<int64_t>> databases() override {
     const Reply info = read_one({"INFO", "keyspace"});
@@ -141,6 +173,29 @@ class ServerSide : public Side {
   bool has_stream_counters() const override { return major_version_ >= 7; }
 
  private:
+  [[nodiscard]] Error outdated(const std::string& cause) const {
+    return Error::failed(name() + " is a replica that " + cause +
+                         ", so its keys may be outdated; copy from the primary, or if the primary is lost, "
+                         "promote the replica with REPLICAOF NO ONE");
+  }
+
+  // nullopt for a primary. Fails if the server is loading its data, or if its link is down.
+  Result<std::optional<int64_t>> replica_offset() {
+    const Replies replies = read({{"INFO", "replication"}, {"INFO", "persistence"}});
+    if (info_line(replies[1].text, "loading:") == "1")
+      return Error::failed(name() + " is still loading its data; try again when it replies to PING");
+    const std::string& info = replies[0].text;
+    // A hosted Redis may refuse INFO. HELLO needs no permission, but doesn't show the link.
+    const std::string role =
+        replies[0].is_error() ? read_one({"HELLO", "2"}).field("role").text : info_line(info, "role:");
+    if (role == "master") return std::optional<int64_t>();
+    if (role != "slave")
+      return Error::failed("cannot confirm that " + name() +
+                           " is up to date; copy from a primary, as a user who may run INFO");
+    if (info_line(info, "master_link_status:") != "up") return outdated("is disconnected from its primary");
+    return std::optional(number_after(info, "slave_repl_offset:"));
+  }
+
   RedisUrl url_;
   RawConnection::Options options_;
   ServerConnection connection_;

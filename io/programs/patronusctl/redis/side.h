@@ -52,6 +52,13 @@ class Side {
 
   // For messages.
   [[nodiscard]] virtual std::string name() const = 0;
+  // For a source. These fail unless it has all writes that were made before the call: a replica may lack
+  // some. await_current() waits for proof, before the copy. check_current() finds a link that has broken
+  // since.
+  [[nodiscard]] virtual Result<> await_current() { return {}; }
+  [[nodiscard]] virtual Result<> check_current() { return {}; }
+  // For a destination. Fails if it is a replica, whose own writes the next synchronization discards.
+  [[nodiscard]] virtual Result<> check_writable() { return {}; }
   // Those that have keys.
   virtual Result<std::vector<int64_t>> databases() = 0;
   // False if it can't have this database, or if databases() has found that the user may not read it.

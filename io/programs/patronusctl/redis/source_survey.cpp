@@ -7,6 +7,7 @@
 
 #include "core/base/hash.h"
 #include "core/state/kv/collections/collection.h"
+#include "core/state/kv/collections/long_string.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/redis/consumer_group.h"
 #include "io/programs/patronusctl/redis/limits.h"
@@ -16,11 +17,23 @@
 namespace patronus::ctl::moving {
 namespace {
 
+// A long string is stored in parts, without the zeros at their ends
+// (core/state/kv/collections/long_string.h).
+size_t long_string_cost(std::string_view bytes) {
+  size_t cost = 0;
+  for (size_t at = 0; at < bytes.size(); at += kStringPartBytes) {
+    const size_t last = bytes.substr(at, kStringPartBytes).find_last_not_of('\0');
+    if (last != std::string_view::npos) cost += kElementOverheadBytes + kStringPartNameBytes + last + 1;
+  }
+  return cost;
+}
+
 // What an element counts in a quota, within a few bytes (core/state/kv/collections/collection.h).
 size_t element_cost(ValueType type, const Element& element) {
   constexpr size_t kNumberBytes = 8;  // a position, a score, an expiry or half an id
   const size_t first = element.front().size();
-  if (type == ValueType::kBytes) return first > limits::kWideValueBytesMax ? first + first / 55 : first;
+  if (type == ValueType::kBytes)
+    return first > limits::kWideValueBytesMax ? long_string_cost(element.front()) : first;
   if (type == ValueType::kSet) return kElementOverheadBytes + kElementHashBytes + first;
   if (type == ValueType::kList) return kElementOverheadBytes + 4 + first;
   if (type == ValueType::kSortedSet)
@@ -69,7 +82,7 @@ class DatabaseSurvey {
       read_batch(keys, progress);
       progress.add(keys.size(), 0);
     });
-    // A collection is built beside the one that it replaces.
+    // A collection or a huge string is built beside the one that it replaces.
     survey_.added_bytes[database_] += largest_replaced_;
   }
 
@@ -137,7 +150,8 @@ class DatabaseSurvey {
     if (present_bytes > 0) survey_.existing.add(database_, key.key);
     if (present_bytes > 0 && !context_.replaces) return;
     survey_.added_bytes[database_] += bytes - present_bytes;
-    if (key.type != ValueType::kBytes) largest_replaced_ = std::max(largest_replaced_, present_bytes);
+    if (key.type != ValueType::kBytes || key.is_read_in_ranges())
+      largest_replaced_ = std::max(largest_replaced_, present_bytes);
   }
 
   CopyContext& context_;

@@ -12,8 +12,8 @@
 namespace patronus::ctl::moving {
 namespace {
 
-// By ValueType.
-constexpr std::array<const char*, 6> kAddCommands{"APPEND", "HSET", "SADD", "RPUSH", "ZADD", "XADD"};
+// By ValueType, for collections.
+constexpr std::array<const char*, 6> kAddCommands{"", "HSET", "SADD", "RPUSH", "ZADD", "XADD"};
 
 class GroupCopy {
  public:
@@ -24,7 +24,8 @@ class GroupCopy {
         hooks_(hooks),
         results_(group.size()),
         has_draft_(group.size()),
-        has_end_(group.size()) {
+        has_end_(group.size()),
+        string_bytes_(group.size()) {
     std::random_device device;
     prefix_ = std::string(kDraftPrefix) + std::to_string(device()) + "-" + std::to_string(device()) + ":";
   }
@@ -32,8 +33,8 @@ class GroupCopy {
   void add_piece(size_t at, std::vector<Element>&& piece) {
     const ValueType type = group_[at].type;
     if (piece.empty()) return;
-    if (type == ValueType::kBytes && !group_[at].is_read_in_ranges())
-      return set_string(at, std::move(piece.front().front()));
+    if (group_[at].is_read_in_ranges()) return append_range(at, piece.front().front());
+    if (type == ValueType::kBytes) return set_string(at, std::move(piece.front().front()));
     if (type == ValueType::kStream && is_of_group(piece.front())) {
       // Servers lower a group's count of read entries to the stream's count, so that comes first.
       end_stream(at);
@@ -136,6 +137,18 @@ class GroupCopy {
     queue(at, std::move(command));
   }
 
+  // In the cluster, only the bitmap commands grow a string beyond kRedisValueBytesMax. They fill it with
+  // zeros, which then needn't be sent.
+  void append_range(size_t at, const std::string& bytes) {
+    const size_t offset = std::exchange(string_bytes_[at], string_bytes_[at] + bytes.size());
+    queue(at, {"SETBIT", draft(at), std::to_string(8 * string_bytes_[at] - 1), "0"});
+    keep_draft(at);
+    const size_t first = bytes.find_first_not_of('\0');
+    if (first == std::string::npos) return;
+    queue(at, {"SETRANGE", draft(at), std::to_string(offset + first),
+               bytes.substr(first, bytes.find_last_not_of('\0') + 1 - first)});
+  }
+
   // An empty stream is created by an entry that is trimmed at once.
   void end_stream(size_t at) {
     if (has_end_[at]) return;
@@ -159,7 +172,8 @@ class GroupCopy {
   const CopyHooks& hooks_;
   std::vector<Written> results_;
   std::vector<bool> has_draft_;
-  std::vector<bool> has_end_;  // of streams
+  std::vector<bool> has_end_;         // of streams
+  std::vector<size_t> string_bytes_;  // of the drafts of strings
   std::string prefix_;
   Commands commands_;
   std::vector<size_t> owners_;  // of the commands: positions in the group
