@@ -79,9 +79,12 @@ class Export(ExportCase):
         self.assert_status(self.node.ask("DELETE", f"/api/v1/sites/{unused}"), 204)
         self.assert_status(self.node.batch("odd", {"then": [{"op": "delete", "key_base64": "//4="}]}), 200)
         self.assert_status(self.node.put("odd", "plain", b"\xff"), 200)
-        self.assertEqual(self.changes_of_export("--namespace", "odd"),
+        self.assertIn("shop", self.export("--namespace", "odd", code=USAGE).stderr)
+        self.assertEqual(self.changes_of_export("--namespace", "odd", "--yes"),
                          {"sites": (0, 1), "endpoints": (0, 2), "audit": (1, 0), "keys": (1, 2)})
         self.assert_equal_tables(self.copy, self.node, "odd")
+        self.copy.sql("DELETE FROM audit WHERE revision > (SELECT min(revision) FROM audit); UPDATE audit SET revision = 1")
+        self.assertIn("gap", self.export("--namespace", "odd").stderr)
         self.saw(str(counts))
 
     def test_a_users_table_without_login_columns_gets_them_where_that_is_possible(self) -> None:
@@ -90,12 +93,12 @@ class Export(ExportCase):
                       "ADD provider text DEFAULT 'mine'")
         user = {"email": "new@example.org", "name": "New", "role": "viewer", "password": "a password for this test"}
         self.assert_status(self.node.post("/api/v1/users", user), 201)
-        self.assertIn("rename the existing column", self.export().stderr)
-        self.assertEqual(self.copy.sql("SELECT provider FROM users"), [("mine",), ("mine",)])
+        self.assertIn("rename the existing column", self.export(code=CONFLICT).stderr)
+        self.assertEqual(self.copy.sql("SELECT provider FROM users"), [("mine",)])
         self.copy.sql("ALTER TABLE users DROP provider, OWNER TO postgres; GRANT ALL ON users TO exporter")
-        self.assertIn("as the table owner", self.export().stderr)
+        self.assertIn("as the table owner", self.export("--follow", code=NOT_ALLOWED).stderr)
         self.copy.sql("ALTER TABLE users OWNER TO exporter")
-        self.assertEqual(self.changes_of_export(), {"users": (2, 0)})
+        self.assertEqual(self.changes_of_export(), {"users": (2, 0), "audit": (1, 0)})
         self.assert_equal_tables(self.copy, self.node)
 
     def test_so_does_a_table_of_endpoints_without_unknown_costs(self) -> None:
@@ -105,8 +108,10 @@ class Export(ExportCase):
         line = {"address": "127.0.0.1:9", "interface_type": "satellite", "interface": "sat0"}
         site = {"name": "ship", "endpoints": [line], "networks": ["10.9.0.0/24"]}
         self.assert_status(self.node.post("/api/v1/sites", site), 201)
-        self.assertIn("without cost_unknown", self.export().stderr)
-        self.copy.sql("ALTER TABLE endpoints OWNER TO exporter")
+        revision = self.copy.revision()
+        statement = self.export(code=NOT_ALLOWED).stderr.partition("run: ")[2]
+        self.assertEqual(self.copy.revision(), revision)
+        self.copy.sql(f"{statement}; ALTER TABLE endpoints OWNER TO exporter")
         self.export()
         self.assertEqual(self.copy.sql("SELECT interface_type, cost_per_gb FROM endpoints WHERE cost_unknown"), [("satellite", 0)])
         routed = self.copy.sql("SELECT networks[1], interface FROM sites JOIN endpoints ON site_id = id WHERE name = 'ship'")

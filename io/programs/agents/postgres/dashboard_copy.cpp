@@ -12,6 +12,7 @@
 #include "io/programs/agents/postgres/failure.h"
 #include "io/programs/agents/postgres/source.h"
 #include "io/programs/agents/postgres/tables.h"
+#include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/client/calls.h"
 
 namespace patronus::ctl::postgres {
@@ -48,9 +49,13 @@ bool export_audit(Cluster& cluster, Schema& schema, uint64_t revision, bool repl
                            "?consistency=linearizable&limit=" + std::to_string(stored ? 100 : 1000);
   RowList rows;
   bool concerns_tables = false;
+  bool has_gap = stored != 0;
   read_list(cluster, path, [&](const picojson::array& records) {
     for (const picojson::value& record : records) {
-      if (integer_of(record, "revision") <= stored) return false;
+      if (integer_of(record, "revision") <= stored) {
+        has_gap = false;
+        return false;
+      }
       if (integer_of(record, "revision") > revision) continue;
       rows.add(row_of(kAuditTable, record));
       const std::string action = text_of(record, "action");
@@ -58,6 +63,9 @@ bool export_audit(Cluster& cluster, Schema& schema, uint64_t revision, bool repl
     }
     return true;
   });
+  if (has_gap && !rows.empty())
+    print_warning("the audit table may have a gap after revision " + std::to_string(stored) +
+                  ", because the cluster no longer has the records from that time");
   if (replaces) {
     schema.replace(kAuditTable, rows);
   } else {

@@ -199,7 +199,8 @@ void add_export_commands(const Verb& top) {
               "the rest are on standby"),
        Option(
            "--namespace", given.namespaces,
-           "also export the keys in this namespace; may be repeated. Rows from other namespaces are deleted")
+           "also export the keys in this namespace; may be repeated. Rows from other namespaces are deleted, "
+           "after a confirmation")
            .env("PATRONUS_EXPORT_NAMESPACES"),
        Option("--schema", given.schema, "target schema; created if it does not exist")
            .env("PATRONUS_EXPORT_SCHEMA")

@@ -4,6 +4,7 @@
 #include <optional>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "io/contract/accounts/users.h"
 #include "io/contract/cluster/export_record.h"
@@ -15,6 +16,7 @@
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/client/verbs.h"
 
 namespace patronus::ctl::postgres {
 namespace {
@@ -63,6 +65,8 @@ void Exporter::connect_and_export(const Report& report) {
                    [](const auto&) { return false; });
   Schema schema(options_.url, options_.schema, cluster_id, options_.timeout);
   const Claim claim = await_lock(schema, cluster_id);
+  // Another exporter may have added a namespace while this one waited.
+  confirm_dropped_namespaces(schema);
   schema.claim(claim, options_.replaced);
   metrics_.is_active = true;
   Time reported;
@@ -89,6 +93,7 @@ Claim Exporter::await_lock(Schema& schema, const std::string& cluster_id) {
                               " (a restored or recovered cluster gets a new ID)",
                           state);
     }
+    if (is_first) confirm_dropped_namespaces(schema);
     metrics_.revision = state.revision;
     if (state.age) metrics_.complete_at = began - *state.age;
     const Duration wait = is_first ? Duration{} : limits::kExportLockWait;
@@ -103,6 +108,26 @@ Claim Exporter::await_lock(Schema& schema, const std::string& cluster_id) {
     // A node that drains answers at once.
     if (!is_first) std::this_thread::sleep_until(began + limits::kExportRetry);
   }
+}
+
+void Exporter::confirm_dropped_namespaces(Schema& schema) {
+  const ExportState state = schema.state();
+  // --replace is the consent to overwrite all rows of that cluster.
+  if (state.cluster_id == options_.replaced) return;
+  std::vector<std::string> dropped;
+  for (const std::string& ns : state.namespaces) {
+    if (!options_.namespaces.contains(ns) && !droppable_.contains(ns) && schema.has_keys(ns))
+      dropped.push_back(ns);
+  }
+  if (dropped.empty()) return;
+  try {
+    if (!may_go_on(cluster_, "delete the keys of these namespaces from " + schema.place() +
+                                 ", because --namespace does not list them: " + shown(dropped)))
+      throw Stop{kUsage, "add the namespaces to --namespace to keep their keys"};
+  } catch (const Stop& refusal) {
+    throw Failure::lasting(refusal.message, refusal.code);
+  }
+  droppable_.insert(dropped.begin(), dropped.end());
 }
 
 RoundResult Exporter::export_round(Schema& schema, const Claim& claim, bool is_first) {

@@ -57,12 +57,14 @@ class Exporter {
   // These throw Failure.
   void connect_and_export(const Report& report);
   [[nodiscard]] Claim await_lock(Schema& schema, const std::string& cluster_id);
+  void confirm_dropped_namespaces(Schema& schema);
   [[nodiscard]] RoundResult export_round(Schema& schema, const Claim& claim, bool is_first);
 
   Cluster& cluster_;
   const ExportOptions& options_;
   ExportLock& lock_;
   ExportMetrics& metrics_;
+  std::set<std::string> droppable_;  // namespaces whose rows the user has agreed to delete
   Time dashboard_read_;
   std::string last_failure_;  // that was printed; empty after a success
   Time last_failure_printed_;

@@ -13,7 +13,6 @@
 #include "io/programs/agents/postgres/failure.h"
 #include "io/programs/agents/postgres/limits.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
-#include "io/programs/patronusctl/base/output.h"
 
 namespace patronus::ctl::postgres {
 namespace {
@@ -72,9 +71,8 @@ void Schema::create(const std::string& cluster_id) {
   database_.run(script);
 }
 
-// Returns false if the table must stay without them. A user's own column of the same name is never
-// overwritten.
-bool Schema::add_columns(const ExportTable& wanted, std::span<const Column> columns) {
+// Fails if that is impossible. A user's own column of the same name is never overwritten.
+void Schema::add_columns(const ExportTable& wanted, std::span<const Column> columns) {
   const std::string table = qualified(name_, wanted.name);
   std::string names;
   std::string additions;
@@ -90,16 +88,19 @@ bool Schema::add_columns(const ExportTable& wanted, std::span<const Column> colu
       {table, names});
   const bool is_owner = found.row.at(0) == "t";
   const uint64_t present = number_in(found.row.at(1));
-  if (present == columns.size()) return true;
-  if (present == 0 && is_owner) {
-    database_.run("ALTER TABLE " + table + " " + additions);
-    return true;
+  if (present == columns.size()) return;
+  const std::string statement = "ALTER TABLE " + table + " " + additions;
+  if (present > 0) {
+    throw Failure::lasting("table " + std::string(wanted.name) + " in " + place() + " needs the columns " +
+                               names + "; rename the existing column with the conflicting name",
+                           kConflict);
   }
-  print_warning("table " + std::string(wanted.name) + " in " + place() + " is exported without " + names +
-                (present == 0
-                     ? "; to add these columns, run the export once as the table owner"
-                     : "; to add these columns, rename the existing column with the conflicting name"));
-  return false;
+  if (!is_owner) {
+    throw Failure::lasting("table " + std::string(wanted.name) + " in " + place() +
+                               " lacks columns; as the table owner, run: " + statement,
+                           kNotAllowed);
+  }
+  database_.run(statement);
 }
 
 // A copy by pg_dump has the same id. The table's oid tells it from the original, so that both can be exported
@@ -149,14 +150,12 @@ void Schema::claim(const Claim& claim, const std::string& replaced) {
           " SET fencing_token = $1, exporter = $2 WHERE cluster_id = $3 AND fencing_token <= $1",
       {token, machine_name(), claim.cluster_id});
   if (stored.count == 0) throw superseded(state());
-  narrow_tables_.clear();
   for (const ExportTable* table : export_tables()) {
     size_t missing = table->added_columns[0] + table->added_columns[1];
     for (const size_t count : table->added_columns) {
-      if (count > 0 && !add_columns(*table, table->columns.last(missing).first(count))) break;
+      if (count > 0) add_columns(*table, table->columns.last(missing).first(count));
       missing -= count;
     }
-    if (missing > 0) narrow_tables_.emplace(table->name, missing);
   }
 }
 
@@ -184,10 +183,7 @@ ChangedRows Schema::commit(uint64_t revision, const std::set<std::string>& names
 
 void Schema::upsert(const ExportTable& table, const RowList& rows) {
   if (rows.empty()) return;
-  ExportTable stored = table;
-  if (const auto narrow = narrow_tables_.find(table.name); narrow != narrow_tables_.end())
-    stored.columns = table.columns.first(table.columns.size() - narrow->second);
-  changed_[table.name].written += database_.run(upsert_sql(name_, stored), {rows.json()}).count;
+  changed_[table.name].written += database_.run(upsert_sql(name_, table), {rows.json()}).count;
 }
 
 void Schema::remove(const ExportTable& table, const RowList& rows) {

@@ -70,13 +70,12 @@ class Schema {
 
  private:
   void create(const std::string& cluster_id);
-  [[nodiscard]] bool add_columns(const ExportTable& wanted, std::span<const Column> columns);
+  void add_columns(const ExportTable& wanted, std::span<const Column> columns);
   ExportState read_state(std::string_view locking);
   std::string state_table() const { return qualified(name_, "export_state"); }
 
   Database database_;
   std::string name_;
-  std::map<std::string_view, size_t> narrow_tables_;  // that must stay without so many of their last columns
   ChangedRows changed_;
   bool has_kept_keys_ = false;
 };
