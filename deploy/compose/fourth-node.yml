@@ -1,6 +1,6 @@
 # A fourth node, while the others go on serving: docker compose -f compose.yml -f fourth-node.yml up -d
 # HAProxy finds it by itself. For a fifth one copy this file, with 5 in place of each 4, up to seven nodes. To remove it:
-# docker compose exec dashboard1 patronusctl node remove dashboard4 --allow-rejoin
+# docker compose exec dashboard1 patronusctl node remove dashboard4 --allow-rejoin --yes
 # Then, without this file: docker compose up -d --remove-orphans
 # Its data does not come back: docker volume rm compose_dashboard4
 x-backup: &backup

@@ -16,6 +16,7 @@ from browser import Browser, Page
 from case import Case
 from certificates import patronusctl
 from cluster import ADMIN, PASSWORD, clean_environment
+from confirmation import confirmed
 from offsite import Program, installed
 from ports import Ports
 from test_applications import LUA, Application
@@ -111,7 +112,7 @@ class CompanyCase(Case):
         environment = clean_environment({"XDG_STATE_HOME": str(self.cluster.directory / user), "PATRONUS_PASSWORD": PASSWORD,
                                          "PATRONUS_ENDPOINTS": self.dashboard, "PATRONUS_CA": str(self.authority.certificate),
                                          **variables})
-        program = subprocess.Popen([str(patronusctl()), *arguments], env=environment, stdin=subprocess.DEVNULL,
+        program = subprocess.Popen([str(patronusctl()), *confirmed(arguments)], env=environment, stdin=subprocess.DEVNULL,
                                    stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, start_new_session=True)
         self.addCleanup(program.kill)
         return program

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from certificates import patronusctl
 from cluster import CLUSTER_SECRET, Cluster, Node, clean_environment
+from confirmation import confirmed
 from waiting import wait_for
 
 
@@ -45,8 +46,8 @@ def run(cluster: Cluster, command: str) -> subprocess.CompletedProcess:
                 "PATRONUS_ENDPOINTS": ",".join(f"{scheme}://{node.address}" for node in cluster.nodes)}
     if cluster.authority:
         arguments += ["--ca", cluster.nodes[0].environment["PATRONUS_PEER_CA"]]
-    return subprocess.run([str(patronusctl()), *arguments], env=clean_environment(settings), capture_output=True, text=True,
-                          stdin=subprocess.DEVNULL, timeout=90, check=False)
+    return subprocess.run([str(patronusctl()), *confirmed(arguments)], env=clean_environment(settings), capture_output=True,
+                          text=True, stdin=subprocess.DEVNULL, timeout=90, check=False)
 
 
 def succeed(cluster: Cluster, command: str) -> str:

@@ -159,7 +159,7 @@ def staging_takes_the_address(truth: Truth, _roles: Roles) -> ContextManager[Non
     """Unlike setup, balancer set can run on any machine, so it can't test the address."""
     truth.sh(STAGING, "apt-get install -y haproxy keepalived lego nftables ./patronus_*.deb; patronusctl setup --yes --balancer; "
                       "patronusctl init-admin --email me@example.org")
-    return truth.changed(STAGING, f"patronusctl balancer set --virtual-address {VIRTUAL_ADDRESS}",
+    return truth.changed(STAGING, f"patronusctl balancer set --yes --virtual-address {VIRTUAL_ADDRESS}",
                          "systemctl stop patronus-agent patronus-keepalived patronusd haproxy")
 
 

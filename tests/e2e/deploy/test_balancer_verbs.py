@@ -18,6 +18,7 @@ from balanced import BalancedCluster
 from case import Case, main
 from certificates import run_ctl
 from cluster import PASSWORD
+from confirmation import UNCONFIRMED
 from ports import Ports
 from test_setup import CONFLICT, DEGRADED, ERROR, NO_QUORUM, OK, USAGE, Machine
 from waiting import DEADLINE_SECONDS, wait_for
@@ -92,6 +93,7 @@ class BalancerVerbs(Case):
         self.assertIn(f"DNS:{HOST}, DNS:b.example.org, IP Address:10.0.0.100, IP Address:10.0.0.5", names)
         self.assertRegex(self.ctl("node", "invitations").stdout, self.invitation["id"] + r" +balancer +1 of 2 +front")
         self.assertNotIn(self.invitation["token"], self.ctl("node", "uninvite", self.invitation["token"], codes=(USAGE,)).stderr)
+        self.ctl("node", "uninvite", self.invitation["id"], UNCONFIRMED, codes=(USAGE,))
         self.ctl("node", "uninvite", self.invitation["id"], "--yes")
         self.assertEqual(self.enrol()["code"], "invalid_join_token")
         self.assertIn(f"https://{HOST}/", self.ctl("user", "invite", "new@example.org").stdout)
@@ -102,6 +104,7 @@ class BalancerVerbs(Case):
         self.report(haproxy_runs=False)
         self.assertLessEqual({"no_balancer", "balancer_without_haproxy"}, self.findings())
         self.ctl("balancer", "remove", "front", "--dry-run")
+        self.ctl("balancer", "remove", "front", UNCONFIRMED, codes=(USAGE,))
         self.assertIn("nodes", self.report())
         self.ctl("balancer", "remove", "front", "--yes")
         self.assertEqual(self.report()["code"], "balancer_removed")
@@ -121,6 +124,7 @@ class BalancerVerbs(Case):
         self.assertEqual(self.report(fingerprint)["shared_certificate"], fingerprint)
         self.assertEqual(self.post("balancer/shared-certificate")["key"], Path(key).read_text())
         self.assertRegex(self.ctl("balancer", "certificate", "show").stdout, r"served by +front")
+        self.ctl("balancer", "certificate", "unset", codes=(USAGE,))
         self.ctl("balancer", "certificate", "unset", "--yes")
         self.assertNotIn("shared_certificate", self.report())
 

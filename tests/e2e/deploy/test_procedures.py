@@ -139,7 +139,7 @@ class Procedures(Case):
     def quota_is_full(self) -> None:
         check, remedy = self.manual.runbook("The quota is full")
         write = "patronusctl state put shop order 1"
-        self.manual.sh("dashboard1", "patronusctl namespace set shop --quota 100 && patronusctl state put cache page 1")
+        self.manual.sh("dashboard1", "patronusctl namespace set shop --quota 100 --yes && patronusctl state put cache page 1")
         self.assertIn("quota", self.manual.sh("dashboard1", f"! {write} 2>&1"))
         self.manual.check(check, r"shop .*100")
         self.manual.run(remedy)

@@ -50,7 +50,9 @@ class Reconfigure(Case):
         with self.site.traffic(self.browser) as traffic:
             self.machines[name].renumber(50)
             told = self.site.manual.wait(name, "{ patronusctl doctor || true; } | grep -A2 \"doesn't have that address\"")
-            print(self.sh(name, re.findall(r"^    (patronusctl .*)", told, re.MULTILINE)[0]))
+            remedy = re.findall(r"^    (patronusctl .*)", told, re.MULTILINE)[0]
+            self.refused(name, remedy, USAGE, "add --yes")
+            print(self.sh(name, f"{remedy} --yes"))
             self.assert_addresses()
             traffic.wait_until_all_work()
         self.assertGreater(traffic.check(), 0)
@@ -62,7 +64,7 @@ class Reconfigure(Case):
             traffic.wait_until_all_work()
             for number, name in enumerate(NODES, start=11):
                 self.machines[name].renumber(number)
-            command = f"setup --reconfigure --peer {','.join(f'{name}={self.machines[name].address}' for name in NODES)}"
+            command = f"setup --reconfigure --yes --peer {','.join(f'{name}={self.machines[name].address}' for name in NODES)}"
             self.site.manual.wait(TWO, "! curl -sfk https://localhost:8443/health/ready")
             self.refused(TWO, f"patronusctl {command}", NO_QUORUM, "--kit FILE")
             print(self.sh(TWO, f"{KIT} {command} --kit kit"))

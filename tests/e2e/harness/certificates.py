@@ -8,6 +8,8 @@ import subprocess
 from pathlib import Path
 from typing import Mapping, Optional
 
+from confirmation import confirmed
+
 ROOT = Path(__file__).resolve().parents[3]
 LOOPBACK = ("--name", "localhost", "--name", "127.0.0.1")
 
@@ -21,7 +23,7 @@ def patronusctl() -> Path:
 def run_ctl(*arguments: str, environment: Optional[Mapping[str, str]] = None,
             program: Optional[str] = None) -> subprocess.CompletedProcess[str]:
     """`environment`: in addition to the test's own."""
-    return subprocess.run([program or str(patronusctl()), *arguments], capture_output=True, text=True, timeout=60,
+    return subprocess.run([program or str(patronusctl()), *confirmed(arguments)], capture_output=True, text=True, timeout=60,
                           stdin=subprocess.DEVNULL, env={**os.environ, **(environment or {})})
 
 

@@ -11,6 +11,7 @@ from typing import Any, Mapping, Optional, Sequence
 
 from client import Client
 from cluster import binary
+from confirmation import confirmed
 from waiting import DEADLINE_SECONDS, wait_for
 
 
@@ -27,8 +28,8 @@ class User:
         self.process = {"cwd": home, "stdin": subprocess.DEVNULL, **process}
 
     def run(self, program: str, *arguments: str, **environment: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run([str(self.programs / program), *arguments], env={**self.environment, **environment}, capture_output=True,
-                              text=True, timeout=DEADLINE_SECONDS, check=False, **self.process)
+        return subprocess.run([str(self.programs / program), *confirmed(arguments)], env={**self.environment, **environment},
+                              capture_output=True, text=True, timeout=DEADLINE_SECONDS, check=False, **self.process)
 
     def ctl(self, *arguments: str, **environment: str) -> str:
         done = self.run("patronusctl", *arguments, **environment)

@@ -11,6 +11,7 @@ from typing import Any, Optional
 from case import Case
 from certificates import patronusctl
 from cluster import Cluster, Node, clean_environment
+from confirmation import confirmed
 
 OK, ERROR, USAGE, DEGRADED, NO_QUORUM, NOT_ALLOWED, CONFLICT = range(7)
 
@@ -19,7 +20,7 @@ def run_at(nodes: list[Node], home: Path, *arguments: str, token: bool = True) -
     """patronusctl with these nodes as its endpoints, as their administrator or as nobody."""
     flags = [flag for node in nodes for flag in ("--endpoint", f"http://{node.address}")]
     settings = {"HOME": str(home), **({"PATRONUS_TOKEN": str(nodes[0].token)} if token and nodes else {})}
-    return subprocess.run([str(patronusctl()), *arguments, *flags], env=clean_environment(settings), capture_output=True,
+    return subprocess.run([str(patronusctl()), *confirmed(arguments), *flags], env=clean_environment(settings), capture_output=True,
                           text=True, timeout=200, check=False, stdin=subprocess.DEVNULL)
 
 
@@ -36,7 +37,7 @@ class Operator:
 
     def run(self, *arguments: str, stdin: bytes = b"", **environment: str) -> subprocess.CompletedProcess[str]:
         settings = {"HOME": str(self.home), "XDG_STATE_HOME": str(self.home / "state"), **environment}
-        done = subprocess.run([str(patronusctl()), *arguments], env=clean_environment(settings), input=stdin,
+        done = subprocess.run([str(patronusctl()), *confirmed(arguments)], env=clean_environment(settings), input=stdin,
                               capture_output=True, timeout=60, check=False, start_new_session=True)
         return subprocess.CompletedProcess(done.args, done.returncode, done.stdout.decode(), done.stderr.decode())
 

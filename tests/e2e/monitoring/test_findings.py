@@ -84,7 +84,7 @@ class Examined:
         return done.stdout
 
     def solve(self, code: str, node: Subject = None) -> None:
-        self.paste(self.wait(code, node))
+        self.paste(self.wait(code, node), added="--yes")
         self.wait_gone(code, node)
 
 

@@ -11,7 +11,8 @@ from typing import Any
 from case import main
 from certificates import patronusctl
 from cluster import Cluster, clean_environment
-from operators import CONFLICT, NOT_ALLOWED, OK, Ctl
+from confirmation import UNCONFIRMED
+from operators import CONFLICT, NOT_ALLOWED, OK, USAGE, Ctl
 from ports import Ports
 from processes import end_with_parent
 from waiting import wait_for
@@ -95,6 +96,8 @@ class SiteAgents(Ctl):
         # The revocation reaches Oslo also without the node that it has polled.
         next(node for node in self.cluster.nodes if node.address in oslo.log()).kill()
         self.cluster.leader()
+        self.ok(self.person.run("site", "revoke", "Oslo", UNCONFIRMED, *self.person.flags(self.cluster.running()),
+                                PATRONUS_TOKEN=str(self.cluster.nodes[0].token)), USAGE)
         self.admin("site", "revoke", "Oslo")
         self.assertEqual(oslo.process.wait(timeout=60), NOT_ALLOWED, oslo.log())
         self.assertIn("no longer accepts this agent", oslo.log())

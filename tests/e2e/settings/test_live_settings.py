@@ -128,6 +128,7 @@ class LiveSettings(Ctl):
                 said += self.ok(self.ctl(cluster, "secret", "switch"))
                 self.assert_status(active.post("/api/v1/auth/refresh"), 200)
                 self.assertIn("secret_not_retired", codes(cluster.leader()))
+                self.assertIn("add --yes", self.ctl(cluster, "secret", "retire").stderr)
                 said += self.ok(self.ctl(cluster, "secret", "retire", "--yes"))
                 file.write_text(new)
                 for node in cluster.nodes:

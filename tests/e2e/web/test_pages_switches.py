@@ -102,7 +102,7 @@ class Network(NetworkCase):
                                (f"policies/{policy}", "Delete")):
             go(page, address, "gone", label)
             page.click(f"main button:text-is('{label}')")
-            self.shell(shown(page, "patronusctl", "dialog"))
+            self.shell(shown(page, "patronusctl", "dialog").replace(" remove ", " remove --yes ", 1))
             close_dialog(page)
         page.wait_text("Policy not found")
         self.assertIsNone(self.site_named("-it's gone"))

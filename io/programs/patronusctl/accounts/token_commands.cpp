@@ -131,14 +131,14 @@ void warn_of_lost_name(const std::string& name, const ListedTokens& tokens) {
 
 int revoke_token(Cluster& cluster, const TokenGiven& given) {
   const ListedTokens tokens = items_of(cluster, to(contract::kListTokens), OnFailure::kSilence);
+  std::string step = "revoke token " + given.id;
   for (const contract::ListedToken& token : tokens) {
     if (token.id != given.id) continue;
     warn_of_lost_name(token.redis_namespace, tokens);
-    const std::string used =
-        token.last_used_at.unix_ms == 0 ? "" : " (last used at " + shown(token.last_used_at) + ")";
-    // No question: scripts that run at a terminal would stop.
-    if (!cluster.yes()) print_warning("this will revoke token " + token.name + used);
+    step = "revoke token " + token.name;
+    if (token.last_used_at.unix_ms != 0) step += " (last used at " + shown(token.last_used_at) + ")";
   }
+  if (!may_go_on(cluster, step)) return kUsage;
   call(cluster, to(contract::kRevokeToken, given.id).repeatable());
   return print_done(cluster, "revoked", "revoked token " + given.id);
 }

@@ -54,9 +54,7 @@ class Restoring {
     if (for_people()) print_plan(*plan);
     if (given_.dry_run && !for_people()) print_line(plan.body);
     if (given_.dry_run) return kOk;
-    if (!given_.yes && ::isatty(STDIN_FILENO) == 0)
-      throw Stop{kUsage, "cannot prompt for confirmation without a terminal; add --yes to restore"};
-    if (!given_.yes && !person_agrees("restore")) return kUsage;
+    if (!may_go_on({given_.yes, cluster_.format()}, "restore")) return kUsage;
     // A person has agreed only to what the plan showed.
     const Answer<contract::RestoreStatus> begun(
         successful(ask(post(false, !given_.yes && plan->later_writes == 0U))));

@@ -64,7 +64,10 @@ void print_stake(Cluster& cluster, const char* when) {
              ", quorum " + shown(status->quorum) + ", failure tolerance " + shown(status->failure_tolerance));
 }
 
-bool person_agrees(const std::string& step) {
+bool may_go_on(const Consent& consent, const std::string& step) {
+  if (consent.is_given) return true;
+  if (consent.format != Format::kTable || ::isatty(STDIN_FILENO) != 1)
+    throw Stop{kUsage, "this would " + step + "; add " + std::string(consent.flag) + " to confirm"};
   print_data(step + "? type yes: ");
   std::cout.flush();
   std::string said;
@@ -72,12 +75,6 @@ bool person_agrees(const std::string& step) {
   if (said == "yes") return true;
   print_error("aborted; nothing was changed");
   return false;
-}
-
-bool may_go_on(const Cluster& cluster, const std::string& step) {
-  const bool is_asked = !cluster.yes() && cluster.format() == Format::kTable && ::isatty(STDIN_FILENO) == 1;
-  if (!is_asked && !cluster.yes()) print_warning("this will " + step);
-  return !is_asked || person_agrees(step);
 }
 
 int print_done(const Cluster& cluster, std::string_view field, std::string_view sentence) {

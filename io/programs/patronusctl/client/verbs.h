@@ -38,11 +38,24 @@ protocol::Version require_supported_version(Cluster& cluster);
 // destructive verb.
 void print_stake(Cluster& cluster, const char* when);
 
-// Asks the person at the terminal to confirm a step that can't be undone, such as "remove node a". Returns
-// true without asking if there is --yes, and with a warning if nobody is there.
-[[nodiscard]] bool may_go_on(const Cluster& cluster, const std::string& step);
-// Asks for "yes" at the terminal.
-[[nodiscard]] bool person_agrees(const std::string& step);
+// What the command line says about a confirmation.
+struct Consent {
+  // NOLINTBEGIN(google-explicit-constructor): most callers pass their cluster or connection
+  Consent(const Cluster& cluster) : Consent(cluster.yes(), cluster.format()) {}
+  Consent(const Connection& connection) : Consent(connection.yes, connection.format) {}
+  // NOLINTEND(google-explicit-constructor)
+  Consent(bool has_flag, Format output, std::string_view name = "--yes")
+      : is_given(has_flag), format(output), flag(name) {}
+
+  bool is_given;
+  Format format;
+  std::string_view flag;  // that gives the consent
+};
+
+// Every command confirms a step that can't be undone, such as "remove node a", with this function. Returns
+// true if the consent is given, and otherwise asks at the terminal. Throws Stop{kUsage} if there is nobody to
+// ask: without a terminal, or with JSON output.
+[[nodiscard]] bool may_go_on(const Consent& consent, const std::string& step);
 
 // Prints that a write was done whose response has no content: a sentence, or an object with this field, which
 // is true. Returns kOk, like the next.

@@ -2,8 +2,6 @@
 #include "io/base/text.h"
 #include "io/programs/patronusctl/client/commands.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <chrono>
 #include <optional>
@@ -166,9 +164,7 @@ void agree_to_acme_terms(const Cluster& cluster, contract::AcmeWanted& wanted) {
   const std::string terms = wanted.directory == kLetsEncrypt
                                 ? "the Let's Encrypt terms of service (https://letsencrypt.org/repository/)"
                                 : "the terms of service of the CA at " + wanted.directory;
-  if (cluster.format() != Format::kTable || ::isatty(STDIN_FILENO) != 1)
-    throw Stop{kUsage, "add --agree-terms if you accept " + terms};
-  if (!person_agrees("accept " + terms)) throw Stop{kError};
+  if (!may_go_on({false, cluster.format(), "--agree-terms"}, "accept " + terms)) throw Stop{kError};
   wanted.agree_terms = true;
 }
 

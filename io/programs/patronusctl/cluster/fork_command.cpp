@@ -87,9 +87,7 @@ int fork_copy(const Connection& connection, const ForkGiven& given) {
     throw Stop{kUsage,
                "invalid --join: expected the cluster id (32 hexadecimal digits) printed when the first copy "
                "was forked"};
-  const bool must_ask = !connection.yes && ::isatty(STDIN_FILENO) != 0;
-  if (must_ask && !person_agrees("permanently detach " + given.directory + " from its cluster"))
-    return kUsage;
+  if (!may_go_on(connection, "permanently detach " + given.directory + " from its cluster")) return kUsage;
   return cluster ? fork_other(connection.format, given, *cluster) : fork_first(connection.format, given);
 }
 

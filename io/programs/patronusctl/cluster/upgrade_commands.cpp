@@ -1,6 +1,4 @@
 // patronusctl upgrade status, hold and finish.
-#include <unistd.h>
-
 #include <algorithm>
 #include <chrono>
 #include <string>
@@ -59,11 +57,7 @@ bool has_risen(const Upgrade& upgrade) {
 }
 
 int finish_upgrade(Cluster& cluster) {
-  // A script gets no warning of a step that will be refused.
-  const bool is_early = ::isatty(STDIN_FILENO) == 0 &&
-                        attempt(cluster, to(contract::kGetUpgrade))->state == Upgrade::State::kMixed;
-  if (!is_early && !may_go_on(cluster, "finish the upgrade, after which nodes can no longer be downgraded"))
-    return kUsage;
+  if (!may_go_on(cluster, "finish the upgrade, after which nodes can no longer be downgraded")) return kUsage;
   HttpReply reply = cluster.ask(to(contract::kFinishUpgrade).repeatable());
   const auto until = std::chrono::steady_clock::now() + kRisePatience;
   while (reply.status == 200 && !has_risen(*Answer<Upgrade>(reply))) {

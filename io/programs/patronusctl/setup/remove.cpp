@@ -215,9 +215,7 @@ int remove_setup(const Connection& connection, const RemovalWish& wish) {
     print_line("The certificate authority, recovery kits and backups are kept.");
   }
   if (!wish.is_dry_run) {
-    if (!connection.yes && (!is_for_people || ::isatty(STDIN_FILENO) != 1))
-      throw Stop{kUsage, "nothing was changed; add --yes to confirm"};
-    if (!connection.yes && !person_agrees("continue")) return kUsage;
+    if (!may_go_on(connection, "remove the Patronus setup from this machine")) return kUsage;
     for (const RemovalStep& step : steps) step.take();
     report.done = true;
   }
