@@ -96,9 +96,8 @@ list(JOIN EACH_TURN "|" EACH_TURN_FILES)
 list(TRANSFORM EACH_TURN PREPEND services/)
 patronus_library(hot_services services/keys/* services/etcd/* services/etcd/rpc/* ${EACH_TURN} PUBLIC patronus_services)
 # The records of services that a restore reads and changes without a node.
-set(RECORDS authority/stored_authority backups/archive_targets cluster/acme_options cluster/balancer_names cluster/balancer_records
-  cluster/join_change cluster/join_records notifications/records
-  settings/wrapped_secrets)
+set(RECORDS applications/login_rules applications/rule_changes authority/stored_authority backups/archive_targets cluster/acme_options
+  cluster/balancer_names cluster/balancer_records cluster/join_change cluster/join_records notifications/records settings/wrapped_secrets)
 list(JOIN RECORDS "|" RECORD_FILES)
 list(TRANSFORM RECORDS PREPEND services/)
 patronus_library(records ${RECORDS} PUBLIC patronus_contract patronus_targets)

@@ -2,6 +2,7 @@
 #include "sim/checkers/finished.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "core/base/archive.h"
@@ -65,7 +66,7 @@ void ArchiveChecker::after_step(const Host& host) {
   Cluster& cluster = clusters_.try_emplace(id.hex(), Cluster{id}).first->second;
   if (cluster.states.contains(store.applied())) return;
   const uint64_t hash = store.long_writes().empty() ? store.hash() : Finished(store).state.hash();
-  cluster.states.emplace(store.applied(), State{hash, store.base().stamp.wall_ms});
+  cluster.states.emplace(store.applied(), State{hash, store.base().stamp});
 }
 
 void ArchiveChecker::heal() {
@@ -229,6 +230,26 @@ void ArchiveChecker::replay_soon() {
   });
 }
 
+// Whether the cluster's clock has shown the revision's time only once. It may have been far off before or
+// after.
+bool ArchiveChecker::is_only_moment(const Cluster& cluster, Index revision) {
+  const int64_t at_ms = cluster.states.at(revision).stamp.wall_ms;
+  const auto is_near = [&](const Stamp& stamp) { return std::abs(stamp.wall_ms - at_ms) < in_ms(1h); };
+  std::optional<Stamp> last_near;
+  bool was_near = false;
+  for (const auto& [index, state] : cluster.states) {
+    const Stamp& stamp = state.stamp;
+    if (is_near(stamp) && last_near && stamp.wall_ms < last_near->wall_ms) return false;
+    // Before it jumped away, the clock may have reached the time without an entry.
+    if (was_near && !is_near(stamp) && index < revision &&
+        last_near->wall_ms + stamp.lease_ms - last_near->lease_ms + in_ms(1s) >= at_ms)
+      return false;
+    was_near = is_near(stamp);
+    if (was_near) last_near = stamp;
+  }
+  return true;
+}
+
 // Mostly within the promised span.
 void ArchiveChecker::replay_somewhere(const Cluster& cluster) {
   const uint64_t last = cluster.states.rbegin()->first.value;
@@ -239,15 +260,15 @@ void ArchiveChecker::replay_somewhere(const Cluster& cluster) {
     (void)restore(cluster, keys_, {.revision = revision}, is_covered(cluster, revision));
     return;
   }
-  // If the cluster's time was set back, it names several states.
-  const bool is_promised =
-      std::ranges::is_sorted(cluster.states, {}, [](const auto& one) { return one.second.wall_ms; }) &&
-      is_covered(cluster, revision);
-  const std::optional<archive::Replayed> replayed =
-      restore(cluster, keys_, {.at_ms = state.wall_ms}, is_promised);
-  if (is_promised && replayed->snapshot.index < revision)
+  const int64_t at_ms = state.stamp.wall_ms;
+  const bool is_promised = is_only_moment(cluster, revision) && is_covered(cluster, revision);
+  const std::optional<archive::Replayed> replayed = restore(cluster, keys_, {.at_ms = at_ms}, is_promised);
+  if (!is_promised) return;
+  if (replayed->snapshot.index < revision)
     throw Violation("archive", "a replay to the time of revision " + std::to_string(revision.value) +
                                    " ends at revision " + std::to_string(replayed->snapshot.index.value));
+  if (!std::ranges::is_sorted(cluster.states, {}, [](const auto& one) { return one.second.stamp.wall_ms; }))
+    ++counts_["archive replayed across a correction of the clock"];
 }
 
 const Host* ArchiveChecker::leader() const {

@@ -32,7 +32,7 @@ class ArchiveChecker {
  private:
   struct State {
     uint64_t hash = 0;
-    int64_t wall_ms = 0;
+    Stamp stamp;
   };
   struct Cluster {
     ClusterId id;
@@ -50,6 +50,7 @@ class ArchiveChecker {
   void demand_no_false_alarm(const Host& host);
   void check_need(const archive::Job& job, bool is_new);
   void replay_soon();
+  static bool is_only_moment(const Cluster& cluster, Index revision);
   void replay_somewhere(const Cluster& cluster);
   // True if the names of the objects say that this revision can be restored.
   bool is_covered(const Cluster& cluster, Index revision);

@@ -216,24 +216,25 @@ constexpr auto kMutants = std::to_array<const char*>({
     "kKeepAbandonedRuns",       // the runs of a checkpoint that was never published keep their space
     "kIgnoreBrokenLinks",  // the failure tolerance counts healthy nodes, whether or not they reach each other
     "kStayWithSlowLinks",  // a leader with slow links never hands over
-    "kRemoveOriginalsAtOnce",  // segments of the archive are removed as soon as a merged one has their
-                               // entries
-    "kTrustMergedSegment",     // a merged segment is never read back
-    "kRemoveOverlapped",       // a segment is removed although a merged one has only its first entries
-    "kPruneYoungBases",        // retention keeps only the newest base
-    "kPruneLogAfterBase",      // retention removes the segment that continues the oldest base
-    "kNoBaseAfterSwitch",      // no base follows a switch of the cluster secret
-    "kReplayWholeSegments",    // a replay to a time applies the rest of the segment too
-    "kReuseUsernames",         // a new user gets the username of another one
-    "kKeepPersonalTokens",     // they outlast the reset of their user's password
-    "kTrimInOneStep",          // one step of a long write removes all elements of a range
-    "kKeepLogForAbsent",       // an absent member holds back as much log as one that is catching up
-    "kHideArchiveGap",         // a base doesn't tell that it follows a gap
-    "kTokensOutliveCreator",   // a user's API tokens stay when the user is deleted
-    "kTokensExceedCreator",    // they keep their role when the user is demoted or disabled
-    "kOpenProgramNamespaces",  // a new token leaves its namespaces open to all roles
-    "kGrantsOutliveGroup",     // a new group gets the grants of a deleted one with the same name
-    "kRemovalOpens",           // a private namespace is open once its settings are deleted
+    "kRemoveOriginalsAtOnce",    // segments of the archive are removed as soon as a merged one has their
+                                 // entries
+    "kTrustMergedSegment",       // a merged segment is never read back
+    "kRemoveOverlapped",         // a segment is removed although a merged one has only its first entries
+    "kPruneYoungBases",          // retention keeps only the newest base
+    "kPruneLogAfterBase",        // retention removes the segment that continues the oldest base
+    "kNoBaseAfterSwitch",        // no base follows a switch of the cluster secret
+    "kReplayWholeSegments",      // a replay to a time applies the rest of the segment too
+    "kReplayStopsAtWrongStamp",  // a replay to a time ends at a stamp of a clock that was ahead
+    "kReuseUsernames",           // a new user gets the username of another one
+    "kKeepPersonalTokens",       // they outlast the reset of their user's password
+    "kTrimInOneStep",            // one step of a long write removes all elements of a range
+    "kKeepLogForAbsent",         // an absent member holds back as much log as one that is catching up
+    "kHideArchiveGap",           // a base doesn't tell that it follows a gap
+    "kTokensOutliveCreator",     // a user's API tokens stay when the user is deleted
+    "kTokensExceedCreator",      // they keep their role when the user is demoted or disabled
+    "kOpenProgramNamespaces",    // a new token leaves its namespaces open to all roles
+    "kGrantsOutliveGroup",       // a new group gets the grants of a deleted one with the same name
+    "kRemovalOpens",             // a private namespace is open once its settings are deleted
 });
 
 std::string option_name_of(std::string_view mutant) {

@@ -181,6 +181,7 @@ CAUGHT = [
     ("prune-young-bases", "the archive doesn't reach as far back as its retention"),
     ("prune-log-after-base", "the oldest base of the archive has no log"),
     ("replay-whole-segments", "a restore to a time has later changes"),
+    ("replay-stops-at-wrong-stamp", "a restore to a time ends where the clocks were ahead"),
     ("trim-in-one-step", "everybody waits while a large stream is trimmed"),
     ("keep-log-for-absent", "the log for a dead node fills the disks of the others"),
     ("hide-archive-gap", "nobody learns that a part of the past can't be restored"),

@@ -86,7 +86,7 @@ struct NotifyTarget {
              {"error_at", error_at, kOrNull, "When this error first occurred."},
              {"waiting", waiting, "Number of notifications awaiting delivery to this target."},
              {"needs_confirmation", needs_confirmation,
-              "True if the target was inherited from the cluster that this one was restored or forked from. "
+              "True if the target was inherited from the cluster that this one was forked or copied from. "
               "It receives no notifications until you call DELETE /api/v1/notifications/pause."},
              {"secret", secret, kOptional,
               "The generated webhook signing key. Returned only in the response to POST."}}};
@@ -135,7 +135,7 @@ constexpr Route<NotifyTarget, WantedNotifyTarget> kAddNotifyTarget{"/api/v1/noti
 constexpr Route<> kRemoveNotifyTarget{"/api/v1/notifications/targets/{name}", Method::kDelete};
 constexpr Route<NotifyTest> kTestNotifyTarget{"/api/v1/notifications/targets/{name}/test", Method::kPost};
 constexpr Route<Notifications, NotifyPause> kPauseNotifications{"/api/v1/notifications/pause", Method::kPut};
-// It also confirms the targets of a restored or forked cluster.
+// It also confirms the targets of a forked or copied cluster.
 constexpr Route<Notifications> kResumeNotifications{kPauseNotifications.path, Method::kDelete};
 
 }  // namespace patronus::contract

@@ -210,7 +210,7 @@ ChecklistItem recovery_item(const Installation& all) {
 
 ChecklistItem notifications_item(const Installation& all) {
   if (all.notifications.needs_confirmation)
-    return open_item("this cluster was restored or forked and is not sending notifications",
+    return open_item("this cluster is a fork or a copy and is not sending notifications",
                      "patronusctl notify resume");
   if (all.notifications.paused_until.unix_ms != 0)
     return open_item("notifications are paused", "patronusctl notify resume");

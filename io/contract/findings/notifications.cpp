@@ -7,9 +7,9 @@ namespace patronus::findings {
 void look_at_notifications(const contract::ClusterStatus& status, std::vector<Finding>& findings) {
   if (status.notifications_unconfirmed)
     findings.push_back(finding_of(Severity::kWarning, "notifications_unconfirmed", "",
-                                  "this cluster was restored, recovered or forked, so notifications to the "
+                                  "this cluster is a fork or a copy, so notifications to the "
                                   "original cluster's targets are suspended",
-                                  {"if this cluster is a copy, remove the targets with `patronusctl notify "
+                                  {"if the original still runs, remove the targets with `patronusctl notify "
                                    "remove NAME`. If it replaces the original, run",
                                    "patronusctl notify resume"}));
   if (status.failing_notifications.empty()) return;

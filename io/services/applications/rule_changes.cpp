@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -109,7 +110,46 @@ std::vector<LoginRule> readings_of(const RuleWish& wish, bool is_alone, const st
   return readings;
 }
 
+// Those that decide at the path, as its own. Without a rule, any user may log in.
+std::vector<LoginRule> rules_deciding(const std::vector<LoginRule>& rules, const std::string& path) {
+  const Alternatives own = rules_at(rules, path);
+  std::vector deciding(std::from_range, own.empty() ? rules_around(rules, path) : own);
+  if (deciding.empty()) deciding.emplace_back();
+  for (LoginRule& rule : deciding) rule.path = path;
+  return deciding;
+}
+
+bool admit_all_of(const std::vector<LoginRule>& wide, const std::vector<LoginRule>& rules) {
+  return is_part_of(rules, wide, [](const LoginRule& outer, const LoginRule& inner) {
+    return (outer.is_public || !inner.is_public) && admits_all_of(outer, inner);
+  });
+}
+
 }  // namespace
+
+std::optional<std::vector<LoginRule>> narrowed_rules(const std::vector<LoginRule>& rules,
+                                                     const std::vector<LoginRule>& later, bool is_trusted) {
+  std::set<std::string> paths{"/"};
+  for (const std::vector<LoginRule>* all : {&rules, &later}) {
+    for (const LoginRule& rule : *all) paths.insert(rule.path);
+  }
+  const auto nobody = [](const std::string& path) {
+    return std::vector<LoginRule>{{.path = path, .groups = {std::string(kDeletedGroup)}}};
+  };
+  std::vector<LoginRule> narrowed;
+  bool has_changed = false;
+  for (const std::string& path : paths) {
+    const std::vector<LoginRule> earlier = rules_deciding(rules, path);
+    const std::vector<LoginRule> newer = rules_deciding(later, path);
+    const bool stays = admit_all_of(newer, earlier);
+    has_changed = has_changed || !stays;
+    narrowed.append_range(stays                                        ? earlier
+                          : is_trusted || admit_all_of(earlier, newer) ? newer
+                                                                       : nobody(path));
+  }
+  if (!has_changed) return std::nullopt;
+  return narrowed.size() <= limits::kLoginRulesMax ? narrowed : is_trusted ? later : nobody("/");
+}
 
 const LoginRule* narrower_enclosing(const std::vector<LoginRule>& rules, const LoginRule& rule) {
   return narrower_among(rules_around(rules, rule.path), rule);

@@ -39,4 +39,10 @@ struct ChangedRules {
 // public. `rules` are in the order of their paths.
 [[nodiscard]] const LoginRule* narrower_enclosing(const std::vector<LoginRule>& rules, const LoginRule& rule);
 
+// For a restore: `rules`, but at each path where `later` refuses somebody whom they admit, those of `later`.
+// Where `later` also admits somebody new and isn't trusted, nobody is admitted. nullopt if nothing changes.
+[[nodiscard]] std::optional<std::vector<LoginRule>> narrowed_rules(const std::vector<LoginRule>& rules,
+                                                                   const std::vector<LoginRule>& later,
+                                                                   bool is_trusted);
+
 }  // namespace patronus::api

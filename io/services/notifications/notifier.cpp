@@ -28,8 +28,10 @@ void Notifier::add_duty(api::Duties& duties) {
 std::vector<BatchOp> Notifier::step(bool leads, Now now) {
   if (now.mono < next_step_) return {};
   next_step_ = now.mono + kTick;
+  if (std::optional<BatchOp> adoption = leads ? adopted_targets(node_.state) : std::nullopt)
+    writes_.push_back(std::move(*adoption));
   follow_targets();
-  if (channels_.empty()) return {};
+  if (channels_.empty()) return std::exchange(writes_, {});
   const Status status = node_.control.node_status();
   outages_.observe(status, now);
   leads = leads && status.writes == WriteService::kServed;

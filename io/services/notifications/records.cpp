@@ -42,6 +42,17 @@ std::vector<Target> targets_in(const StateView& state) {
 
 std::string cluster_of(const StateView& state) { return state.members().configuration().cluster_id.hex(); }
 
+std::optional<BatchOp> adopted_targets(const StateView& state) {
+  Batch batch;
+  for (Target& target : targets_in(state)) {
+    if (!std::ranges::contains(state.members().former(), target.cluster, &ClusterId::hex)) continue;
+    target.cluster = cluster_of(state);
+    batch.unchanged(kTargetPrefix, target.name, target.revision).put(kTargetPrefix, target.name, target);
+  }
+  BatchOp op = batch.take();
+  return op.then.empty() ? std::nullopt : std::optional(std::move(op));
+}
+
 bool is_paused(const StateView& state, int64_t now_ms) {
   return now_ms < stored<QuietTime>(state, kPauseKey).until_ms;
 }

@@ -225,6 +225,9 @@ class Batch {
 // Ordered by name.
 [[nodiscard]] std::vector<Target> targets_in(const StateView& state);
 [[nodiscard]] std::string cluster_of(const StateView& state);
+// A write by which a restored or recovered cluster takes over the targets of those that it continues; nullopt
+// if there are none. A fork continues no cluster.
+[[nodiscard]] std::optional<BatchOp> adopted_targets(const StateView& state);
 [[nodiscard]] bool is_paused(const StateView& state, int64_t now_ms);
 
 [[nodiscard]] std::string wrapped(const Access& access, const std::string& name, auth::Crypto& crypto);

@@ -150,7 +150,7 @@ Step test_notify_target(NotificationService& node, Call& call, Now now) {
   if (!target) return no_notify_target();
   if (target->cluster != notify::cluster_of(node.state))
     return Problem::conflict("needs_confirmation",
-                             "this cluster was restored or forked and does not notify the original cluster's "
+                             "this cluster is a fork or a copy and does not notify the original cluster's "
                              "targets; confirm them with patronusctl notify resume");
   Instant& test_end = *std::ranges::min_element(node.tests_end);
   if (now.mono < test_end)
@@ -255,7 +255,7 @@ const Operation kNotificationOperations[] = {
      .handler = pause_notifications},
     {.route = contract::kResumeNotifications,
      .id = "resumeNotifications",
-     .summary = "Resume notifications and confirm the targets of a restored or forked cluster",
+     .summary = "Resume notifications and confirm the targets of a forked or copied cluster",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,

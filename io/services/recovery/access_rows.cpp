@@ -41,6 +41,8 @@ std::string row_of_key(std::string_view ns, std::string_view key) {
 AccessRows::AccessRows(const Store& store) : base_(store.base()) {
   store.for_each_row([&](std::string_view key, const RowValue& value) {
     if (is_about_access(key)) rows_.emplace(key, value.text());
+    const std::string_view ns = is_key_row(key) ? key_name(key).ns : "_";
+    if (!is_system_namespace(ns) && !namespaces_.contains(ns)) namespaces_.emplace(ns);
   });
 }
 

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,7 +19,13 @@ namespace patronus::recovery {
 
 class AccessRows {
  public:
+  AccessRows() = default;
   explicit AccessRows(const Store& store);
+
+  Index revision() const { return base_.index; }
+  const auto& members() const { return base_.configuration->members; }
+  // Those of clients that have keys.
+  const std::set<std::string, std::less<>>& namespaces() const { return namespaces_; }
 
   // A state that has only these rows.
   Result<Store> state() const;
@@ -35,6 +42,7 @@ class AccessRows {
  private:
   Base base_;
   std::map<std::string, std::string, std::less<>> rows_;
+  std::set<std::string, std::less<>> namespaces_;
 };
 
 // The bytes of cluster secrets.

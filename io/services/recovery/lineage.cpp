@@ -8,6 +8,7 @@
 #include "core/state/rows.h"
 #include "io/base/time_text.h"
 #include "io/storage/archive/coverage.h"
+#include "io/storage/directory/restore.h"
 
 namespace patronus::recovery {
 namespace {
@@ -43,53 +44,57 @@ Error ambiguous(const std::string& reason, const std::vector<Generation>& all) {
 }  // namespace
 
 std::string Generation::text() const {
+  if (!first) return id.hex() + ", without an archive";
   return id.hex() + ", from " + rfc3339_seconds(from_ms / 1000) + " to " + rfc3339_seconds(until_ms / 1000);
 }
 
-Result<std::optional<Generation>> generation_at(backup::Objects& objects, const ClusterId& cluster) {
+Result<Generation> generation_at(backup::Objects& objects, const ClusterId& cluster) {
   archive::Archive archive(objects, cluster);
   const archive::Coverage found = TRY(archive::survey(archive));
-  if (found.bases.empty()) return std::optional<Generation>();
+  if (found.bases.empty()) return Generation{.id = cluster};
   const bool has_later_tip = found.tip && found.tip->last > found.head.index;
-  return std::optional(Generation{.id = cluster,
-                                  .from_ms = found.bases.front().stamp.wall_ms,
-                                  .until_ms = has_later_tip ? found.tip->wall_ms : found.head.wall_ms,
-                                  .last = has_later_tip ? found.tip->last : found.head.index});
+  return Generation{.id = cluster,
+                    .from_ms = found.bases.front().stamp.wall_ms,
+                    .until_ms = has_later_tip ? found.tip->wall_ms : found.head.wall_ms,
+                    .last = has_later_tip ? found.tip->last : found.head.index,
+                    .first = found.bases.front().index};
 }
 
-Result<std::vector<Generation>> generations_from(backup::Objects& objects, const archive::KeyRing& keys,
-                                                 const ClusterId& origin, const archive::ReplayHooks& hooks) {
+Result<std::vector<Generation>> generations_at(backup::Objects& objects, const archive::KeyRing& keys,
+                                               const ClusterId& origin, const archive::ReplayHooks& hooks) {
   std::vector<Generation> all;
-  int64_t origin_from_ms = 0;
+  Generation own;
   const backup::Listing listed = TRY(objects.list(""));
   for (const std::string& folder : listed.folders) {
     const std::optional<ClusterId> id = backup::parse_cluster_id(folder);
-    if (!id) continue;
-    if (std::optional<Generation> one = TRY(generation_at(objects, *id))) all.push_back(std::move(*one));
-    if (!all.empty() && all.back().id == origin) origin_from_ms = all.back().from_ms;
+    if (id) all.push_back(TRY(generation_at(objects, *id)));
+    if (id == origin) own = all.back();
   }
-  std::erase_if(all,
-                [&](const Generation& one) { return one.id != origin && one.until_ms < origin_from_ms; });
+  // A clock may have been wrong, but a descendant's revisions are always higher.
+  std::erase_if(all, [&](const Generation& one) {
+    return one.first && one.until_ms < own.from_ms && one.last < own.first;
+  });
   std::ranges::sort(all, {}, &Generation::from_ms);
   for (Generation& one : all) {
-    one.is_readable = one.id == origin || all.size() == 1;
-    if (one.id != origin && (origin || all.size() > 1)) TRY(read_ancestors(objects, keys, hooks, one));
+    one.is_readable = one.id == origin || (!origin && all.size() == 1);
+    if (one.first && !one.is_readable) TRY(read_ancestors(objects, keys, hooks, one));
   }
   return all;
 }
 
 Result<std::vector<Generation>> line_of_descent(const std::vector<Generation>& all, ClusterId origin) {
-  if (all.empty()) return Error::not_found("no cluster archive found at the target");
+  if (all.empty()) return Error::not_found("no backups found");
   const bool must_have_all = !origin;
   const auto first = std::ranges::find_if(all, &Generation::is_readable);
   if (!origin && first != all.end()) origin = first->id;
+  if (!origin) return ambiguous("the target contains backups of multiple clusters", all);
   std::vector<Generation> line;
   std::vector<ClusterId> known{origin};
   for (const Generation& one : all) {
     const auto is_ancestor = [&](const ClusterId& id) { return std::ranges::count(one.ancestors, id) > 0; };
     if (one.id != origin && std::ranges::none_of(known, is_ancestor)) {
       if (must_have_all && one.is_readable)
-        return ambiguous("the target contains archives from multiple clusters", all);
+        return ambiguous("the target contains backups of multiple clusters", all);
       continue;
     }
     if (!line.empty() && !is_ancestor(line.back().id))
@@ -102,9 +107,12 @@ Result<std::vector<Generation>> line_of_descent(const std::vector<Generation>& a
   if (line.empty())
     return ambiguous("no readable archive found for cluster " + origin.hex() + " or its descendants", all);
   for (const Generation& one : all) {
-    if (!one.is_readable && one.from_ms + kLineageSlackMs > line.back().until_ms)
+    const bool is_newer = one.first ? one.from_ms + kLineageSlackMs > line.back().until_ms
+                                    : one.last.value > line.back().last.value + kRevisionsSkipped / 2;
+    if (!one.is_readable && is_newer)
       return ambiguous("the newer cluster " + one.id.hex() +
-                           " uses a different secret and may be a successor of this cluster",
+                           (one.first ? " uses a different secret" : " has no archive") +
+                           ", and may be a successor of this cluster",
                        all);
   }
   return line;

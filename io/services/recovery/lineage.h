@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,7 +11,7 @@
 
 namespace patronus::recovery {
 
-// A cluster whose archive has a base.
+// A cluster that has backups at the target. Without an archive, its times and `first` are 0.
 struct Generation {
   ClusterId id = {};
   int64_t from_ms = 0;
@@ -20,18 +19,19 @@ struct Generation {
   Index last = {};
   bool is_readable = false;  // with the keys at hand
   std::vector<ClusterId> ancestors = {};
+  Index first = {};
 
   // The id and the span, for people.
   [[nodiscard]] std::string text() const;
 };
 
-// From the lists alone; nullopt if the cluster has no base there.
-Result<std::optional<Generation>> generation_at(backup::Objects& objects, const ClusterId& cluster);
+// From the lists alone.
+Result<Generation> generation_at(backup::Objects& objects, const ClusterId& cluster);
 
 // All at the target that may follow `origin`, and that one, the earliest first. Without an origin, all. It
 // reads a base of each, unless there is only the origin.
-Result<std::vector<Generation>> generations_from(backup::Objects& objects, const archive::KeyRing& keys,
-                                                 const ClusterId& origin, const archive::ReplayHooks& hooks);
+Result<std::vector<Generation>> generations_at(backup::Objects& objects, const archive::KeyRing& keys,
+                                               const ClusterId& origin, const archive::ReplayHooks& hooks);
 
 // The origin and its descendants, the latest last. The error is kInvalid if they aren't a single line in
 // which each has ended before the next began, or if an unreadable cluster may continue it.

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "io/protocols/auth/tokens/api_token_text.h"
 #include "io/services/recovery/revocations.h"
 
 namespace patronus::recovery {
@@ -35,12 +36,36 @@ Result<RestoredAccess> restored_access(AccessRows rows, const std::optional<Acce
     restored.revocations = TRY(
         apply_revocations(policy == CredentialPolicy::kKeep ? rows : restored.rows, *later, secrets, trust));
   }
+  if (later && policy == CredentialPolicy::kApplyRevocations) {
+    const Store then_state = TRY(rows.state());
+    const Store later_state = TRY(later->state());
+    for (const auto& [name, application] : then_state.registry().applications()) {
+      if (later_state.registry().application(name) == nullptr) restored.new_tokens[name];
+    }
+  }
   if (policy == CredentialPolicy::kReplace) {
     restored.review = TRY(replace_credentials(restored.rows, secrets, fingerprint_of(active), new_secret));
     secrets = {new_secret};
   }
   restored.node_secrets = TRY(secrets_for(TRY(restored.rows.state()), secrets));
   return restored;
+}
+
+Result<> issue_tokens(RestoredAccess& access) {
+  const Store state = TRY(access.rows.state());
+  const std::unique_ptr<auth::ClusterSecrets> crypto =
+      open_secrets(access.node_secrets, fingerprint_of(access.node_secrets.back()));
+  crypto->follow(state);
+  for (auto& [name, secret] : access.new_tokens) {
+    const Application& application = *state.registry().application(name);
+    ApiToken token{name, UserRole::kOperator, {}, state.base().stamp.wall_ms, 0, ""};
+    if (application.has_redis) token.redis_namespace = name;
+    token.etcd_namespace = application.etcd_namespace;
+    if (!token.is_limited()) token.namespaces.push_back(name);
+    secret = auth::new_api_token(*crypto);
+    access.rows.put_key(kApiTokenNamespace, auth::api_token_id(secret, *crypto), encode(token));
+  }
+  return {};
 }
 
 }  // namespace patronus::recovery

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,17 +16,21 @@ namespace patronus::recovery {
 enum class CredentialPolicy : uint8_t { kApplyRevocations, kKeep, kReplace };
 
 struct RestoredAccess {
-  AccessRows rows;
+  AccessRows rows = {};
   Secrets node_secrets = {};  // those that the state accepts, the active one last
   // Made after the restored time. With kKeep, `rows` are without them.
   std::vector<std::string> revocations = {};
   CredentialReview review = {};  // with kReplace
+  // The applications that were removed after the restored time. Their tokens are empty until issue_tokens().
+  std::map<std::string, std::string> new_tokens = {};
 };
 
 // `later` is the state at the end of the archive, if `rows` are earlier. `new_secret` is for kReplace.
 Result<RestoredAccess> restored_access(AccessRows rows, const std::optional<AccessRows>& later,
                                        Secrets secrets, CredentialPolicy policy,
                                        const std::string& new_secret = "");
+
+Result<> issue_tokens(RestoredAccess& access);
 
 // Those of `secrets` that a node of this state needs, the active one last.
 Result<Secrets> secrets_for(const Store& state, const Secrets& secrets);

@@ -2,14 +2,18 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
+#include <set>
 #include <utility>
 
 #include "core/base/archive.h"
 #include "core/base/hash.h"
 #include "io/protocols/auth/tokens/invitation.h"
+#include "io/services/applications/rule_changes.h"
 #include "io/services/cluster/balancer_records.h"
 #include "io/services/cluster/join_records.h"
 #include "io/services/cluster/node_keys.h"
+#include "io/services/notifications/records.h"
 
 namespace patronus::recovery {
 namespace {
@@ -75,8 +79,71 @@ class Revoker {
       const bool was_replaced = keep_common(token.keys, later->keys) || ends_sooner;
       if (was_replaced)
         lines.push_back("API token " + token.name + " or one of its certificates was replaced");
+      token.is_earlier = token.is_earlier && later->is_earlier;
       follow_creator(id, token);
       if (token != *then_.api_token(id)) rows_.put_key(kApiTokenNamespace, id, encode(token));
+    }
+  }
+
+  void namespaces() {
+    if (then_.version() < protocol::kNamespaces) return;
+    std::set names = rows_.namespaces();
+    for (const Store* state : {&then_, &later_})
+      names.insert_range(state->registry().configured() | std::views::keys);
+    for (const std::string& ns : names) {
+      const NamespaceSettings& in_effect = then_.registry().settings(ns);
+      const auto own = then_.registry().configured().find(ns);
+      const NamespaceSettings before =
+          own != then_.registry().configured().end()
+              ? own->second
+              : NamespaceSettings{.is_private = in_effect.is_private,
+                                  .admits_earlier_tokens = in_effect.admits_earlier_tokens};
+      const NamespaceSettings settings = restricted(before, later_.registry().settings(ns));
+      if (settings == before) continue;
+      rows_.put_key(kSettingsNamespace, ns, serialized(settings));
+      lines.push_back(settings.grants != before.grants ? "grants on namespace " + ns + " were revoked"
+                                                       : "namespace " + ns + " was made private");
+    }
+  }
+
+  // A removed application returns whole, but a host that was taken from an application doesn't.
+  void logins() {
+    for (auto [name, application] : then_.registry().applications()) {
+      std::erase_if(application.hosts, [&](const LoginHost& one) {
+        if (later_.registry().application(name) == nullptr ||
+            later_.registry().login_host(one.host) != nullptr)
+          return false;
+        lines.push_back("host " + one.host + " was removed from application " + name);
+        return true;
+      });
+      for (LoginHost& one : application.hosts) {
+        const LoginHost* later = later_.registry().login_host(one.host);
+        auto rules =
+            later != nullptr ? api::narrowed_rules(one.rules, later->rules, is_trusted_) : std::nullopt;
+        if (!rules) continue;
+        one.rules = std::move(*rules);
+        for (LoginRule& rule : one.rules)
+          rule.is_widened = rule.is_widened && then_.version() >= protocol::kClosedAccess;
+        lines.push_back("the login rules for " + one.host + " were tightened");
+      }
+      if (application != *then_.registry().application(name))
+        rows_.put_key(kApplicationNamespace, name, serialized(application));
+    }
+  }
+
+  // The identity provider decides who logs in, and notification targets learn what happens in the cluster.
+  void services() {
+    if (then_.get(kConfigNamespace, kProviderKey) && !later_.get(kConfigNamespace, kProviderKey)) {
+      rows_.erase_key(kConfigNamespace, kProviderKey);
+      lines.emplace_back("the identity provider was removed");
+    }
+    const std::vector<notify::Target> later = notify::targets_in(later_);
+    for (const notify::Target& target : notify::targets_in(then_)) {
+      if (std::ranges::contains(later, target.created, &notify::Target::created)) continue;
+      for (const std::string_view prefix :
+           {notify::kTargetPrefix, notify::kProgressPrefix, notify::kHealthPrefix})
+        rows_.erase_key(kNotificationNamespace, std::string(prefix) + target.name);
+      lines.push_back("notification target " + target.name + " was removed");
     }
   }
 
@@ -155,6 +222,15 @@ class Revoker {
     };
     // The keys of the targets may have been replaced too.
     (void)adopt(kBackupKey);
+    const auto provider_in = [](const Store& state) {
+      const ProviderRecord record =
+          deserialized<ProviderRecord>(value_in(state, kConfigNamespace, kProviderKey))
+              .value_or(ProviderRecord{});
+      return record.issuer + record.settings;
+    };
+    if (then_.get(kConfigNamespace, kProviderKey) && adopt(kProviderKey) &&
+        provider_in(then_) != provider_in(later_))
+      lines.emplace_back("the identity provider's settings were changed");
     if (!adopt(kSecretKey)) return "";
     rows_.erase_row(row_key(RowKind::kSigningKeys));
     lines.emplace_back("the cluster secret was replaced");
@@ -176,6 +252,25 @@ class Revoker {
     if (!is_gone && includes(later->role, creator->role)) return;
     token.follow(is_gone ? std::nullopt : std::optional(later->role));
     lines.push_back("API token " + token.name + " was limited to the rights of its creator");
+  }
+
+  NamespaceSettings restricted(NamespaceSettings settings, const NamespaceSettings& later) const {
+    std::vector<Grant> grants;
+    for (Grant grant : settings.grants) {
+      const auto same = std::ranges::find_if(
+          later.grants, [&](const Grant& one) { return one.kind == grant.kind && one.name == grant.name; });
+      if (same == later.grants.end()) continue;
+      grant.access = std::min(grant.access, same->access);
+      grants.push_back(std::move(grant));
+    }
+    settings.grants = std::move(grants);
+    // The restored cluster repeats its upgrade, which closes the namespace without stopping its programs.
+    const bool awaits_upgrade = later.admits_earlier_tokens && then_.version() < protocol::kClosedAccess;
+    if (!later.is_private || awaits_upgrade) return settings;
+    settings.admits_earlier_tokens =
+        later.admits_earlier_tokens && (settings.admits_earlier_tokens || !settings.is_private);
+    settings.is_private = true;
+    return settings;
   }
 
   User restricted(User user, const User& later) {
@@ -229,6 +324,9 @@ Result<std::vector<std::string>> apply_revocations(AccessRows& rows, const Acces
   Revoker revoker(rows, then_state, later_state, *crypto, trust == LaterState::kTrusted);
   revoker.users();
   revoker.tokens();
+  revoker.namespaces();
+  revoker.logins();
+  revoker.services();
   revoker.machines();
   revoker.sites();
   if (trust == LaterState::kSuspect) return std::move(revoker.lines);

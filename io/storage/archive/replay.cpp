@@ -10,6 +10,7 @@
 #include "io/base/time_text.h"
 #include "io/base/values/size.h"
 #include "io/storage/archive/log_reader.h"
+#include "io/storage/archive/time_search.h"
 #include "io/storage/snapshot/format.h"
 
 namespace patronus::archive {
@@ -44,15 +45,15 @@ class Follower {
     return {};
   }
 
-  // Stops at the point, or at the end of the log.
-  Result<> follow(const Point& point) {
+  // Stops at the point, or at the end of the log. Entries up to `due` are applied whatever their stamps.
+  Result<> follow(const Point& point, Index due = {}) {
     LogReader reader(archive_, folder_at(stamp_));
     while (at_.index != point.revision) {
       const std::optional<Segment> segment = TRY(reader.read(at_.index.next()));
       is_at_end_ = !segment;
       if (is_at_end_) break;
       ++objects_;
-      TRY(take(*segment, point));
+      TRY(take(*segment, point, due));
       if (at_.index != segment->entries.back().index) break;
       if (hooks_.progress) hooks_.progress("read the log up to " + moment_text(at_.index, stamp_.wall_ms));
     }
@@ -130,14 +131,15 @@ class Follower {
     return Error::corrupt("the hash chain is broken at revision " + std::to_string(at_.index.value));
   }
 
-  Result<> take(const Segment& segment, const Point& point) {
+  Result<> take(const Segment& segment, const Point& point, Index due) {
     const uint64_t skipped = at_.index.value - segment.before.index.value;
     const Mark before =
         skipped == 0 ? segment.before : Mark{at_.index, segment.entries[skipped - 1].term, {}};
     if (!agrees_with(before)) return broken_chain();
     for (size_t i = skipped; i < segment.entries.size(); ++i) {
       const Entry& entry = segment.entries[i];
-      const bool is_later = point.at_ms && entry.stamp.wall_ms > *point.at_ms;
+      const bool is_later = point.at_ms && entry.index > due &&
+                            (entry.stamp.wall_ms > *point.at_ms || entry.stamp.wall_ms < stamp_.wall_ms);
       if (at_.index == point.revision || (is_later && (i == skipped || !MUTANT(kReplayWholeSegments))))
         return {};
       TRY(apply(entry));
@@ -210,11 +212,6 @@ Result<size_t> take_newest_base(Archive& archive, const std::vector<BaseName>& b
   return Error::corrupt(passed_over + "; no earlier base snapshot is usable, so nothing can be restored");
 }
 
-bool is_up_to(const BaseName& base, const Point& point) {
-  return base.index <= point.revision.value_or(base.index) &&
-         base.stamp.wall_ms <= point.at_ms.value_or(base.stamp.wall_ms);
-}
-
 Result<> check_undisputed(const Archive& archive, Index index) {
   for (const Dispute& dispute : archive.disputes()) {
     if (!dispute.covers(index)) continue;
@@ -251,9 +248,10 @@ Result<Replayed> replay(Archive& archive, const Point& point, const ReplayHooks&
   const std::vector<BaseName> bases = TRY(archive.bases());
   if (bases.empty())
     return Error::not_found("the archive of cluster " + archive.cluster().hex() + " has no base snapshot");
-  // An earlier base may have a later time, if the clock was set back.
+  const Index due =
+      point.at_ms ? TRY(entry_at(archive, bases, *point.at_ms)) : point.revision.value_or(bases.back().index);
   std::vector<BaseName> starts = bases;
-  std::erase_if(starts, [&](const BaseName& base) { return !is_up_to(base, point); });
+  std::erase_if(starts, [&](const BaseName& base) { return base.index > due; });
   if (starts.empty())
     return Error::not_found("the requested point is before the start of the archive at " +
                             moment_text(bases.front().index, bases.front().stamp.wall_ms));
@@ -261,7 +259,7 @@ Result<Replayed> replay(Archive& archive, const Point& point, const ReplayHooks&
   Follower follower(archive, hooks);
   std::string passed_over;
   size_t begun = TRY(take_newest_base(archive, starts, hooks, follower, passed_over));
-  Result<> done = follower.follow(point);
+  Result<> done = follower.follow(point, MUTANT(kReplayStopsAtWrongStamp) ? Index{} : due);
   const bool is_reached = follower.index() == point.revision;
   if (!point.stops_at_damage)
     TRY(check_undisputed(archive, done.ok() ? follower.index() : follower.index().next()));

@@ -18,7 +18,7 @@ namespace patronus::archive {
 
 // Without either, it is the end of the archive.
 struct Point {
-  std::optional<int64_t> at_ms = {};  // no entry that is later, by the cluster's clock
+  std::optional<int64_t> at_ms = {};  // by the cluster's clock (time_search.h)
   std::optional<Index> revision = {};
   bool stops_at_damage = false;  // gives whatever state it can reach, and warns
 };

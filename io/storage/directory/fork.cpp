@@ -23,8 +23,7 @@ bool stays_with_original(std::string_view row) {
   const auto kind = static_cast<RowKind>(row.front());
   const SystemData* data = kind == RowKind::kKey ? system_data(key_name(row).ns) : nullptr;
   if (data != nullptr) return data->fork == SystemData::Fork::kNotForked;
-  return kind == RowKind::kSession || kind == RowKind::kSigningKeys || kind == RowKind::kStoredResponse ||
-         kind == RowKind::kFormer;
+  return kind == RowKind::kSession || kind == RowKind::kSigningKeys || kind == RowKind::kStoredResponse;
 }
 
 bool is_file_of_node(const std::string& name) {
@@ -71,9 +70,6 @@ Result<StateContent> take_state(const RestoreOptions& options) {
   StateContent content{store.checkpoint_end(), {}};
   if (!content.end.base.configuration)
     return Error::not_found(options.directory + " contains no cluster data");
-  // The new cluster remembers the one that it continues. That must be none that exists.
-  content.end.base.configuration->cluster_id =
-      ClusterId{{options.incarnation.value, options.incarnation.value}};
   store.for_each_row([&](std::string_view key, const RowValue& value) {
     if (!stays_with_original(key)) content.rows.emplace_back(key, value.text());
   });
@@ -83,7 +79,8 @@ Result<StateContent> take_state(const RestoreOptions& options) {
 
 }  // namespace
 
-Result<SnapshotSummary> fork_directory(const RestoreOptions& options) {
+Result<SnapshotSummary> fork_directory(RestoreOptions options) {
+  options.is_copy = true;
   TRY(check_is_of_node(options.directory));
   StateContent state = TRY(take_state(options));
   return restore_state(std::move(state), options);

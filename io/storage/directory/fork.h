@@ -14,7 +14,7 @@ namespace patronus {
 // nodes. The new cluster doesn't know the id of the original, so neither accepts the other's nodes. If this
 // is interrupted, the node doesn't start, and the directory must be copied again. The error is one line for
 // the operator.
-Result<SnapshotSummary> fork_directory(const RestoreOptions& options);
+Result<SnapshotSummary> fork_directory(RestoreOptions options);
 
 // Empties another copy, and lets its node join only the cluster with this id.
 Result<> join_fork(const std::string& directory, const ClusterId& cluster);

@@ -64,10 +64,11 @@ Result<> feed_file(const std::string& path, Decoder& decoder) {
 }
 
 // Builds the state from the rows, and updates its hash and the summary.
-Result<> build(Content& content) {
+Result<> build(Content& content, const StateLook& look = {}) {
   StoreLoader loader(content.end.base);
   for (const auto& [key, value] : content.rows) TRY(loader.add(key, value));
   Store store = TRY(std::move(loader).finish(std::nullopt));
+  if (look) look(store);
   content.end = store.checkpoint_end();
   const Snapshot snapshot = content.summary.snapshot;
   content.summary = summary_of(content.end.base, store);
@@ -76,7 +77,7 @@ Result<> build(Content& content) {
 }
 
 // The first release hashed its state in another way, so only the file's own checksums protect its rows.
-Result<Content> read_first_release(const std::string& path) {
+Result<Content> read_first_release(const std::string& path, const StateLook& look) {
   Content content;
   snapshot::Decoder decoder([&](std::string_view key, std::string_view value) {
     content.rows.emplace_back(key, value);
@@ -86,7 +87,7 @@ Result<Content> read_first_release(const std::string& path) {
   content.end = *decoder.end();
   content.summary.snapshot = decoder.snapshot();
   Result<> done = first_release::convert(content.rows, content.end.base.stamp);
-  if (done.ok()) done = build(content);
+  if (done.ok()) done = build(content, look);
   if (!done.ok()) return done.error().prefixed(path + " is not a valid snapshot: ");
   return content;
 }
@@ -108,7 +109,7 @@ Result<Content> read_all(const std::string& path, bool keep_rows, const StateLoo
   });
   decoding = &decoder;
   TRY(feed_file(path, decoder));
-  if (is_of_first_release) return read_first_release(path);
+  if (is_of_first_release) return read_first_release(path, look);
   if (!loader) done = Error::corrupt("it contains no rows");
   if (!done.ok()) return done.error().prefixed(path + " is not a valid snapshot: ");
   content.end = *decoder.end();
@@ -140,8 +141,8 @@ Result<> begin_above(Content& content, Index seen) {
   return build(content);
 }
 
-Result<> write_state(const Content& content, const std::string& directory) {
-  File file = TRY(File::open(transfer_paths(directory).arrived, O_WRONLY | O_CREAT | O_EXCL));
+Result<> write_state(const StateContent& content, const std::string& path) {
+  File file = TRY(File::open(path, O_WRONLY | O_CREAT | O_TRUNC));
   std::string bytes;
   uint64_t at = 0;
   Result<> done;
@@ -194,7 +195,7 @@ Result<SnapshotSummary> found(const Content& content, const RestoreOptions& opti
                          "); restore into an empty data directory");
   Result<> done = write_restore_note(options.directory, options.cluster);
   if (done.ok() && options.before_writing) done = options.before_writing();
-  if (done.ok()) done = write_state(content, options.directory);
+  if (done.ok()) done = write_state(content, transfer_paths(options.directory).arrived);
   if (done.ok()) done = write_log(content, options.directory, options.incarnation);
   if (done.ok()) done = write_founding_note(options.directory, options.cluster);
   if (done.ok()) done = remove_restore_note(options.directory);
@@ -202,6 +203,19 @@ Result<SnapshotSummary> found(const Content& content, const RestoreOptions& opti
   // The directory was empty before. If it can't be emptied, the note stays, and the node doesn't start.
   if (clear(options.directory).ok() && !options.before_writing) (void)remove_restore_note(options.directory);
   return done.error();
+}
+
+Result<SnapshotSummary> install(Content&& content, const RestoreOptions& options) {
+  if (!options.keep_sessions) remove_rows(content, RowKind::kSession);
+  if (options.edit) options.edit(content.rows);
+  if (options.is_copy) {
+    // The new cluster remembers those that it continues. For a copy, that must be none that exists.
+    remove_rows(content, RowKind::kFormer);
+    content.end.base.configuration->cluster_id =
+        ClusterId{{options.incarnation.value, options.incarnation.value}};
+  }
+  TRY(begin_above(content, options.seen_revision).prefixed("can't restore the backup: "));
+  return found(content, options);
 }
 
 }  // namespace
@@ -218,31 +232,21 @@ Result<SnapshotSummary> check_snapshot(const std::string& file, const StateLook&
 }
 
 Result<SnapshotSummary> restore_snapshot(const RestoreOptions& options) {
-  Content content = TRY(read_all(options.file, true));
-  if (!options.keep_sessions) remove_rows(content, RowKind::kSession);
-  if (options.edit) options.edit(content.rows);
-  TRY(begin_above(content, options.seen_revision).prefixed(options.file + " can't be restored: "));
-  return found(content, options);
-}
-
-Result<SnapshotSummary> restore_database(DatabaseContent&& database, const NodeId& founder,
-                                         const RestoreOptions& options) {
-  TRY(first_release::convert(database.rows, database.stamp).prefixed("can't restore the backup: "));
-  std::optional<StateContent> snapshot;
-  if (!options.file.empty()) {
-    snapshot = TRY(read_all(options.file, true));
-  }
-  StateContent merged =
-      TRY(merge_states(std::move(database), std::move(snapshot), founder, options.incarnation)
-              .prefixed("can't restore the backup: "));
-  return restore_state(std::move(merged), options);
+  return install(TRY(read_all(options.file, true)), options);
 }
 
 Result<SnapshotSummary> restore_state(StateContent&& state, const RestoreOptions& options) {
-  Content content;
-  static_cast<StateContent&>(content) = std::move(state);
-  TRY(begin_above(content, options.seen_revision).prefixed("can't restore the backup: "));
-  return found(content, options);
+  return install({std::move(state), {}}, options);
+}
+
+Result<> write_merged_snapshot(DatabaseContent&& database, const std::string& snapshot_file,
+                               const NodeId& node, const std::string& to_file) {
+  TRY(first_release::convert(database.rows, database.stamp));
+  std::optional<StateContent> snapshot;
+  if (!snapshot_file.empty()) snapshot = TRY(read_all(snapshot_file, true));
+  if (snapshot && snapshot->end.base.index > database.index) return write_state(*snapshot, to_file);
+  return write_state(TRY(merge_states(std::move(database), std::move(snapshot), node, Incarnation{1})),
+                     to_file);
 }
 
 }  // namespace patronus

@@ -18,16 +18,16 @@ struct SnapshotSummary {
   Snapshot snapshot;
   ClusterId cluster;
   Term term;
-  size_t keys = 0;
-  size_t users = 0;
-  size_t sessions = 0;
-  size_t sites = 0;
-  size_t policies = 0;
+  uint64_t keys = 0;
+  uint64_t users = 0;
+  uint64_t sessions = 0;
+  uint64_t sites = 0;
+  uint64_t policies = 0;
   int64_t wall_ms = 0;  // time of the last entry in the snapshot, in the cluster's clock
 };
 
 // Reads the whole file and builds the state from it, as a restore does. The error is one line for the
-// operator. `look` may be empty; it gets the state, unless that is of the first release.
+// operator. `look` may be empty; it gets the state.
 using StateLook = std::function<void(const Store&)>;
 Result<SnapshotSummary> check_snapshot(const std::string& file, const StateLook& look = {});
 
@@ -35,17 +35,18 @@ Result<SnapshotSummary> check_snapshot(const std::string& file, const StateLook&
 inline constexpr uint64_t kRevisionsSkipped = 1'000'000'000;
 
 struct RestoreOptions {
-  std::string file;
-  std::string directory;       // must be empty, not exist, or have an interrupted restore
-  bool keep_sessions = false;  // else all end: a snapshot may contain sessions that were revoked later
-  Incarnation incarnation;     // of the new data directory
-  ClusterId cluster;           // the new cluster's id
+  std::string file = {};
+  std::string directory = {};    // must be empty, not exist, or have an interrupted restore
+  bool keep_sessions = false;    // else all end: a snapshot may contain sessions that were revoked later
+  Incarnation incarnation = {};  // of the new data directory
+  ClusterId cluster = {};        // the new cluster's id
   // Called before the data directory is written, when it is locked and empty. An error ends the restore. May
   // be empty. If it is set, the note stays after an error too, so that the node tries again.
-  std::function<Result<>()> before_writing;
+  std::function<Result<>()> before_writing = {};
   // Changes the rows of a snapshot, and keeps their order. May be empty.
   std::function<void(StateRows&)> edit = {};
   Index seen_revision = {};  // that clients have seen, if it is later than the snapshot's
+  bool is_copy = false;      // the new cluster doesn't continue the original, which may still run
 };
 // Creates the data directory. If this is interrupted, a note stays there (bootstrap_note.h): the node doesn't
 // start, and the restore can be repeated.
@@ -58,9 +59,10 @@ Result<SnapshotSummary> restore_state(StateContent&& state, const RestoreOptions
 // note.
 Result<> drop_interrupted_restore(const std::string& directory);
 
-// The same from the rows of a dashboard database and, if `options.file` is set, a snapshot that isn't newer
-// than the database (restore_merge.h). Sessions are removed. `founder` is the node's id.
-Result<SnapshotSummary> restore_database(DatabaseContent&& database, const NodeId& founder,
-                                         const RestoreOptions& options);
+// Writes the snapshot file `to_file` from the rows of a dashboard database and, if `snapshot_file` is set,
+// from that snapshot (restore_merge.h). A snapshot that is newer than the database is used alone. `node` is
+// the database's.
+Result<> write_merged_snapshot(DatabaseContent&& database, const std::string& snapshot_file,
+                               const NodeId& node, const std::string& to_file);
 
 }  // namespace patronus

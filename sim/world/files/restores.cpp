@@ -197,7 +197,10 @@ void Restores::restore_merged(const Backup& latest, const Backup& older) {
     }
     add_settings_of_removed(latest, older, rows);
   }
-  const auto done = restore_database(std::move(database), "founder", options);
+  const std::string merged = options.directory + ".snapshot";
+  const Result<> written = write_merged_snapshot(std::move(database), options.file, "founder", merged);
+  options.file = merged;
+  const Result<SnapshotSummary> done = written.ok() ? restore_snapshot(options) : written.error();
   if (!done.ok()) throw Violation("files", done.message());
   expect(options.directory, rows, base.index);
 }

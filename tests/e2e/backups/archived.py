@@ -105,9 +105,8 @@ class Archived(Case):
                 self.assertEqual(one.key in stored, one.mod_revision <= restored["revision"], one)
             # The new cluster has the target and its keys from the state, and an archive of its own there.
             wait_archived(first, first.applied_index())
-            several = self.ctl(None, "backup", "restore", "--from", target, "--data-dir", str(self.home / "x"), code=1, **SECRET, **keys)
-            self.assertIn(lost, several.stderr)
-            self.assertIn(cluster_id(cluster), several.stderr)
+            running = self.ctl(None, "backup", "restore", "--from", target, "--data-dir", str(self.home / "x"), code=6, **SECRET, **keys)
+            self.assertIn(cluster_id(cluster), running.stderr)
             verified = self.ctl(None, "backup", "verify", "--from", target, "--cluster", lost, "-o", "json", **SECRET, **keys)
             self.assertEqual(json.loads(verified.stdout)["revision"], restored["revision"], "the lost cluster's archive is as it was")
             self.saw(f"{len(stored)} keys are back, of {len(written)} that were acknowledged")

@@ -105,7 +105,7 @@ class InMinio(LostCluster):
                         self.wait_shipped()
                     finally:
                         self.beside[0].terminate()
-                    done = restore(settings, "--from", target, "--data-dir", str(self.home / f"from-{way}"), "-o", "json")
+                    done = restore(settings, "--from", target, "--data-dir", str(self.home / f"from-{way}"), "--copy", "-o", "json")
                     self.assertEqual(done.returncode, 0, done.stderr)
                     self.assertEqual(json.loads(done.stdout)["keys"], len(keys))
         self.saw(", ".join(ways))

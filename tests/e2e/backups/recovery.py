@@ -153,8 +153,8 @@ class Recovering(Archived):
         third = Machine(self)
         third.run("backup", "kit", self.kit, "--unpack", third.root / "kit")
         earlier = third.run("backup", "restore", "--from", target, "--cluster", lost, "--data-dir", third.root / "earlier",
-                            "--cluster-secret-file", third.root / "kit" / "all-secrets", **keys)
-        self.assertIn("NEWER cluster", earlier.stderr)
+                            "--cluster-secret-file", third.root / "kit" / "all-secrets", code=6, **keys)
+        self.assertIn("continues this cluster", earlier.stderr)
         story += [earlier.stderr, third.restore(self.kit)]
         self.assertEqual(third.keys(), ["first", "restored", "switched"])
         self.saw("\n".join(story))

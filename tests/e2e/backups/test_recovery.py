@@ -95,7 +95,7 @@ class Recovery(Recovering):
 
         second = Machine(self)
         listed = second.run("backup", "restore", "--from", self.target, "--at", at, "--data-dir", second.root / "plain",
-                            "--cluster-secret-file", secret, **keys_of("READ")).stderr
+                            "--cluster-secret-file", secret, **keys_of("READ")).stdout
         told = second.restore(self.kit, "--at", at)
         for words in ("removed@", "disabled@", "changed@", "token report", "node invitation", "site invitation", "site oslo",
                       "agent for site bergen", "load balancer front"):

@@ -14,6 +14,7 @@ from case import Case, main
 from certificates import patronusctl
 from cluster import CLUSTER_SECRET, SHORT_TIMEOUT, Cluster, Node, clean_environment
 from load import Writers, check_bulk, check_stored, fill
+from receivers import WebReceiver
 from waiting import wait_for
 
 OK, ERROR, USAGE, CONFLICT = 0, 1, 2, 6
@@ -64,6 +65,9 @@ class Recover(Case):
             survivor, *lost = cluster.nodes
             old_id = survivor.status()["cluster_id"]
             self.assertIn("the cluster may still have a quorum", self.assert_exit(self.recover([survivor], "--yes"), CONFLICT))
+            web = WebReceiver()
+            self.addCleanup(web.close)
+            self.assert_status(survivor.post("/api/v1/notifications/targets", {"name": "ops", "url": web.url}), 201)
             seen = survivor.applied_index()
             for node in lost:
                 node.kill()
@@ -86,6 +90,7 @@ class Recover(Case):
             check_stored(survivor, writes)
             check_bulk(survivor, written)
             written |= fill(survivor, 5, 3)
+            wait_for("notifications to resume", lambda: survivor.post("/api/v1/notifications/targets/ops/test").status == 200)
             # The lost nodes may have used later revisions. So none of these is used again, and no watch resumes.
             self.assertGreater(survivor.applied_index(), seen + 10**9)
             resumed = survivor.ask("GET", f"/api/v1/state/demo/watch?from_revision={seen + 2}")

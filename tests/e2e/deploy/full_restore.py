@@ -34,7 +34,7 @@ class RestoreOnMachines(Case):
             for name in NODES[1:]:
                 site.manual.run(invite, first)
                 site.manual.run(join, name)
-            sh(first, "patronusctl notify resume; patronusctl backup verify")
+            sh(first, "patronusctl backup verify")
             site.wait_until_whole()
             self.saw(told)
 

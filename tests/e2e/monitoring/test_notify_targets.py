@@ -118,7 +118,7 @@ class Targets(Ctl):
         wait_for("the alert's end", lambda: not alerts())
         self.assertIn("Resolved", wait_for("the all-clear", lambda: server.mails[1:])[0][1]["Subject"])
 
-    def test_a_target_survives_a_new_secret_and_waits_for_confirmation_after_a_restore(self) -> None:
+    def test_a_target_survives_a_new_secret_and_waits_for_confirmation_in_a_copy(self) -> None:
         self.start()
         node, secret = self.cluster.nodes[0], self.cluster.authority.secret
         self.ok(self.ctl("notify", "add", "alive", self.web.url, "--kind", "Heartbeat"))
@@ -134,7 +134,7 @@ class Targets(Ctl):
         node.kill()
         secret.write_text(new)
         shutil.rmtree(node.data)
-        self.ok(self.ctl("snapshot", "restore", str(snapshot), "--data-dir", str(node.data)))
+        self.ok(self.ctl("snapshot", "restore", str(snapshot), "--copy", "--data-dir", str(node.data)))
         self.web.requests.clear()
         node.start()
         node.token = None

@@ -253,10 +253,10 @@ void warn_of_outdated_kit(Cluster& cluster) {
     print_warning("the recovery kit is OUTDATED: " + reason + ". Renew it now: patronusctl backup kit FILE");
 }
 
-int restore_archive_into_cluster(Cluster& cluster, const SourceGiven& source, const std::string& target,
-                                 const archive::Point& point, RestoreIntoCluster restore) {
-  if (source.from.empty()) {
-    const contract::ReplayStatus replayed = replay_on_node(cluster, target, point);
+int restore_archive_into_cluster(Cluster& cluster, const RestoreRequest& request,
+                                 RestoreIntoCluster restore) {
+  if (request.from.empty()) {
+    const contract::ReplayStatus replayed = replay_on_node(cluster, request.target, request.point());
     restore.node = replayed.node;
     restore.snapshot_id = replayed.id;
     return restore_into_cluster(cluster, restore);
@@ -264,7 +264,7 @@ int restore_archive_into_cluster(Cluster& cluster, const SourceGiven& source, co
   const ClusterId running = backup::parse_cluster_id(status_of(cluster)->cluster_id).value_or(ClusterId{});
   const Scratch scratch;
   restore.file = scratch.path() + "/state.snapshot";
-  (void)ArchiveSource(read_source(source), {source.secret_file}, running).replay_to(restore.file, point);
+  (void)RestorePipeline(kit_for(request), request, running).fetch(restore.file, scratch.path());
   return restore_into_cluster(cluster, restore);
 }
 

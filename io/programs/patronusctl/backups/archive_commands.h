@@ -2,10 +2,8 @@
 // --into-cluster.
 #pragma once
 
-#include <string>
-
-#include "io/programs/patronusctl/backups/archive_source.h"
 #include "io/programs/patronusctl/backups/restore_command.h"
+#include "io/programs/patronusctl/backups/restore_pipeline.h"
 
 namespace patronus::ctl {
 
@@ -14,10 +12,9 @@ void add_archive_commands(const Verb& backup);
 // For a command that may have changed what a kit needs.
 void warn_of_outdated_kit(Cluster& cluster);
 
-// Without `source.from`, a node replays its archive at the target with this name, or at the best one.
+// Without `request.from`, a node replays its own archive.
 // `restore` has no snapshot yet. Returns the exit code.
-[[nodiscard]] int restore_archive_into_cluster(Cluster& cluster, const SourceGiven& source,
-                                               const std::string& target, const archive::Point& point,
+[[nodiscard]] int restore_archive_into_cluster(Cluster& cluster, const RestoreRequest& request,
                                                RestoreIntoCluster restore);
 
 }  // namespace patronus::ctl

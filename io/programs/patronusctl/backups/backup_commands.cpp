@@ -31,7 +31,7 @@ constexpr auto kNodeSilencePatience = 1min;
 struct BackupGiven : LocalBackup {
   std::string node;  // empty: all nodes
   std::optional<std::string> database_here;
-  SourceGiven source;
+  RestoreRequest source;
 };
 
 // In the list of states, for a node that tells none.
@@ -250,8 +250,10 @@ int back_up_now(Cluster& cluster, const BackupGiven& given) {
   return worst;
 }
 
-int verify_archive_here(Format format, const SourceGiven& given) {
-  const archive::Verification found = ArchiveSource(read_source(given), {given.secret_file}).verify();
+int verify_archive_here(Format format, RestoreRequest request) {
+  const recovery::Kit kit = kit_for(request);
+  if (request.cluster.empty() && request.from.contains("://")) request.cluster = kit.cluster;
+  const archive::Verification found = RestorePipeline(kit, request).verify();
   contract::TestRestore body{found.ok, {wall_now_ms()}, found.revision.value, found.objects, found.detail};
   print_line(format == Format::kJson ? contract::to_json(body)
                                      : (found.ok ? "ok, " : "NOT OK: ") + found.detail);
@@ -312,8 +314,8 @@ void add_backup_commands(const Verb& top) {
               {"--db", given.database_here, "locally check the backups of the database at this path"},
               Option("--from", given.source.from, "locally check the archive at this target")
                   .excludes("--node --db"),
-              cluster_option(given.source),
-              secret_file_option(given.source),
+              given.source.option("--cluster"),
+              given.source.option("--cluster-secret-file"),
               targets_option(given),
               litestream_option(given)});
   add_kit_commands(backup);

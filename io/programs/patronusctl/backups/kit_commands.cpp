@@ -13,7 +13,7 @@
 #include "io/contract/settings/secrets.h"
 #include "io/programs/patronusctl/backups/kit_file.h"
 #include "io/programs/patronusctl/backups/kit_sources.h"
-#include "io/programs/patronusctl/backups/recovery.h"
+#include "io/programs/patronusctl/backups/restore_pipeline.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/scratch.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
@@ -152,26 +152,22 @@ void drill_target(const recovery::Kit& kit, const recovery::KitTarget& target, c
   const int64_t began_ms = wall_now_ms();
   const Scratch scratch;
   const std::string directory = scratch.path() + "/data";
-  Recovery recovery(kit, target, given.cluster);
-  const Recovery::State state = recovery.replay({}, scratch.path());
-  const SnapshotSummary written =
-      write_restored(state, state.at.access, directory, {{random_word(), random_word()}});
+  RestorePipeline pipeline(
+      kit,
+      {.cluster = given.cluster, .target = or_stop(backup::parse_target(target.url)).name, .is_copy = true});
+  const RestoreReport restored = pipeline.install(pipeline.plan(scratch.path()), {.directory = directory});
+  const SnapshotSummary& written = restored.summary;
   result.restore_ms = static_cast<uint64_t>(in_ms(std::chrono::steady_clock::now() - began));
-  result.cluster_id = state.cluster.hex();
-  result.revision = state.at.snapshot.index;
-  result.at = {state.at.wall_ms};
-  result.age_ms = static_cast<uint64_t>(std::max<int64_t>(0, began_ms - state.at.wall_ms));
-  Result<recovery::Secrets> secrets = recovery::Secrets();
-  const SnapshotSummary read =
-      or_stop(check_snapshot(transfer_paths(directory).arrived, [&](const Store& store) {
-        secrets = recovery::secrets_for(store, kit.secrets);
-      }));
-  (void)or_stop(std::move(secrets), "nodes would fail to start with this recovery kit: ");
+  result.cluster_id = restored.lost_cluster_id;
+  result.revision = restored.revision;
+  result.at = restored.at;
+  result.age_ms = static_cast<uint64_t>(std::max<int64_t>(0, began_ms - restored.at.unix_ms));
+  const SnapshotSummary read = or_stop(check_snapshot(transfer_paths(directory).arrived));
   result.keys = read.keys;
   result.users = read.users;
   if (read.keys != written.keys || read.users != written.users)
     throw Stop{kError, "the restored data directory differs from what was written"};
-  const archive::Verification verified = recovery.verify();
+  const archive::Verification verified = pipeline.verify();
   result.ok = verified.ok;
   result.detail = verified.detail;
 }

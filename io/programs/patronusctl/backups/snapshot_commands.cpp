@@ -11,16 +11,15 @@
 #include <iostream>
 
 #include "io/base/json/writer.h"
-#include "io/base/random_word.h"
 #include "io/base/time_text.h"
 #include "io/contract/backups/snapshots.h"
 #include "io/contract/cluster/nodes.h"
 #include "io/programs/patronusctl/backups/restore_command.h"
+#include "io/programs/patronusctl/backups/restore_pipeline.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/scratch.h"
 #include "io/programs/patronusctl/base/shown.h"
-#include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/storage/directory/restore.h"
@@ -35,14 +34,15 @@ struct SnapshotGiven {
   std::string file;
   std::string name;  // of the file, as the user gave it
   std::string directory;
-  bool keep_sessions = false;
+  RestoreRequest request;
   bool into_cluster = false;
   bool other_cluster = false;
   bool dry_run = false;
   SelectionGiven selection;
 };
 
-void print_summary(Format format, const SnapshotSummary& summary, const std::string& file) {
+void print_summary(Format format, const SnapshotSummary& summary, const std::string& file,
+                   const std::string& restore_json = "") {
   if (format == Format::kJson) {
     std::string text;
     json::Writer out(text);
@@ -50,7 +50,9 @@ void print_summary(Format format, const SnapshotSummary& summary, const std::str
     out.field("revision", summary.snapshot.index.value).field("term", summary.term.value);
     out.field("bytes", summary.snapshot.bytes).field("hash", to_hex(summary.snapshot.hash));
     out.field("keys", uint64_t{summary.keys}).field("users", uint64_t{summary.users});
-    out.field("sessions", uint64_t{summary.sessions}).finish();
+    out.field("sessions", uint64_t{summary.sessions});
+    if (!restore_json.empty()) out.key("restore").raw(restore_json);
+    out.finish();
     print_line(text);
     return;
   }
@@ -137,22 +139,13 @@ int show_snapshot(const SnapshotGiven& given, Format format) {
 }
 
 int restore(Format format, const SnapshotGiven& given) {
-  RestoreOptions options;
-  options.file = given.file;
-  options.directory = given.directory;
-  options.keep_sessions = given.keep_sessions;
-  options.incarnation = Incarnation{random_word()};
-  options.cluster = ClusterId{{random_word(), random_word()}};
-  const SnapshotSummary summary = or_stop(restore_snapshot(options));
-  or_stop(give_with_parent(given.directory));
-  print_summary(format, summary, given.name);
-  print_warning("credentials revoked after " + rfc3339(summary.wall_ms) +
-                " are valid in the restored cluster; revoke them again");
+  require_empty(given.directory);
+  RestorePipeline pipeline(given.file, given.request);
+  RestoreReport report = pipeline.install(pipeline.plan(Scratch().path()), {.directory = given.directory});
+  print_summary(format, report.summary, given.name, contract::to_json(report));
   if (format == Format::kJson) return kOk;
-  print_line("start patronusd with PATRONUS_DATA_DIR=" + given.directory +
-             " as the first node of new cluster " + options.cluster.hex() +
-             ", then start the other nodes with empty data directories so that they join");
-  if (!given.keep_sessions) print_line("all users must log in again; accounts and passwords are preserved");
+  report.print_credentials();
+  report.print_next_step(given.directory);
   return kOk;
 }
 
@@ -165,8 +158,8 @@ int restore_anywhere(const Connection& connection, const SnapshotGiven& given) {
   Cluster cluster(connection);
   or_stop(cluster.usable(), "", kUsage);
   return with_file(given, [&](const SnapshotGiven& read) {
-    return restore_into_cluster(cluster, {read.file, read.keep_sessions, read.other_cluster, read.dry_run,
-                                          connection.yes, read.selection});
+    return restore_into_cluster(cluster, {read.file, read.request.keeps_sessions, read.other_cluster,
+                                          read.dry_run, connection.yes, read.selection});
   });
 }
 
@@ -207,8 +200,10 @@ void add_snapshot_commands(const Verb& top) {
            .needs("--into-cluster"),
        Option("--dry-run", given.dry_run, "show what would be done without making changes")
            .needs("--into-cluster"),
-       {"--keep-sessions", given.keep_sessions,
+       {"--keep-sessions", given.request.keeps_sessions,
         "keep users logged in; with --data-dir, this also restores sessions that ended after the snapshot"}});
+  for (const char* name : {"--cluster-secret-file", "--target", "--keep-credentials", "--copy"})
+    restore_verb.with({given.request.option(name).needs("--data-dir")});
   add_selection_options(restore_verb, given.selection);
 }
 

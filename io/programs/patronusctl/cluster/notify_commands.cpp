@@ -112,7 +112,7 @@ int notify_list(Cluster& cluster) {
                "; to resume now, run patronusctl notify resume");
   if (all->needs_confirmation)
     print_line(
-        "this cluster was restored, recovered or forked; if it replaces the original, run patronusctl notify "
+        "this cluster is a fork or a copy; if it replaces the original, run patronusctl notify "
         "resume");
   return kOk;
 }
@@ -197,7 +197,7 @@ void add_notify_commands(const Verb& top) {
              {{"NAME", target.name}, {"--dry-run", given.dry_run, "show what would be removed"}});
   notify.add("pause", "Pause notifications during planned maintenance.", {notify_pause, given},
              {{"DURATION", given.duration, "length of the pause, such as 30m or 2h"}});
-  notify.add("resume", "Resume notifications, and confirm the targets of a restored or forked cluster.",
+  notify.add("resume", "Resume notifications, and confirm the targets of a forked or copied cluster.",
              notify_resume);
 }
 

@@ -70,7 +70,7 @@ struct SetupGiven {
   bool has_balancer = false;
   bool allows_unsafe_storage = false;
   balancer::Front front;
-  RestoreWish restore;
+  RestoreRequest restore;
   ChangeWish change;
 
   // Otherwise the cluster has its settings already.
@@ -327,11 +327,9 @@ int become_node(const SetupGiven& given) {
 }
 
 void set_up_restored(const Connection& connection, const SetupGiven& given) {
-  const recovery::Kit kit = kit_for(given.restore);
-  RestoreReport done;
-  write_files(given,
-              restore_cluster(kit, given.restore, given.place, given.authority, first_request(given), done),
-              {});
+  auto [files, done, next_steps] =
+      restore_cluster(given.restore, given.place, given.authority, first_request(given));
+  write_files(given, files, {});
   done.files.insert(done.files.begin(), {given.place.config_file(), "settings for node " + given.spot.id});
   // The revocations are listed even if the node doesn't start.
   done.print(connection.format);
@@ -343,7 +341,7 @@ void set_up_restored(const Connection& connection, const SetupGiven& given) {
   print_line("");
   print_line("Next:");
   if (!given.starts) print_line("  patronusd --config " + shell_quoted(given.place.config_file()));
-  for (const std::string& step : done.next_steps) print_line("  " + step);
+  for (const std::string& step : next_steps) print_line("  " + step);
 }
 
 int set_up(const Connection& connection, const SetupGiven& typed) {

@@ -20,15 +20,13 @@ struct Claim {
   friend bool operator==(const Claim&, const Claim&) = default;
 };
 
-// The object with the claim, relative to the target.
+// The object that claims a restore of cluster `lost` as of `what`, which is "latest" or a time.
 [[nodiscard]] std::string claim_path(const ClusterId& lost, std::string_view what);
 
-// The claim for a restore of cluster `lost` as of `what`, which is "latest" or a time. Empty if there is
-// none. `scratch` is a directory for temporary files.
-Result<std::optional<Claim>> read_claim(Objects& objects, const ClusterId& lost, std::string_view what,
-                                        const std::string& scratch);
-Result<> write_claim(Objects& objects, const ClusterId& lost, std::string_view what, const Claim& claim,
-                     const std::string& scratch);
-Result<> remove_claim(Objects& objects, const ClusterId& lost, std::string_view what);
+// `path` is from claim_path(). Empty if there is no claim.
+Result<std::optional<Claim>> read_claim(Objects& objects, const std::string& path);
+Result<> write_claim(Objects& objects, const std::string& path, const Claim& claim);
+// Whether any restore of this cluster is claimed.
+Result<bool> has_claims(Objects& objects, const ClusterId& lost);
 
 }  // namespace patronus::backup

@@ -181,5 +181,19 @@ TEST_F(RuleChanges, ARuleForAScriptHidesNoRuleBehindIt) {
   EXPECT_EQ(open("/index.php/admin", cookie()).status, 403);
 }
 
+TEST(RestoredRules, KeepEachLaterRestrictionAndNoLaterWidening) {
+  const LoginRule users{"/"};
+  const LoginRule admins{.path = "/a", .role = UserRole::kAdmin};
+  const LoginRule open{.path = "/b", .is_public = true};
+  const LoginRule team{.path = "/a", .groups = {"team"}};
+  using Rules = std::vector<LoginRule>;
+  EXPECT_EQ(narrowed_rules({users, admins}, {users, open}, true), std::nullopt);
+  EXPECT_EQ(narrowed_rules({users}, {users, admins, open}, false), (Rules{users, admins, {"/b"}}));
+  EXPECT_EQ(narrowed_rules({users, open}, {users}, false), (Rules{users, {"/b"}}));
+  EXPECT_EQ(narrowed_rules({users, admins}, {users, team}, true), (Rules{users, team}));
+  EXPECT_EQ(narrowed_rules({users, admins}, {users, team}, false),
+            (Rules{users, {.path = "/a", .groups = {std::string(kDeletedGroup)}}}));
+}
+
 }  // namespace
 }  // namespace patronus::api::rule_changes_test

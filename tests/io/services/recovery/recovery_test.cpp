@@ -76,7 +76,8 @@ ClusterId id(uint64_t number) { return ClusterId{{number, number}}; }
 
 Generation ran(uint64_t number, int64_t from_minute, int64_t until_minute,
                std::vector<ClusterId> ancestors = {}) {
-  return {id(number), from_minute * 60'000, until_minute * 60'000, Index{1}, true, std::move(ancestors)};
+  return {id(number), from_minute * 60'000, until_minute * 60'000, Index{1}, true, std::move(ancestors),
+          Index{1}};
 }
 
 // The numbers of the line, or 0 if an operator must choose.
@@ -109,6 +110,9 @@ TEST(Lineage, NeedsAChoiceUnlessThereIsOneLine) {
   Generation unreadable = ran(2, 11, 20);
   unreadable.is_readable = false;
   EXPECT_EQ(line_from(1, {ran(1, 0, 10), unreadable}), Line{0}) << "its secret was switched";
+  EXPECT_EQ(line_from(1, {{.id = id(2), .last = Index{1'000'000'009}}, ran(1, 0, 10)}), Line{0})
+      << "it was restored, and has only whole copies";
+  EXPECT_EQ(line_from(1, {{.id = id(2), .last = Index{9}}, ran(1, 0, 10)}), Line{1});
 }
 
 }  // namespace

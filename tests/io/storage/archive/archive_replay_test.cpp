@@ -56,6 +56,49 @@ class ArchiveReplay : public ::testing::Test {
   std::vector<std::string> log_;
 };
 
+// Entries are 100 s apart. The clock is off by `error_ms` for the entries 13 and 14.
+class WrongClock : public ::testing::TestWithParam<std::tuple<int64_t, uint64_t, uint64_t>> {};
+
+TEST_P(WrongClock, DoesNotChangeWhatATimeMeans) {
+  const auto [error_ms, entries_per_segment, second_base] = GetParam();
+  ArchivedHistory history(100'000);
+  history.grow_to(12);
+  history.now.wall_ms += error_ms;
+  history.grow_to(14);
+  history.now.wall_ms -= error_ms;
+  history.grow_to(29);
+  sim::MemoryObjects objects;
+  Archive archive{objects, kCluster, {key_named('a')}};
+  for (const uint64_t base : {uint64_t{5}, second_base}) (void)add_base(archive, history.state(base));
+  for (uint64_t first = 6; first < 29; first += entries_per_segment)
+    (void)add_segment(archive, history.segment(first, first + entries_per_segment - 1));
+  for (uint64_t revision = 5; revision <= 29; ++revision) {
+    const auto result =
+        replay_to(archive, {.at_ms = kFirstWallMs + static_cast<int64_t>(revision) * 100'000 + 50'000});
+    // While the clock was wrong, a refusal is right too.
+    if (revision >= 13 && revision <= 14 && !result.ok()) continue;
+    ASSERT_TRUE(result.ok()) << revision << ": " << result.message();
+    EXPECT_EQ(result->snapshot.index, Index{revision});
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(AheadAndBehind, WrongClock,
+                         ::testing::Combine(::testing::Values(7'200'000, -7'200'000),
+                                            ::testing::Values(1, 3, 24), ::testing::Values(5, 13, 20)));
+
+TEST(TimeThatTheClockPassedTwice, IsRefused) {
+  ArchivedHistory history(100'000);
+  history.grow_to(10);
+  history.now.wall_ms -= 400'000;
+  history.grow_to(15);
+  sim::MemoryObjects objects;
+  Archive archive{objects, kCluster, {key_named('a')}};
+  (void)add_base(archive, history.state(5));
+  for (uint64_t index = 6; index <= 15; ++index) (void)add_segment(archive, history.segment(index, index));
+  EXPECT_TRUE(replay_to(archive, {.at_ms = history.stamp(8).wall_ms}).is(ErrorKind::kInvalid));
+  EXPECT_EQ(replay_to(archive, {.at_ms = history.stamp(6).wall_ms})->snapshot.index, Index{6});
+}
+
 TEST_F(ArchiveReplay, GivesEachRevisionAndEachTime) {
   (void)add_base(archive_, history_.state(13));
   for (uint64_t revision = 5; revision <= 20; ++revision) {

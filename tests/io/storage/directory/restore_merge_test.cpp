@@ -172,10 +172,12 @@ TEST_F(MergingStates, CreatesADataDirectory) {
   options.directory = place.string();
   options.incarnation = Incarnation{9};
   options.cluster = ClusterId{{3, 4}};
-  const Result<SnapshotSummary> done = restore_database(database_of(store), "a", options);
+  options.file = place.string() + ".snapshot";
+  ASSERT_TRUE(write_merged_snapshot(database_of(store), "", "a", options.file).ok());
+  const Result<SnapshotSummary> done = restore_snapshot(options);
   ASSERT_TRUE(done.ok()) << done.message();
   EXPECT_EQ(done->sites, store.tables().sites().size());
-  const Result<SnapshotSummary> again = restore_database(database_of(store), "a", options);
+  const Result<SnapshotSummary> again = restore_snapshot(options);
   ASSERT_TRUE(!again.ok());
   EXPECT_NE(again.message().find("is not empty"), std::string::npos);
   OpenData how;

@@ -76,7 +76,7 @@ function notices(all) {
     all.needs_confirmation &&
       note(
         "confirm",
-        [h("b", {}, "This cluster was restored or forked."), " No notifications are sent to the original cluster's targets until you confirm them."],
+        [h("b", {}, "This cluster is a fork or a copy."), " No notifications are sent to the original cluster's targets until you confirm them."],
         admin_button("Confirm targets", () => confirm_targets(all)),
       ),
     all.paused_until &&

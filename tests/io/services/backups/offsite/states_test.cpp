@@ -11,7 +11,6 @@
 #include <string>
 #include <vector>
 
-#include "io/services/backups/offsite/restore_lost.h"
 #include "io/storage/archive/file_objects.h"
 
 namespace patronus::backup::states_test {
@@ -71,11 +70,6 @@ TEST_F(StateCopies, SayUntilWhenTheirKeysWereCurrent) {
   EXPECT_EQ(read_latest(*objects_, kCluster, "a").keys_ms, 5'000);
   store("latest", "some/name 0123");
   EXPECT_EQ(read_latest(*objects_, kCluster, "a").name, "");
-}
-
-TEST(OldKeysWarning, ComesOnlyIfKeysAreMuchOlderThanTheRest) {
-  EXPECT_EQ(old_keys_warning(0, in_ms(90s)), std::nullopt);
-  EXPECT_NE(old_keys_warning(0, in_ms(90min)).value_or("").find("1h30m older"), std::string::npos);
 }
 
 }  // namespace

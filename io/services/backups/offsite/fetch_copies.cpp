@@ -1,4 +1,4 @@
-#include "io/services/backups/offsite/restore_lost.h"
+#include "io/services/backups/offsite/fetch_copies.h"
 
 #include <algorithm>
 #include <chrono>
@@ -9,7 +9,7 @@
 #include "io/services/backups/offsite/best_copy.h"
 #include "io/services/backups/offsite/database_view.h"
 #include "io/services/backups/offsite/states.h"
-#include "io/storage/archive/objects.h"
+#include "io/storage/directory/restore.h"
 #include "io/storage/file.h"
 
 namespace patronus::backup {
@@ -21,18 +21,17 @@ struct Best {
   std::string path;
 };
 
-struct FetchedState {
+struct WholeCopy {
   Index index;
   int64_t keys_ms = 0;  // the cluster had its keys until at least this time
 };
 
-class Restoring {
+class CopyFetcher {
  public:
-  explicit Restoring(const RestoreLost& wanted)
-      : wanted_(wanted), target_(wanted.source.target), objects_(open_objects(wanted.source.target)) {}
+  CopyFetcher(Objects* objects, const CopyRequest& request)
+      : wanted_(request), target_(request.target), objects_(objects), cluster_(request.cluster) {}
 
-  Result<RestoredLost> run() {
-    TRY(find_cluster());
+  Result<StateOrigin> run() {
     TRY(find_nodes());
     for (const NodeId& node : nodes_) {
       const Result<> done = look_at(node);
@@ -46,30 +45,6 @@ class Restoring {
   }
 
  private:
-  // Uses the cluster that the caller named, or the only one at the target.
-  Result<> find_cluster() {
-    if (wanted_.source.cluster) {
-      cluster_ = *wanted_.source.cluster;
-      return {};
-    }
-    if (!objects_)
-      return Error::failed(target_.url() + " can't be listed; specify the cluster with --cluster ID");
-    Listing listed = TRY(objects_->list(""));
-    std::vector<std::string> there;
-    for (const std::string& folder : listed.folders) {
-      if (parse_cluster_id(folder)) there.push_back(folder);
-    }
-    if (there.empty()) return Error::failed("no cluster backups found at " + target_.url());
-    if (there.size() > 1) {
-      std::string names;
-      for (const std::string& one : there) names += (names.empty() ? "" : ", ") + one;
-      return Error::failed("multiple clusters have backups at " + target_.url() +
-                           "; select one with --cluster ID: " + names);
-    }
-    cluster_ = *parse_cluster_id(there.front());
-    return {};
-  }
-
   Result<> find_nodes() {
     nodes_ = wanted_.nodes;
     if (!nodes_.empty()) return {};
@@ -87,7 +62,7 @@ class Restoring {
 
   static Error unread(const std::string& what, const std::string& fault) {
     return Error::failed("the backup of " + what + " can't be read and may be the most recent: " + fault +
-                         "; to use the other backups, run patronusctl backup restore");
+                         "; to use the other backups, run patronusctl backup restore --allow-partial");
   }
 
   // Restores the node's database, and keeps it if its index is the highest so far. Returns why the node's
@@ -145,8 +120,8 @@ class Restoring {
   // Fetches the latest intact snapshot of any node. For a restore to a point in time, it must not be newer
   // than the database. Empty if there is none. A target that can't be read is an error: without a snapshot,
   // all keys would be lost.
-  Result<std::optional<FetchedState>> fetch_state(const std::string& to_file) {
-    if (!objects_) return std::optional<FetchedState>();
+  Result<std::optional<WholeCopy>> fetch_state(const std::string& to_file) {
+    if (!objects_) return std::optional<WholeCopy>();
     Result<> last_fault;
     std::vector<StateObject> all;
     for (const NodeId& node : nodes_) {
@@ -176,48 +151,41 @@ class Restoring {
         } else if (checked->cluster != cluster_) {
           done = Error::invalid("it belongs to a different cluster");
         } else {
-          return FetchedState{one.index, keys_ms_of(one, checked->wall_ms)};
+          return WholeCopy{one.index, keys_ms_of(one, checked->wall_ms)};
         }
       }
       wanted_.say("skipped state backup " + one.name + ": " + done.message());
     }
     TRY(last_fault.prefixed("can't fetch any state backup: "));
-    return std::optional<FetchedState>();
+    return std::optional<WholeCopy>();
   }
 
-  Result<RestoredLost> found() {
-    DatabaseContent database = TRY(read_best());
-    RestoreOptions options;
-    options.directory = wanted_.directory;
-    options.incarnation = wanted_.incarnation;
-    options.cluster = wanted_.cluster;
-    options.before_writing = wanted_.before_writing;
-    const std::string state_file = wanted_.scratch + "/state.snapshot";
-    const std::optional<FetchedState> state = TRY(fetch_state(state_file));
-    if (state) options.file = state_file;
-    if (!state) wanted_.say("no state backup was found, so the keys in all namespaces are lost");
-    // A snapshot also contains everything that the database has, so a newer one is used alone.
-    const SnapshotSummary summary =
-        TRY(state && state->index > best_->meta.applied
-                ? restore_snapshot(options)
-                : restore_database(std::move(database),
-                                   wanted_.founder.empty() ? best_->node : wanted_.founder, options));
-    const std::optional<int64_t> keys_ms =
-        state ? std::optional(std::min(state->keys_ms, summary.wall_ms)) : std::nullopt;
-    if (const auto warning = keys_ms ? old_keys_warning(*keys_ms, summary.wall_ms) : std::nullopt)
-      wanted_.say(*warning);
-    return RestoredLost{cluster_,
-                        best_->node,
-                        std::max(best_->meta.applied, state ? state->index : Index{}),
-                        summary.wall_ms,
-                        state ? std::optional(state->index) : std::nullopt,
-                        keys_ms,
-                        summary};
+  Result<StateOrigin> found() {
+    const std::string copy_file = wanted_.scratch + "/whole-copy.snapshot";
+    const std::optional<WholeCopy> copy = TRY(fetch_state(copy_file));
+    StateOrigin origin{best_->meta.applied, best_->meta.stamp.wall_ms, {}, 0, best_->node};
+    if (copy && copy->index > origin.index) {
+      origin.index = copy->index;
+      origin.wall_ms = copy->keys_ms;
+    }
+    if (copy) {
+      origin.keys_index = copy->index;
+      origin.keys_ms = std::min(copy->keys_ms, origin.wall_ms);
+    }
+    const int64_t lag_ms = origin.wall_ms - origin.keys_ms;
+    if (wanted_.needs_keys && lag_ms > in_ms(limits::kRestoredKeysLagMax))
+      return Error::failed(
+          (copy ? "the keys at " + target_.url() + " are " +
+                      spell_duration(std::chrono::seconds(lag_ms / 1'000)) + " older than the users and sites"
+                : "Litestream's copies at " + target_.url() + " have users and sites, but no keys") +
+          ". Look for an archive or a snapshot, or run patronusctl backup restore --allow-partial");
+    TRY(write_merged_snapshot(TRY(read_best()), copy ? copy_file : "", best_->node, wanted_.file));
+    return origin;
   }
 
-  const RestoreLost& wanted_;
+  const CopyRequest& wanted_;
   Target target_;
-  std::unique_ptr<Objects> objects_;
+  Objects* objects_;
   ClusterId cluster_;
   std::vector<NodeId> nodes_;
   std::optional<Best> best_;
@@ -226,14 +194,8 @@ class Restoring {
 
 }  // namespace
 
-std::optional<std::string> old_keys_warning(int64_t keys_ms, int64_t rest_ms) {
-  if (rest_ms - keys_ms <= in_ms(limits::kRestoredKeysLagMax)) return std::nullopt;
-  return "OLD KEYS: namespace keys are " + spell_duration(std::chrono::seconds((rest_ms - keys_ms) / 1'000)) +
-         " older than users and sites: they date from " + rfc3339(keys_ms) +
-         ", and later changes to keys are lost. Before starting the node, check for a newer backup at "
-         "another target or for a snapshot file";
+Result<StateOrigin> fetch_copies(Objects* objects, const CopyRequest& request) {
+  return CopyFetcher(objects, request).run();
 }
-
-Result<RestoredLost> restore_lost(const RestoreLost& wanted) { return Restoring(wanted).run(); }
 
 }  // namespace patronus::backup

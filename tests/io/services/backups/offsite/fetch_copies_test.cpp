@@ -1,5 +1,5 @@
-// A node's own restore doesn't use an older copy because the latest can't be read at the moment.
-#include "io/services/backups/offsite/restore_lost.h"
+// A restore doesn't use an older copy because the latest can't be read at the moment.
+#include "io/services/backups/offsite/fetch_copies.h"
 #include "core/base/result.h"
 
 #include <gtest/gtest.h>
@@ -9,14 +9,14 @@
 #include <string>
 #include <vector>
 
-namespace patronus::backup::restore_lost_test {
+namespace patronus::backup::fetch_copies_test {
 namespace {
 
 namespace fs = std::filesystem;
 
-class RestoreLostTest : public ::testing::Test {
+class FetchCopies : public ::testing::Test {
  protected:
-  RestoreLostTest() {
+  FetchCopies() {
     fs::remove_all(home_);
     fs::create_directories(home_ / "scratch");
     const fs::path snapshots =
@@ -24,7 +24,7 @@ class RestoreLostTest : public ::testing::Test {
     fs::create_directories(snapshots);
     std::ofstream(snapshots / "00000000.snapshot.lz4") << "x";
   }
-  ~RestoreLostTest() override { fs::remove_all(home_); }
+  ~FetchCopies() override { fs::remove_all(home_); }
 
   // The error if Litestream fails with this for node n1, and there is nothing of n2.
   std::string fault_after(const std::string& failure, bool needs_all) {
@@ -33,42 +33,41 @@ class RestoreLostTest : public ::testing::Test {
                            << "[ \"$1\" = version ] && { echo v0.3.13; exit 0; }\n"
                            << "echo '" << failure << "'\nexit 1\n";
     fs::permissions(program, fs::perms::owner_all);
-    RestoreLost wanted;
-    wanted.source.target = *parse_target("file://" + (home_ / "target").string());
-    wanted.source.cluster = ClusterId{{7, 8}};
+    CopyRequest wanted;
+    wanted.target = *parse_target("file://" + (home_ / "target").string());
+    wanted.cluster = ClusterId{{7, 8}};
     wanted.nodes = {"n1", "n2"};
-    wanted.directory = (home_ / "data").string();
+    wanted.file = (home_ / "state").string();
     wanted.scratch = (home_ / "scratch").string();
     wanted.litestream = program.string();
     wanted.needs_all = needs_all;
     wanted.say = [this](const std::string& line) { said_ += line + "\n"; };
-    const Result<RestoredLost> restored = restore_lost(wanted);
-    return restored.message();
+    return fetch_copies(open_objects(wanted.target).get(), wanted).message();
   }
 
-  fs::path home_ = fs::path(testing::TempDir()) / "restore-lost";
+  fs::path home_ = fs::path(testing::TempDir()) / "fetch-copies";
   std::string said_;
 };
 
-TEST_F(RestoreLostTest, ACopyThatCannotBeReadNowEndsANodesRestore) {
+TEST_F(FetchCopies, ACopyThatCannotBeReadNowEndsTheRestore) {
   const std::string fault = fault_after("no space left on device", true);
   EXPECT_NE(fault.find("node n1 can't be read"), std::string::npos) << fault;
   EXPECT_NE(fault.find("no space left on device"), std::string::npos) << fault;
   EXPECT_EQ(said_, "");
 }
 
-TEST_F(RestoreLostTest, ADamagedCopyIsPassedOver) {
+TEST_F(FetchCopies, ADamagedCopyIsPassedOver) {
   const std::string fault = fault_after("panic: makechan: size out of range", true);
   EXPECT_TRUE(fault.starts_with("no backup of cluster")) << fault;
   EXPECT_NE(said_.find("skipped node n1"), std::string::npos) << said_;
   EXPECT_NE(said_.find("skipped node n2"), std::string::npos) << said_;
 }
 
-TEST_F(RestoreLostTest, AnOperatorGetsWhatCanBeRead) {
+TEST_F(FetchCopies, APartialRestoreUsesWhatCanBeRead) {
   const std::string fault = fault_after("no space left on device", false);
   EXPECT_TRUE(fault.starts_with("no backup of cluster")) << fault;
   EXPECT_NE(said_.find("skipped node n1"), std::string::npos) << said_;
 }
 
 }  // namespace
-}  // namespace patronus::backup::restore_lost_test
+}  // namespace patronus::backup::fetch_copies_test
