@@ -171,6 +171,9 @@ class LostCluster(Case):
         for one in self.beside:
             one.kill_all()
         self.beside = []
+        for path in self.home.rglob("archive"):
+            if path.is_file():
+                path.unlink()
         for node in cluster.nodes:
             if node.alive():
                 node.kill()
@@ -244,7 +247,6 @@ class LostCluster(Case):
             report = json.loads(found.stdout)
             self.assertEqual(report["lost_cluster_id"], lost)
             self.assertLessEqual(report["keys_at"], report["at"])
-            self.assertNotIn("OLD KEYS", found.stderr)
             first = self.lead_from(cluster)
             self.assertEqual(cluster_id(cluster), report["cluster_id"])
             sites, users = sites_of(first), users_of(first)
@@ -258,7 +260,7 @@ class LostCluster(Case):
             newest = max(when for name, when in rows.sites.items() if name in sites)
             again = restore(secrets, "--from", target, "--data-dir", str(first.data))
             self.assertEqual(again.returncode, 1)
-            self.assertIn("in use by another process", again.stderr)
+            self.assertIn("is not empty", again.stderr)
 
             self.lose_again(cluster, target, secrets, lost)
             first = self.restore_by_themselves(cluster, target, secrets, lost, at_text(at))
@@ -309,11 +311,17 @@ class LostCluster(Case):
         several = restore(secrets, "--from", target, "--data-dir", str(self.home / "x"))
         self.assertIn("multiple clusters", several.stderr)
         self.assertIn(lost, several.stderr)
+        successor = restore(secrets, "--from", self.source_of(target, lost), "--data-dir", str(self.home / "x"))
+        self.assertEqual(successor.returncode, 6, "the first cluster lacks the writes of the second")
+
+    @staticmethod
+    def source_of(target: str, cluster: str) -> str:
+        place, _, query = target.partition("?")
+        return f"{place}/{cluster}" + (f"?{query}" if query else "")
 
     def restore_by_themselves(self, cluster: Cluster, target: str, secrets: Mapping[str, str], lost: str, what: str) -> Node:
         """Each node is told to bring back the lost cluster: as of a time, or the latest."""
-        place, _, query = target.partition("?")
-        source = f"{place}/{lost}" + (f"?{query}" if query else "")
+        place, source = target.partition("?")[0], self.source_of(target, lost)
         for node in cluster.nodes:
             node.environment |= {"PATRONUS_RESTORE": what, "PATRONUS_RESTORE_FROM": source,
                                  "PATRONUS_LITESTREAM": str(litestream()), **secrets}

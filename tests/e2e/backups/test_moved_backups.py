@@ -9,6 +9,7 @@ import time
 from pathlib import Path
 from typing import Any
 
+from archived import SECRET
 from case import main
 from cluster import Cluster
 from lost_cluster import LostCluster, at_text
@@ -30,7 +31,7 @@ class MovedBackups(LostCluster):
 
     def restored(self, *flags: str) -> Any:
         shutil.rmtree(self.home / "restored", ignore_errors=True)
-        done = restore({}, "--from", f"file://{self.copies}", "--data-dir", str(self.home / "restored"), "-o", "json", *flags)
+        done = restore(SECRET, "--from", f"file://{self.copies}", "--data-dir", str(self.home / "restored"), "-o", "json", *flags)
         self.assertEqual(done.returncode, 0, done.stderr)
         return json.loads(done.stdout) | {"said": done.stderr}
 
