@@ -87,8 +87,8 @@ class Recovery(Recovering):
         first.run("site", "remove", "oslo", "--yes")
         first.run("state", "put", "shop", "late", "1")
         first.run("backup", "now")
-        self.assertIn("probe keys will be valid again: oslo",
-                      first.run("backup", "restore", "--into-cluster", "--at", at, "--dry-run").stderr)
+        self.assertIn("must join again: oslo",
+                      first.run("backup", "restore", "--into-cluster", "--at", at, "--dry-run").stdout)
         secret = shutil.copy(first.tls / "cluster-secret", self.home / "secret")
         lost = first.json("status")["cluster_id"]
         first.lose()

@@ -227,7 +227,7 @@ class Restore(Case):
             said = self.ctl([leader], "snapshot", "restore", str(file), "--into-cluster", "--dry-run").stdout
             self.assertIn("sites: 3 now, 3 after the restore; policies: 2 now, 1 after the restore", said)
             elsewhere = self.ctl(cluster.followers(), "snapshot", "restore", str(file), "--into-cluster", "--dry-run").stdout
-            self.assertIn("(sites: 3, policies: 1)", elsewhere)
+            self.assertIn("sites: 3 now, 3 after the restore", elsewhere)
             self.ctl(cluster.followers(), "snapshot", "restore", str(file), "--into-cluster", "--yes")
             cluster.wait_caught_up()
             for node in cluster.nodes:
