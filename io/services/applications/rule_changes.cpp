@@ -62,6 +62,13 @@ const LoginRule* narrower_so_far(const std::vector<LoginRule>& present, const Lo
     const LoginRule* narrower =
         applying.is_public ? nullptr : narrower_among(rules_at(present, one->path), rule);
     if (narrower != nullptr) return narrower;
+    // A public rule opens only its exact spelling, so it doesn't stand in for the path's other rules here.
+    const auto admits = [&](const LoginRule& other) {
+      return !other.is_public && admits_all_of(other, rule);
+    };
+    const bool is_exact = one->path == "/" || (rule.path + "/").starts_with(one->path + "/");
+    if (!is_exact && !one->is_public && std::ranges::none_of(rules_at(present, one->path), admits))
+      return one;
   }
   return nullptr;
 }

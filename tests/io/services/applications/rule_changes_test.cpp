@@ -118,6 +118,14 @@ RC_GTEST_PROP(AddedRules, NeverTurnARefusalIntoAccess, ()) {
   }
 }
 
+TEST(AddedRules, DoNotInheritAPublicRuleOfAnotherSpelling) {
+  const std::vector<LoginRule> present{
+      {"/"}, {.path = "/a", .groups = {"x"}}, {.path = "/a", .is_public = true}};
+  std::vector<RuleWish> wishes{{"/a.php/b"}};
+  for (const LoginRule& rule : present) wishes.push_back(echo_of(rule));
+  EXPECT_TRUE(change_rules(present, wishes).widening);
+}
+
 class RuleChanges : public test::HostRulesTest {
  protected:
   RuleChanges() { set_rules(kForStaff); }
