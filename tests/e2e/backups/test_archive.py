@@ -84,17 +84,21 @@ class Archive(Archived):
         with Cluster(size=1, settings={"PATRONUS_BACKUP_TARGETS": f"{self.files}/old?retention=86400"}).start() as cluster:
             node = cluster.nodes[0]
 
-            def recorded_days() -> list[int]:
-                records = [node.get("_archives", key).body for key in node.list_all("_archives")]
-                return sorted(days for days in (1, 7) for one in records if (days * 86_400_000).to_bytes(8, "little") in one)
+            def restart_with(targets: str) -> None:
+                self.ctl(cluster, "backup", "now")
+                node.put("demo", "key", b"after the cluster has recorded the retention")
+                node.terminate()
+                node.environment["PATRONUS_BACKUP_TARGETS"] = targets
+                node.start()
+                cluster.wait_ready()
 
-            wait_for("a record", lambda: recorded_days() == [1])
-            node.terminate()
-            node.environment["PATRONUS_BACKUP_TARGETS"] = f"{self.files}/old,{self.files}/new"
-            node.start()
-            cluster.wait_ready()
-            wait_for("a second record", lambda: len(recorded_days()) == 2)
-            self.assertEqual(recorded_days(), [1, 7])
+            def shortened() -> list[str]:
+                archives = node.ask("GET", "/api/v1/backup/status").json()["archives"]
+                return [one["name"] for one in archives if "reduced retention" in str(one.get("warnings"))]
+
+            restart_with(f"{self.files}/old,{self.files}/new?name=new")
+            restart_with(f"{self.files}/old?retention=1d,{self.files}/new?name=new&retention=6d")
+            self.assertEqual(wait_for("a shorter retention", shortened), ["new"])
 
     def test_a_switch_of_the_secret_is_followed_by_a_base(self) -> None:
         secrets = self.home / "cluster-secret"

@@ -405,9 +405,8 @@ void add_setup_commands(const Verb& top) {
        Option("--config-dir", given.place.configuration, "directory for settings and certificates")
            .with_default(),
        Option("--data", given.place.data, "node data directory").with_default(),
-       Option("--allow-unsafe-storage", given.allows_unsafe_storage,
-              "allow a data directory on tmpfs or a network file system [PATRONUS_ALLOW_UNSAFE_STORAGE]")
-           .env("PATRONUS_ALLOW_UNSAFE_STORAGE"),
+       {"--allow-unsafe-storage", given.allows_unsafe_storage,
+        "allow a data directory on tmpfs or a network file system"},
        Option("--then-run", given.program,
               "program to run after setup, or immediately if the machine is already set up; intended for "
               "patronusd in a container")
