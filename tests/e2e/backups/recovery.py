@@ -102,7 +102,7 @@ class Recovering(Archived):
         items = json.loads(machine.run("doctor", "--production", "-o", "json", code=3).stdout)["items"]
         return str(next(one["text"] for one in items if one["item"] == "recovery"))
 
-    def switch_secret(self, machines: list[Machine]) -> str:
+    def switch_secret(self, machines: list[Machine]) -> None:
         secret = machines[0].run("secret", "new").stdout
         for machine in machines:
             with (machine.tls / "cluster-secret").open("a") as file:
@@ -110,11 +110,12 @@ class Recovering(Archived):
             machine.node.process.send_signal(signal.SIGHUP)
         wait_for("all nodes to have it",
                  lambda: all(len(one["secrets"] or []) == 2 for one in machines[0].json("secret", "status")["nodes"]))
-        told = machines[0].run("secret", "switch").stderr
+        machines[0].run("secret", "switch", code=6)
+        machines[0].run("backup", "kit", self.kit)
+        machines[0].run("secret", "switch")
         machines[0].run("secret", "retire", "--yes")
         for machine in machines:
             (machine.tls / "cluster-secret").write_text(secret)
-        return told
 
     def lose_twice(self, target: str, keys: Mapping[str, str]) -> None:
         first = self.found(target, keys)
@@ -128,12 +129,9 @@ class Recovering(Archived):
         story.append(first.run("backup", "drill", self.kit).stdout)
         self.assertIn("restored the cluster", self.checklist(first))
 
-        self.assertIn("kit is OUTDATED", self.switch_secret(cluster))
-        wait_for("a finding", lambda: "kit" in first.run("doctor").stdout)
+        self.switch_secret(cluster)
         first.run("state", "put", "shop", "switched", "1")
         first.run("backup", "now")
-        Machine(self).run("backup", "drill", self.kit, code=1)
-        story.append(first.run("backup", "kit", self.kit).stdout)
         self.assertIn("api POST", Machine(self).run("backup", "drill", self.kit).stderr)
         second = Machine(self)
         self.assertIn("is responding at", second.setup("--restore", self.kit, code=6).stderr)

@@ -28,7 +28,8 @@ class CopySearch {
   BestCopy run() {
     if (const auto failed = check_litestream(what_.program, what_.meanwhile).failure()) {
       best_.unread.push_back(failed->message);
-    } else if (const std::unique_ptr<Objects> objects = open_objects(what_.target)) {
+    } else if (const std::unique_ptr<Objects> objects =
+                   open_objects(what_.target, {.outlasts_outages = true})) {
       const std::optional<Listing> generations = list(*objects, "");
       for (const std::string& name : generations.value_or(Listing{}).folders) {
         if (is_wanted(name)) search_files(*objects, name);
