@@ -56,7 +56,7 @@ patronus_library(storage storage/* storage/checkpoint/* storage/database/* stora
 # The names of off-site targets, which nodes know too; then the objects there.
 patronus_library(targets storage/archive/target PUBLIC patronus_io_base)
 # The archive's format and its tasks do no I/O, so the simulator has them too.
-set(ARCHIVE archive changes coverage inspection log_reader merging names replay sealing tasks upkeep)
+set(ARCHIVE archive changes coverage inspection log_reader merging names replay sealing tasks time_search upkeep)
 list(JOIN ARCHIVE "|" ARCHIVE_FILES)
 list(TRANSFORM ARCHIVE PREPEND storage/archive/)
 patronus_library(archive ${ARCHIVE} PRIVATE lib::zstd OpenSSL::Crypto PUBLIC patronus_auth patronus_snapshot patronus_targets)

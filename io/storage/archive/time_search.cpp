@@ -31,7 +31,8 @@ class TimeSearch {
     const bool is_correction = stamp.wall_ms < stamp_.wall_ms;
     if (is_correction) corrections_.push_back({index_, stamp.wall_ms, stamp_.wall_ms});
     if (stamp_.wall_ms <= at_ms_ && at_ms_ < (is_correction ? expected_ms : stamp.wall_ms))
-      (at_ms_ > expected_ms + kDriftMs ? jumps_ : passes_).push_back({index_, stamp_.wall_ms, stamp.wall_ms});
+      (at_ms_ > expected_ms && stamp.wall_ms > expected_ms + kDriftMs ? jumps_ : passes_)
+          .push_back({index_, stamp_.wall_ms, stamp.wall_ms});
     index_ = index;
     stamp_ = stamp;
   }

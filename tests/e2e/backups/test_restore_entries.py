@@ -42,7 +42,8 @@ class Entries(Recovering):
     def live_the_first_cluster(self, clock: WallClock) -> None:
         self.json("backup", "set", f"{self.files}?sync-interval=100ms")
         self.json("notify", "add", "alive", self.web.url, "--kind", "heartbeat")
-        self.revoked = self.json("token", "add", "boss", "--role", "admin")["token"]
+        boss = self.json("token", "add", "boss", "--role", "admin")
+        self.revoked = boss["token"]
         self.reader = self.json("token", "add", "reader", "--role", "viewer")["token"]
         self.shop = self.json("app", "add", "shop", "--redis")["token"]
         self.json("app", "add", "wiki", "--host", "wiki.example.org")
@@ -65,9 +66,9 @@ class Entries(Recovering):
         self.at = at_text(at - AGO_SECONDS)
         wait_for("a later millisecond", lambda: time.time() > at + 0.002)
 
-        self.json("token", "revoke", "boss", "--yes")
+        self.json("token", "revoke", boss["id"], "--yes")
         self.json("namespace", "revoke", "private", "--token", "reader", "--yes")
-        self.json("app", "rule", "add", "wiki", "/", "--role", "admin")
+        self.json("app", "rule", "add", "wiki", "--path", "/", "--role", "admin")
         self.json("app", "remove", "shop", "--yes")
         self.put("late")
 

@@ -197,7 +197,9 @@ std::vector<Generation> RestorePipeline::line_at(BackupSource& source, ClusterId
   if (own != all.end() && (!request_.cluster.empty() || origin == running)) return {*own};
   // The other clusters don't matter for a point before all of them.
   const bool is_meant = own != all.end() && (point_.at_ms || point_.revision) &&
-                        std::none_of(own + 1, all.end(), std::bind_back(has_begun, point_));
+                        std::none_of(own + 1, all.end(), [&](const Generation& one) {
+                          return one.first && has_begun(one, point_);
+                        });
   if (!is_meant) throw Stop{kConflict, place + line.message()};
   return {*own};
 }
@@ -300,8 +302,8 @@ RestorePlan RestorePipeline::plan(const std::string& scratch) {
     if (!member.api_address.empty())
       endpoints.insert({"https://" + member.api_address, "http://" + member.api_address});
   }
-  refuse_if_answering(endpoints);
   refuse_if_uploading();
+  refuse_if_answering(endpoints);
 
   using enum recovery::CredentialPolicy;
   plan.access = {plan.state.access};
