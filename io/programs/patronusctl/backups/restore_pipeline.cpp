@@ -87,8 +87,8 @@ Option RestoreRequest::option(std::string_view name) {
   if (name == "--target") return {name, target, "name of the backup target [the one with the newest data]"};
   if (name == "--cluster-secret-file")
     return {name, secret_file,
-            "file with current and previous cluster secrets, one per line [those of the recovery kit, "
-            "PATRONUS_CLUSTER_SECRET, or the local node's secret]"};
+            "file with current and previous cluster secrets, one per line, in addition to a recovery kit's "
+            "[PATRONUS_CLUSTER_SECRET, or the local node's secret]"};
   if (name == "--keep-credentials")
     return {name, keeps_credentials, "skip later revocations, to undo an accidental removal"};
   if (name == "--allow-partial")
