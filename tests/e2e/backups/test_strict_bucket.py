@@ -121,7 +121,7 @@ class StrictBucket(Archived):
         self.assertEqual(faults, [])
         self.assertGreaterEqual(restored, revision)
         self.assertIn("SlowDown", told)
-        self.assertIn("the archive ends at", told)
+        self.assertIn("its latest state was used", told)
 
     def test_a_copy_of_the_machine_leaves_the_archive_alone(self) -> None:
         self.set()

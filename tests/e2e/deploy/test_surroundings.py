@@ -19,8 +19,8 @@ from client import Client
 from cluster import ROOT, Cluster
 from haproxy import HAProxy
 from ports import Ports
-from test_clocks import WallClock
 from waiting import wait_for
+from wall_clock import WallClock
 from websocket import FINAL, PING, WebSocket
 
 SOCKETS = 100

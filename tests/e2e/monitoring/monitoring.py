@@ -137,7 +137,8 @@ class Prometheus:
             wait_for("alerts", is_so, ALERT_SECONDS)
         except AssertionError as error:
             missing, surplus = sorted(set(expected) - seen), sorted(seen - set(expected))
-            raise AssertionError(f"{error}; these alerts should fire and don't: {missing}, these should not: {surplus}") from None
+            codes = [alert["labels"]["code"] for alert in self.alerts() if "code" in alert["labels"]]
+            raise AssertionError(f"{error}; these alerts should fire and don't: {missing}, these should not: {surplus} {codes}") from None
 
 
 class MonitoredCluster(BalancedCluster):

@@ -18,9 +18,9 @@ from cluster import ADMIN, Cluster, Node, binary
 from full_disk import SmallDisk
 from monitoring import MonitoredCluster, Prometheus
 from offices import Offices
-from test_clocks import WallClock
 from test_divergence import forge
 from waiting import wait_for
+from wall_clock import WallClock
 
 FORCE = "/api/v1/admin/force-election"
 DISK_MIB = 192  # a few segments of the log, and the latest changes of keys, which the checkpoint store has beside the keys

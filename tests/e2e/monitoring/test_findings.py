@@ -13,8 +13,8 @@ from cluster import ADMIN, PASSWORD, ROOT, SHORT_TIMEOUT, Cluster, Node, clean_e
 from full_disk import SmallDisk
 from load import BULK, BULK_BYTES
 from operators import CONFLICT, DEGRADED, NO_QUORUM, OK, Ctl, Operator
-from test_clocks import WallClock
 from waiting import wait_for
+from wall_clock import WallClock
 
 Finding = dict[str, Any]
 Subject = Union[Node, str, None]  # None: the whole cluster

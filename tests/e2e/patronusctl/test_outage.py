@@ -9,8 +9,8 @@ import time
 from case import main
 from cluster import ADMIN, PASSWORD, SHORT_TIMEOUT, Cluster
 from operators import DEGRADED, NO_QUORUM, NOT_ALLOWED, OK, Ctl, Operator
-from test_clocks import WallClock
 from waiting import wait_for
+from wall_clock import WallClock
 
 
 class Outage(Ctl):
