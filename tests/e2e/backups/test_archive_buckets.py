@@ -10,7 +10,7 @@ from cluster import Cluster
 from load import Writers
 from offsite import AZURE_KEY, S3, S3_SECRETS, Azure
 from proxy import Mode, Proxies
-from test_azure import create_container
+from test_azure import put
 from waiting import wait_for
 
 
@@ -31,7 +31,7 @@ class ArchiveInBuckets(Archived):
         port = self.ports.take()
         server = Azure(self.home, port)
         self.addCleanup(server.kill)
-        create_container(port, "backups")
+        put(port, "backups")
         self.lose_and_restore(server.target, {"LITESTREAM_AZURE_ACCOUNT_KEY": AZURE_KEY})
 
     def test_a_bucket_that_hangs_stops_neither_writes_nor_a_restart(self) -> None:

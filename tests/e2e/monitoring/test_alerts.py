@@ -144,8 +144,9 @@ class Alerts(SharedClusterCase):
             wait_for(f"{alone} to lead itself", alone.is_leader)
 
     def test_states_that_differ(self) -> None:
-        first, node, _ = self.cluster.nodes
-        self.lead(first)
+        # Only the second node archives, so its rebuild could leave a gap in the archive, which is a finding for an hour.
+        node, leader, _ = self.cluster.nodes
+        self.lead(leader)
         self.assert_status(node.put("app", "key", b"true value"), 201)
         forge(node)
         node.start()
@@ -155,7 +156,7 @@ class Alerts(SharedClusterCase):
         node.start()
         self.prometheus.wait_firing(f"StateDiverged {node}", f"NodeNotReady {node}")
         self.agree(f"state_diverged {node}")
-        self.assert_status(first.post(f"/api/v1/admin/reinit/{node}"), 202)
+        self.assert_status(leader.post(f"/api/v1/admin/reinit/{node}"), 202)
         self.prometheus.wait_firing()
         self.saw("StateDiffered, StateDiverged")
 
