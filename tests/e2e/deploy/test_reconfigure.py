@@ -84,7 +84,7 @@ class Reconfigure(Case):
         self.assertEqual(set(self.site.balancers(TWO)), {TWO, THREE})
         self.site.manual.wait(TWO, "{ patronusctl doctor --production || true; } | grep -F '[x] authority'")
         self.remove(THREE)
-        self.sh(TWO, "patronusctl backup set file:///var/backups/patronus --yes")
+        self.sh(TWO, "patronusctl backup set file:///var/backups/patronus --replace")
         self.refused(TWO, "patronusctl setup --remove --yes", CONFLICT, "the recovery kit is outdated")
         self.sh(TWO, f"{KIT} backup kit kit")
         self.remove(TWO)

@@ -16,7 +16,7 @@ DESTRUCTIVE = {
 
 
 def confirmed(arguments: Sequence[str]) -> list[str]:
-    if {UNCONFIRMED, "--yes", "help"} & set(arguments):
+    if {UNCONFIRMED, "--yes", "help", "__complete"} & set(arguments):
         return [word for word in arguments if word != UNCONFIRMED]
     is_destructive = any(verb in DESTRUCTIVE.get(group, "").split() for group, verb in zip(arguments, arguments[1:]))
     return ["--yes", *arguments] if is_destructive else list(arguments)
