@@ -107,8 +107,9 @@ void RestorePlanner::add_notes(const StateView& store) {
   std::erase_if(content_.with_grants,
                 [&](const std::string& ns) { return store.registry().has_settings(ns); });
   if (!content_.with_grants.empty())
-    notes.push_back("grants are not restored for " + comma_list(content_.with_grants) +
-                    "; add those that are still needed with patronusctl namespace grant");
+    notes.push_back(
+        "grants are not restored for " + comma_list(content_.with_grants) +
+        "; add those that are still needed with patronusctl namespace grant NAMESPACE --user EMAIL");
   if (content_.returning_sites > 0) {
     notes.push_back((store.version() >= protocol::kClosedAccess
                          ? "deleted sites return with new probe keys, and their agents must join again: "

@@ -118,7 +118,7 @@ int restore_once(const RestoreLostGiven& given, RestoreRequest request, Format f
   if (pipeline.has_successor() && !or_stop(backup::has_claims(*objects, *source.cluster)))
     throw Stop{kConflict,
                "nothing was restored: a later cluster continues this one, and its writes would be lost. Set "
-               "PATRONUS_RESTORE=latest, or use patronusctl backup restore --at"};
+               "PATRONUS_RESTORE=latest, or use patronusctl backup restore"};
   // The restore may be interrupted and repeated; what is left of it must not add up.
   const Scratch scratch = Scratch::beside(directory, "restore");
   const ClusterId cluster = was_interrupted ? claim->cluster : ClusterId{{random_word(), random_word()}};

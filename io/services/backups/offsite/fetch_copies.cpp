@@ -62,7 +62,7 @@ class CopyFetcher {
 
   static Error unread(const std::string& what, const std::string& fault) {
     return Error::failed("the backup of " + what + " can't be read and may be the most recent: " + fault +
-                         "; to use the other backups, run patronusctl backup restore --allow-partial");
+                         "; to use the other backups, restore with --allow-partial");
   }
 
   // Restores the node's database, and keeps it if its index is the highest so far. Returns why the node's
@@ -178,7 +178,7 @@ class CopyFetcher {
           (copy ? "the keys at " + target_.url() + " are " +
                       spell_duration(std::chrono::seconds(lag_ms / 1'000)) + " older than the users and sites"
                 : "Litestream's copies at " + target_.url() + " have users and sites, but no keys") +
-          ". Look for an archive or a snapshot, or run patronusctl backup restore --allow-partial");
+          ". Look for an archive or a snapshot, or restore with --allow-partial");
     TRY(write_merged_snapshot(TRY(read_best()), copy ? copy_file : "", best_->node, wanted_.file));
     return origin;
   }

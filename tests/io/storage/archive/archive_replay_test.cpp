@@ -70,7 +70,7 @@ TEST_P(WrongClock, DoesNotChangeWhatATimeMeans) {
   sim::MemoryObjects objects;
   Archive archive{objects, kCluster, {key_named('a')}};
   for (const uint64_t base : {uint64_t{5}, second_base}) (void)add_base(archive, history.state(base));
-  for (uint64_t first = 6; first < 29; first += entries_per_segment)
+  for (uint64_t first = 6; first <= 29; first += entries_per_segment)
     (void)add_segment(archive, history.segment(first, first + entries_per_segment - 1));
   for (uint64_t revision = 5; revision <= 29; ++revision) {
     const auto result =
