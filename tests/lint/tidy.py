@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import hashlib
 import os
 import re
@@ -39,11 +40,18 @@ def mark_of(root: Path, name: str, version: bytes) -> Path:
     return cache_directory() / digest.hexdigest()
 
 
+@functools.cache
+def gcc_directory() -> Path:
+    """clang-tidy doesn't read clang's configuration file, so it would take the standard library of the GCC under /usr."""
+    return Path(subprocess.run(["g++", "-print-libgcc-file-name"], capture_output=True, text=True, check=True).stdout.strip()).parent
+
+
 def run_tidy(root: Path, compile_commands: Path, name: str, headers: list[str]) -> subprocess.CompletedProcess[str]:
     """Findings in other headers than these don't count."""
     header_filter = "|".join(f"/{re.escape(header)}$" for header in headers) or "^$"
     return subprocess.run([CLANG_TIDY, "-p", str(compile_commands), "--quiet", "--config-file=.clang-tidy",
-                           f"--header-filter={header_filter}", name], cwd=root, capture_output=True, text=True, check=False)
+                           f"--extra-arg=--gcc-install-dir={gcc_directory()}", f"--header-filter={header_filter}", name],
+                          cwd=root, capture_output=True, text=True, check=False)
 
 
 def batches_of(names: list[str]) -> list[list[str]]:
