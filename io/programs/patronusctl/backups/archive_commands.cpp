@@ -91,6 +91,7 @@ contract::WantedTargets wanted_targets(Cluster& cluster, const SetGiven& given) 
   (void)or_stop(api::targets_after({}, urls, false), "", kUsage);
   const contract::StoredTargets before = *call(cluster, to(contract::kGetBackupTargets));
   std::vector<backup::Target> stored;
+  stored.reserve(before.targets.size());
   for (const contract::StoredTargetView& view : before.targets)
     stored.push_back(or_stop(backup::parse_target(view.url)));
   // The name that a target will have selects the variables with its keys.
