@@ -198,7 +198,7 @@ Result<S3Credentials> find_s3_credentials(const Target& target, const Access& ac
                            " but has neither keys nor a source_profile with keys");
   }
   FoundKeys role = role_of_machine(requests);
-  // Most machines have no metadata service, so its silence is no outage. A container's service is configured.
+  // Most machines lack a metadata service, so only a container's configured service can have an outage.
   const bool may_pass = role.is(ErrorKind::kTemporary) && !container_service().empty();
   if (!role.ok() && !may_pass && !role.is(ErrorKind::kCancelled)) {
     return Error::denied(

@@ -225,7 +225,7 @@ function restore_archive(source, change) {
         const snapshot = await replay(source, point, tell);
         const plan = () => request_restore(snapshot, { ...selection, dry_run: true });
         const preview = await plan().catch(problem => {
-          // The name of a listed change is no typo: it had no keys before that change.
+          // A name from the log can't be a typo, even if it had no keys before the change.
           if (problem.code !== "not_in_snapshot" || name !== change?.undo_name) throw problem;
           selection.allow_empty = true;
           options.push(" --allow-empty");
