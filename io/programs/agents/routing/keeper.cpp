@@ -17,6 +17,12 @@ std::string as_agent_message(std::string text) {
   return text.substr(0, end) + "...";
 }
 
+CheckPace::Duration CheckPace::interval_after(Duration check_time) {
+  constexpr int kIntervalPerCheckTime = 50;
+  recent_[checks_++ % recent_.size()] = check_time;
+  return std::clamp(kIntervalPerCheckTime * std::ranges::min(recent_), kIntervalMin, kIntervalMax);
+}
+
 void RouteKeeper::follow(Wanted wanted, MachineNetworks machine) {
   std::map<PairKey, size_t> index;
   std::set<size_t> switched;

@@ -2,6 +2,8 @@
 // no thread and no clock.
 #pragma once
 
+#include <array>
+#include <chrono>
 #include <cstddef>
 #include <map>
 #include <set>
@@ -13,6 +15,22 @@
 #include "io/programs/agents/routing/wanted.h"
 
 namespace patronus::ctl::routing {
+
+// Spaces the checks, so that they take a small share of the time. Only the quickest of the recent ones
+// counts: a machine that stalls once must not leave a deleted route missing for a minute.
+class CheckPace {
+ public:
+  using Duration = std::chrono::steady_clock::duration;
+  static constexpr Duration kIntervalMin = std::chrono::seconds(3);
+  static constexpr Duration kIntervalMax = std::chrono::seconds(60);
+  static constexpr size_t kRecentChecks = 5;
+
+  [[nodiscard]] Duration interval_after(Duration check_time);
+
+ private:
+  std::array<Duration, kRecentChecks> recent_{};
+  size_t checks_ = 0;
+};
 
 class RouteKeeper {
  public:

@@ -23,11 +23,7 @@ namespace {
 using CheckClock = std::chrono::steady_clock;
 
 constexpr auto kRouteProgramTimeLimit = std::chrono::seconds(30);
-// Checks take at most one part in kCheckShare of the time, unless they would then be too rare.
-constexpr CheckClock::duration kCheckIntervalMin = std::chrono::seconds(3);
-constexpr CheckClock::duration kCheckIntervalMax = std::chrono::seconds(60);
 constexpr CheckClock::duration kStaticRoutesKept = std::chrono::seconds(15);
-constexpr int kCheckShare = 50;
 constexpr size_t kLogLinesPerBatchMax = 40;  // but a dry run prints all
 
 RunProgram runner_until(const std::atomic<bool>& is_stopping) {
@@ -80,7 +76,8 @@ class Router::Threads {
     RouteKeeper keeper(options_.mode(), *target);
     if (options_.uses_kernel())
       underlay_.emplace(options_, path_of_ip(), runner_until(worker_.is_stopping()));
-    auto next_check = CheckClock::now() + kCheckIntervalMin;
+    CheckPace pace;
+    auto next_check = CheckClock::now() + CheckPace::kIntervalMin;
     while (worker_.wait_until(next_check, has_work)) {
       auto [wanted, switches] = worker_.locked([&](Shared& shared) {
         if (std::exchange(shared.has_skipped, false)) keeper.forget_outcomes();
@@ -102,7 +99,7 @@ class Router::Threads {
       keeper.check();
       publish(keeper.apply());
       const auto ended = CheckClock::now();
-      next_check = ended + std::clamp(kCheckShare * (ended - began), kCheckIntervalMin, kCheckIntervalMax);
+      next_check = ended + pace.interval_after(ended - began);
     }
   }
 

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <string>
 #include <vector>
 
@@ -133,6 +134,16 @@ TEST_F(RouteKeepers, NothingReachesTheTargetWhileRoutingIsOff) {
   off.follow(wanted, machine);
   EXPECT_EQ(off.apply().outcomes.at(0).outcome.state, RouteState::kRoutingOff);
   EXPECT_TRUE(target.batches.empty());
+}
+
+TEST(CheckPaces, OnlyLastingSlownessMakesChecksRarer) {
+  using namespace std::chrono_literals;
+  CheckPace pace;
+  for (size_t i = 1; i < CheckPace::kRecentChecks; ++i) EXPECT_EQ(pace.interval_after(2s), 3s);
+  EXPECT_EQ(pace.interval_after(2s), 60s);
+  EXPECT_EQ(pace.interval_after(200ms), 10s);
+  EXPECT_EQ(pace.interval_after(10ms), 3s);
+  EXPECT_EQ(pace.interval_after(2s), 3s);
 }
 
 }  // namespace
