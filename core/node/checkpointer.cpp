@@ -57,8 +57,10 @@ void Checkpointer::step(Instant now, Store& store, Effects& out) {
     was_hurried_ = std::exchange(hurries_, false);
   }
   // An early checkpoint can only begin after this one, and so can the rebuild of a damaged store.
-  piece.is_urgent = was_hurried_ || hurries_ || damaged_ || is_short_of_room_ || is_draining_ || is_pressing_;
-  piece.end = pieces_.next(store, piece.rows, is_pressing_ ? limits::kUrgentPieceFactor : 1);
+  // Small pieces don't keep up with long writes, each of whose entries changes more rows than they have.
+  const bool must_catch_up = was_hurried_ || hurries_ || is_pressing_;
+  piece.is_urgent = must_catch_up || damaged_ || is_short_of_room_ || is_draining_;
+  piece.end = pieces_.next(store, piece.rows, must_catch_up ? limits::kUrgentPieceFactor : 1);
   out.emplace_back(std::move(piece));
 }
 

@@ -127,6 +127,12 @@ TEST_F(CheckpointerTest, ACheckpointThatIsWaitedForIsUrgentAndSoIsTheOneBeforeIt
   finish(true);
 }
 
+TEST_F(CheckpointerTest, ACheckpointThatIsWaitedForHasLargerPieces) {
+  put(3 * limits::kCheckpointPieceRows);
+  checkpointer_.hurry();
+  EXPECT_TRUE(step().value().end);
+}
+
 // Changes that are applied while pieces are written belong to the next checkpoint.
 TEST_F(CheckpointerTest, AllPiecesAreOfOneIndex) {
   put(3 * limits::kCheckpointPieceRows);
@@ -199,7 +205,7 @@ TEST_F(CheckpointerTest, OnlyTheFirstPieceSaysThatItHasAllRows) {
 
 TEST_F(CheckpointerTest, LargeRowsMakeSmallPieces) {
   put(5, limits::kValueBytesMax);
-  checkpointer_.hurry();
+  now_ = now_ + 10s;
   size_t pieces = 0;
   while (const std::optional<Checkpoint> piece = step()) {
     size_t bytes = 0;
