@@ -368,14 +368,14 @@ contract::ArchiveStatus TargetArchiver::status(const archive::KeyRing& keys) con
            std::ranges::count(record.damaged, base.index) == 0;
   };
   status.revision = head_;
-  if (const auto first = std::ranges::find_if(bases_, is_usable); first != bases_.end())
-    status.restorable_from = {first->stamp.wall_ms};
+  const auto first = std::ranges::find_if(bases_, is_usable);
+  if (first != bases_.end()) status.restorable_from = {first->stamp.wall_ms};
   status.restorable_until = {covered_ms_};
   status.base_revision = bases_.back().index;
   status.base_at = {bases_.back().stamp.wall_ms};
   for (const archive::BaseName& base : bases_) {
     const contract::Time at{base.stamp.wall_ms};
-    if (base.follows_gap && base.index != bases_.front().index) status.last_gap_before = at;
+    if (base.follows_gap && first != bases_.end() && base.index > first->index) status.last_gap_before = at;
     if (!status.secrets.empty() && status.secrets.back().fingerprint == base.secret) continue;
     if (!status.secrets.empty()) status.secrets.back().until = at;
     status.secrets.push_back({base.secret, at, {}});
