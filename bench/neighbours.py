@@ -157,7 +157,7 @@ class Neighbours:
         floods = self.mix(greedy) if name == "mix" else [FLOODS[name](greedy)]
         if is_tight:
             if name != "restore":
-                fill_quota(cluster)
+                fill_quota(cluster, self.arguments.memory_mib * MIB)
             take_one_down(cluster)
         term = cluster.admin("GET", "/cluster/status")["term"]
         quiet = Quiet(cluster, cluster.application("quiet"))

@@ -125,10 +125,10 @@ patronus_library(driver programs/driver/* PUBLIC patronus_redis_server patronus_
 # patronusctl uses the event loop too, and checks the settings and certificates of a node.
 patronus_library(loop programs/uv/line_writer programs/uv/loop programs/uv/net/name_look_up programs/uv/net/own_addresses
   programs/uv/net/udp programs/uv/watchdog PUBLIC lib::libuv patronus_sdwan)
-patronus_library(node_settings programs/uv/certificates programs/uv/node_settings programs/uv/tls_node_issuer
-  PUBLIC patronus_loop patronus_tls)
+patronus_library(node_settings programs/uv/certificates programs/uv/memory_limit programs/uv/node_settings
+  programs/uv/tls_node_issuer programs/uv/trust_files PRIVATE patronus_storage PUBLIC patronus_loop patronus_tls)
 patronus_library(uv programs/uv/* programs/uv/*/*
-  WITHOUT "certificates|line_writer|loop|name_look_up|node_settings|own_addresses|tls_node_issuer|udp|watchdog"
+  WITHOUT "certificates|line_writer|loop|memory_limit|name_look_up|node_settings|own_addresses|tls_node_issuer|trust_files|udp|watchdog"
   PRIVATE patronus_process patronus_scripts patronus_curl patronus_objects PUBLIC patronus_node_settings patronus_secrets patronus_driver patronus_storage)
 patronus_library(dev programs/dev/*
   PRIVATE patronus_curl patronus_node_settings patronus_offsite patronus_secrets PUBLIC patronus_contract patronus_storage)

@@ -82,9 +82,10 @@ class MemoryWatcher:
         return {name: peak.row() for name, peak in self.peaks.items()}
 
 
-def fill_quota(cluster: SharedCluster) -> None:
+def fill_quota(cluster: SharedCluster, limit: int) -> None:
     """With long values, which take as much memory as they count in the quota."""
-    status = cluster.admin("GET", "/cluster/status")
+    while (status := cluster.admin("GET", "/cluster/status"))["memory_needed_bytes"] > limit and "configured_quota_bytes" not in status:
+        time.sleep(0.1)  # The leader is about to lower the quota.
     client, value = cluster.redis(cluster.application("ballast")), b"v" * (MIB // 4)
     for number in range(int(FILLED_SHARE * status["state_quota_bytes"] - status["state_bytes"]) // len(value)):
         client.do("SET", number, value)

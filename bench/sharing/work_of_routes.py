@@ -58,6 +58,7 @@ POST auth/sso/login refused; POST auth/sso/logout refused; POST auth/sso/test re
 GET cluster/checklist
 GET cluster/status; GET cluster/findings; GET cluster/history; GET cluster/nodes; GET cluster/nodes/{id}; GET cluster/secret
 GET cluster/events?limit=1000; GET cluster/events/{id} refused; POST cluster/events/{id}/acknowledge refused
+GET cluster/authority; POST cluster/authority refused
 GET cluster/upgrade; POST cluster/upgrade/hold; POST cluster/upgrade/finish; PUT cluster/nodes/{id}/weight weight
 GET cluster/config; PATCH cluster/config setting; GET cluster/config/history; POST cluster/config/rollback first_setting
 POST cluster/nodes refused; DELETE cluster/nodes/{id} refused; POST cluster/join refused; POST cluster/join-tokens refused

@@ -124,6 +124,8 @@ struct Removed {
 struct Quarantine {
   std::string reason;
   ClusterId cluster;  // that will admit this node again
+  // Instead of being empty, the new directory gets the state, the log and the promises that are in memory.
+  bool saves_state = false;
 };
 
 // Close the link to that peer and dial again, to learn which process is there now.

@@ -196,8 +196,18 @@ struct MemoryHeld {
 struct DiskFree {
   size_t bytes = 0;
 };
+// Files of the data directory have disappeared under this process, or are back.
+struct FilesLost {
+  enum class Place : uint8_t {
+    kUsable,
+    kUnwritable,  // for this process; the next one may find it otherwise
+    kOtherDisk,   // the path leads to another file system now, so nothing may be written there
+  };
+  std::string what;  // empty: they are back
+  Place place = Place::kUsable;
+};
 using Report = std::variant<ComponentReport, LogWriteBegan, LogRoom, CopyWanted, SessionUsed, ArchivedThrough,
-                            MemoryHeld, DiskFree>;
+                            MemoryHeld, DiskFree, FilesLost>;
 
 using Event =
     std::variant<LinkUp, LinkLost, PeerGone, JoiningNodeCame, JoiningNodeLeft, PeersSought, ClusterAbandoned,

@@ -66,6 +66,9 @@ inline constexpr Duration kDivergenceRetry = 2s;   // between proposals to recor
 inline constexpr Duration kEngineSilenceMax =
     10s;  // a silent SD-WAN engine makes the node unready after this
 
+// This part of a node's pending writes is kept for its own.
+inline constexpr size_t kOwnWritesShare = 16;
+
 static_assert(kForwardedWritesMax <= kWritesInFlightMax, "the leader can decode what is forwarded");
 static_assert(kAdmittedWorkMax > kRedisWorkMax && kAdmittedWorkMax < 2 * kRedisWorkMax);
 

@@ -110,7 +110,10 @@ Blob MemberReports::for_leader(const Raft& raft) const {
   const Member* leader = raft.log().configuration().find(raft.leader());
   const DiskEpoch known = leader == nullptr ? DiskEpoch{} : epochs_.kept(leader->incarnation);
   const uint8_t priority = reaches_majority_ ? priority_ : uint8_t{0};
-  return encode_report({priority, static_cast<uint32_t>(us), epochs_.own(), known});
+  const Member* self = raft.log().configuration().find(raft.self());
+  const bool is_learner = self == nullptr || self->state == MemberState::kLearner;
+  return encode_report(
+      {priority, static_cast<uint32_t>(us), epochs_.own(), known, is_learner ? memory_bytes_ : std::nullopt});
 }
 
 }  // namespace patronus

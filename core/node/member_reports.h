@@ -47,6 +47,8 @@ struct FollowerReport {
   uint32_t write_us = 0;  // how long a write to its log takes at present, in microseconds; 0 if unknown
   DiskEpoch disk;         // its own
   DiskEpoch known;        // the leader's, as the node has it on its disk
+  // Its limit. Only a learner tells it, from protocol::kCountedMemory on.
+  std::optional<uint64_t> memory_bytes = {};
 
   void serialize(auto& ar) {
     ar(priority);
@@ -54,6 +56,7 @@ struct FollowerReport {
     ar(write_us);
     ar(disk);
     ar(known);
+    ar.last(memory_bytes);
   }
   friend bool operator==(const FollowerReport&, const FollowerReport&) = default;
 };
@@ -80,6 +83,7 @@ struct MemberHealth {
   Duration steady{};         // how long it has been heard without a gap; 0 if this node doesn't lead
   bool has_room = true;      // false: its disk is full, so it stores no more entries
   bool has_reported = true;  // false: a new leader doesn't know yet whether it has room
+  bool has_memory = true;    // false: a learner whose memory is too small for the data
 };
 
 [[nodiscard]] std::map<NodeId, MemberHealth> member_health(const Raft& raft, Now now);
@@ -96,6 +100,7 @@ class MemberReports final : public HeartbeatReports {
   // A node without links to a majority reports priority 0. If it were given leadership, it would lose the
   // election, and the cluster would have no leader for an election timeout (seed 42004).
   void set_reaches_majority(bool reaches) { reaches_majority_ = reaches; }
+  void set_memory_bytes(std::optional<uint64_t> limit) { memory_bytes_ = limit; }
 
   Blob for_members(const Raft& raft, Now now) const override;
   Blob for_leader(const Raft& raft) const override;
@@ -104,6 +109,7 @@ class MemberReports final : public HeartbeatReports {
   uint8_t priority_;
   Duration write_pace_{};
   bool reaches_majority_ = true;
+  std::optional<uint64_t> memory_bytes_;
   const EpochStore& epochs_;
 };
 

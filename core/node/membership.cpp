@@ -54,7 +54,7 @@ bool lags(const MemberHealth& health) {
 bool keeps_up(const View& view, const Member& member) {
   const MemberHealth health = health_of(view, member.id);
   return member.state == MemberState::kLearner && is_wanted(view, member) && health.healthy &&
-         health.has_room && !health.draining && !lags(health);
+         health.has_room && health.has_memory && !health.draining && !lags(health);
 }
 
 // If the number of voters is even, one more doesn't raise the majority. Even if the new voter fails at once,

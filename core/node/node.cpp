@@ -163,7 +163,8 @@ void Node::note(Now now, const Report& report) {
                            log_reader_.set_archive_needs(e.needed);
                          },
                          [&](const MemoryHeld& e) { memory_.on_report(e); },
-                         [&](const DiskFree& e) { free_disk_ = e.bytes; }};
+                         [&](const DiskFree& e) { free_disk_ = e.bytes; },
+                         [&](const FilesLost& e) { departure_.on_files_lost(now, e); }};
   std::visit(route, report);
 }
 

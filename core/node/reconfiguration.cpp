@@ -62,6 +62,14 @@ membership::View Reconfiguration::membership_view(Now now) const {
     if (raft_.is_member(id, incarnation)) view.to_rebuild.insert(id);
   }
   view.health = member_health(raft_, now);
+  if (const auto* leader = std::get_if<Leader>(&raft_.role())) {
+    for (auto& [id, health] : view.health) {
+      const auto peer = leader->peers.find(id);
+      const auto report =
+          peer == leader->peers.end() ? std::nullopt : decode_report(peer->second.report.of_user.view());
+      health.has_memory = !report || !report->memory_bytes || node_.memory.fits_into(*report->memory_bytes);
+    }
+  }
   for (const auto& [id, link] : node_.links) view.present.insert({id, link.incarnation});
   view.stable_after = std::min(raft_.contact_timeout(), limits::kPromoteSteadyTime);
   return view;

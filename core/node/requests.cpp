@@ -31,15 +31,15 @@ void Requests::start() {
 
 void Requests::submit(Now now, WriteOp op, Duration patience, Effects& out) {
   ClientWrite write{RequestId{}, std::move(op), std::nullopt, now.mono + patience};
-  on_write(now, write, out);
+  on_write(now, write, out, true);
 }
 
-void Requests::on_write(Now now, ClientWrite& event, Effects& out) {
+void Requests::on_write(Now now, ClientWrite& event, Effects& out, bool is_own) {
   // A node that is stuck at a command that it can't decode, or whose state is wrong, could not answer, but
   // the others can.
   const bool lacks_leader =
       node_.stops || node_.is_stuck || node_.refuses_clients(now) || node_.has_no_leader(now) || !origin_;
-  if (!writes_->has_room(store_.version()) || lacks_leader || BUGGIFY(kWritesFull))
+  if (!writes_->has_room(store_.version(), is_own) || lacks_leader || BUGGIFY(kWritesFull))
     return refuse_write(event.request, lacks_leader ? Outcome::kNoLeader : Outcome::kBusy, false, out);
   const uint64_t sequence = writes_->next_sequence();
   // The client's request id is only needed for operations that all nodes log.

@@ -27,7 +27,7 @@ class Requests : public Duty {
   void start();
   bool is_started() const { return writes_.has_value(); }
 
-  void on_write(Now now, ClientWrite& event, Effects& out);
+  void on_write(Now now, ClientWrite& event, Effects& out, bool is_own = false);
   // Submits a write that no client waits for. It is abandoned after `patience`.
   void submit(Now now, WriteOp op, Duration patience, Effects& out);
   void on_read(Now now, ClientRead& event, Effects& out);

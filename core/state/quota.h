@@ -13,6 +13,12 @@
 
 namespace patronus {
 
+namespace protocol {
+// Namespaces count in the cluster's quota, which the voters' memory can lower. What nodes hold for Redis
+// clients counts for their application. A key can be given a TTL in a full namespace.
+inline constexpr Version kCountedMemory = 5;
+}  // namespace protocol
+
 // The quota with its reserve.
 [[nodiscard]] constexpr size_t with_reserve(size_t quota, protocol::Version version) {
   return quota + (version >= protocol::kQuotaByGrowth ? quota / limits::kStateReserveShare : 0);

@@ -30,7 +30,7 @@ ListPage StateView::list(const ListQuery& query) const {
 }
 
 size_t StateView::bytes() const {
-  size_t bytes = 0;
+  size_t bytes = kv().namespace_bytes(version());
   each_component(*this, [&](const auto& component) { bytes += component.quota_bytes(); });
   return bytes;
 }

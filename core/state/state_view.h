@@ -39,6 +39,7 @@ class StateView {
   bool is_version_held() const { return get(kUpgradeNamespace, kHoldKey).has_value(); }
   // What counts in the quota, with an allowance for the overhead in memory.
   size_t bytes() const;
+  size_t bytes_besides_keys() const { return bytes() - kv().quota_bytes() - kv().namespace_bytes(version()); }
   size_t quota() const { return registry().quota(); }
   Room rooms() const { return Room::of(bytes(), quota(), version()); }
   // What is left of the quota.

@@ -129,7 +129,7 @@ Terms Store::terms(const Stamp& stamp, std::vector<News>* news) const {
   return {.at = applied(),
           .version = version(),
           .wall_ms = stamp.wall_ms,
-          .others_bytes = bytes() - kv().quota_bytes() + reserved_bytes(),
+          .others_bytes = bytes_besides_keys() + reserved_bytes(),
           .returned_max = limits::kBatchResultBytesMax,
           .news = news,
           .remove_holder = redis::remove_holder};

@@ -80,7 +80,7 @@ void Store::abandon_next_keys() {
 }
 
 bool Store::fits_quota(size_t keys_bytes, const Tables& restored) const {
-  const size_t others = bytes() - kv().quota_bytes() - tables().entity_bytes();
+  const size_t others = bytes_besides_keys() - tables().entity_bytes();
   return others + keys_bytes + restored.quota_bytes() <= with_reserve(quota(), version());
 }
 
@@ -102,8 +102,7 @@ Outcome Store::switch_selection(const Stamp& stamp, RestoreCounts& counts) {
   NextKeys& next = next_keys();
   if (!next.complete(staging(), of<Keys>(), applied())) return Outcome::kMismatch;
   // The reserve is left to the other applications.
-  if (bytes() - kv().quota_bytes() + next.bytes() > std::max(quota(), bytes()))
-    return Outcome::kQuotaExceeded;
+  if (bytes_besides_keys() + next.bytes() > std::max(quota(), bytes())) return Outcome::kQuotaExceeded;
   const RestoreSelection& selection = staging().last()->begun.selection;
   SavedSettings settings;
   for (const RestoredNamespace& one : selection) {

@@ -54,6 +54,8 @@ inline constexpr auto kSystemData = [] {
       {"_archives", 4, kNoSecrets, kFromSnapshot, kNotForked, kNotAudited},
       // The address at which the load balancer serves Redis clients.
       {"_balancer", 3, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
+      // The quota that the voters' memory can serve, while that is less than the setting.
+      {"_capacity", 5, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
       // Namespaces that are private without settings (Closure).
       {"_closed", 5, kNoSecrets, kFromDatabase, kNotForked, kNotAudited},
       // The cluster's settings, its secret's record, its identity provider and its backup targets.
@@ -129,6 +131,7 @@ consteval std::string_view listed_namespace(std::string_view ns) { return system
 inline constexpr std::string_view kApplicationNamespace = listed_namespace("_apps");
 inline constexpr std::string_view kArchiveNamespace = listed_namespace("_archives");
 inline constexpr std::string_view kBalancerNamespace = listed_namespace("_balancer");
+inline constexpr std::string_view kCapacityNamespace = listed_namespace("_capacity");
 inline constexpr std::string_view kClosureNamespace = listed_namespace("_closed");
 inline constexpr std::string_view kConfigNamespace = listed_namespace("_config");
 inline constexpr std::string_view kContradictionNamespace = listed_namespace("_contradictions");

@@ -84,4 +84,17 @@ wal::Write restart_log(const wal::Recovered& recovered, const Base& checkpoint_s
   return encoder.encode({&promises, 1});
 }
 
+std::vector<wal::Write> whole_log(Incarnation incarnation, const HardState& hard,
+                                  std::span<const Entry> entries, size_t segment_bytes) {
+  // As if its first segment had been compacted.
+  wal::Position position = wal::first_position(incarnation);
+  position.offset = segment_bytes;
+  wal::Encoder encoder(incarnation, position, segment_bytes, hard);
+  std::vector<wal::Write> writes;
+  const auto add = [&](const Persist& one) { writes.push_back(encoder.encode({&one, 1})); };
+  add({PersistId{1}, hard, {}});
+  for (const Entry& entry : entries) add({PersistId{1}, std::nullopt, {entry}});
+  return writes;
+}
+
 }  // namespace patronus

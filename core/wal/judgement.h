@@ -2,7 +2,9 @@
 // plus the log after it. So the log must continue from the checkpoint and have the same history.
 #pragma once
 
+#include <span>
 #include <string>
+#include <vector>
 
 #include "core/raft/base.h"
 #include "core/wal/recovery.h"
@@ -40,5 +42,10 @@ struct CheckpointOrigin {
 // segments in ascending order. A crash in between is harmless: the next start decides in the same way.
 [[nodiscard]] wal::Write restart_log(const wal::Recovered& recovered, const Base& checkpoint_store,
                                      size_t segment_bytes);
+
+// The writes of a whole log in an empty directory, beside an installed checkpoint store that the entries
+// continue.
+[[nodiscard]] std::vector<wal::Write> whole_log(Incarnation incarnation, const HardState& hard,
+                                                std::span<const Entry> entries, size_t segment_bytes);
 
 }  // namespace patronus

@@ -71,6 +71,15 @@ static_assert(kGroupsOfUserMax * (kGroupNameBytesMax + 1) <= kHttpHeaderBytesMax
   return bytes + (bytes > kStateBytesMax ? bytes : kStateBytesMax) / 2 + 256 * kMiB;
 }
 
+// The least memory with which a new node is set up.
+inline constexpr uint64_t kNodeMemoryMin = 512 * kMiB;
+// The inverse of node_memory_for(). Below the minimum, the data keeps its share.
+[[nodiscard]] constexpr uint64_t bytes_served_by(uint64_t memory) {
+  if (memory >= node_memory_for(kStateBytesMax)) return (memory - 256 * kMiB) / 3 * 2;
+  return memory >= kNodeMemoryMin ? memory - node_memory_for(0) : memory / 8;
+}
+static_assert(bytes_served_by(kNodeMemoryMin) == kNodeMemoryMin / 8);
+
 // Namespaces in metrics and in the cluster's status.
 inline constexpr size_t kMeasuredNamespaces = 32;      // the largest of those without settings,
 inline constexpr size_t kNamespacesSurveyed = 16'384;  // among the first so many by name

@@ -45,4 +45,16 @@ static_assert(kRelayBacklogMax >= 2 * kRelayedBytesMax && kRelayBacklogMax <= kI
               "relayed requests hold a link up no longer than entries do");
 static_assert(kSocketSilenceMax > 3 * kSocketCheckInterval, "some pings were not answered");
 
+// Applications leave this part of the pending writes to logins, renewals and administration.
+inline constexpr size_t kReservedWritesShare = 8;
+
+// What an idle connection takes, measured with tests/e2e/cluster/test_counted_memory.py.
+inline constexpr size_t kConnectionBytes = 4 * kKiB;
+inline constexpr size_t kGrpcConnectionBytes = 32 * kKiB;
+inline constexpr size_t kTlsConnectionBytes = 20 * kKiB;  // in addition
+inline constexpr size_t kWaitingRequestBytes = 2 * kKiB;  // besides its target and its body
+inline constexpr size_t kStreamBytes = kKiB;              // and as much for each prefix that it watches
+// Memory that no pool explains costs no client a connection while all connections keep less.
+inline constexpr size_t kKeptBytesSpared = 4 * kMiB;
+
 }  // namespace patronus::limits

@@ -129,8 +129,8 @@ class Ports {
   [[nodiscard]] virtual bool query_history(history::Query&&) { return false; }
 
   // The data directory can't be trusted: quarantines it and restarts the process with an empty one, to
-  // rebuild as a member of this cluster.
-  virtual void quarantine(const std::string& reason, const ClusterId& cluster) = 0;
+  // rebuild as a member of its cluster. The node processes no further event.
+  virtual void quarantine(const Quarantine& wanted) = 0;
 
   // The old cluster is lost and this node continues alone as the new one: records that and restarts the
   // process.

@@ -159,14 +159,8 @@ int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) 
                     random_word(), kProgramVersion);
   server.watch_settings(std::move(sources));
   const int exit_code = server.run();
+  if (const auto failed = server.settle_directory().failure()) leave(fail(failed->message));
   if (!server.begins_again()) return exit_code;
-  if (server.quarantines()) {
-    const QuarantineResult aside = quarantine(loaded.config.data_dir, *server.quarantines());
-    if (!aside.failure.empty())
-      leave(fail("can't quarantine " + loaded.config.data_dir + ": " + aside.failure));
-    log_line(LogLevel::kWarn, "rebuild",
-             "quarantined the data as " + aside.name + "; starting with an empty data directory");
-  }
   if (server.is_told_to_stop()) leave(exit_code);
   // Start the program again in the same process: the supervisor sees no exit, and all state is fresh.
   flush_log();

@@ -20,6 +20,7 @@ std::span<const Operation> archive_operations();
 std::span<const Operation> backup_target_operations();
 std::span<const Operation> kit_operations();
 std::span<const Operation> audit_operations();
+std::span<const Operation> authority_operations();
 std::span<const Operation> backup_operations();
 std::span<const Operation> balancer_agent_operations();
 std::span<const Operation> balancer_operations();
@@ -92,6 +93,7 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"balancers", balancer_agent_operations},
                                    {"balancers", shared_certificate_operations},
                                    {"cluster", upgrade_operations},
+                                   {"cluster", authority_operations},
                                    {"admin", admin_operations},
                                    {"admin", snapshot_operations},
                                    {"admin", restore_operations},

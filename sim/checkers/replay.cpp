@@ -109,6 +109,7 @@ class EffectBytes {
   void add(const Quarantine& effect) {
     out_.bytes(effect.reason);
     encode(out_, effect.cluster);
+    out_.boolean(effect.saves_state);
   }
   void add(const Redial& effect) { out_.bytes(effect.peer); }
   void add(const TellScripts& effect) {

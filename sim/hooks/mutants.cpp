@@ -235,6 +235,9 @@ constexpr auto kMutants = std::to_array<const char*>({
     "kOpenProgramNamespaces",    // a new token leaves its namespaces open to all roles
     "kGrantsOutliveGroup",       // a new group gets the grants of a deleted one with the same name
     "kRemovalOpens",             // a private namespace is open once its settings are deleted
+    "kNoReserveForSteps",        // clients' pending writes leave no room for the steps of a long write
+    "kWriteToDeletedFiles",      // a node whose files are gone goes on accepting entries
+    "kRebuildAtOnce",            // it discards its state before it knows whether the others have files
 });
 
 std::string option_name_of(std::string_view mutant) {

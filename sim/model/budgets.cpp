@@ -10,14 +10,19 @@ namespace patronus::sim::model {
 namespace {
 
 constexpr int64_t kItemBytes = 192;         // of a key or a change, besides its texts
+constexpr int64_t kEndBytes = 64;           // for a TTL or a lease
 constexpr int64_t kHeldBytesMax = 1'024;    // of a lock or a lease
 constexpr int64_t kEvictedLastMs = 60'000;  // a key with at most this much time to live is evicted last
+
+int64_t content_bytes(const auto& key) {
+  return std::ssize(key.value) + std::ssize(key.type) + element_bytes(key);
+}
 
 int64_t key_bytes(const State& state, const std::string& space) {
   int64_t bytes = 0;
   for (const auto& [name, key] : state.spaces.at(space)) {
-    bytes += kItemBytes + std::ssize(name) + std::ssize(key.value) + std::ssize(key.type) +
-             element_bytes(key) + (key.expires_ms != 0 || key.lease != 0 ? 64 : 0);
+    bytes += kItemBytes + std::ssize(name) + content_bytes(key) +
+             (key.expires_ms != 0 || key.lease != 0 ? kEndBytes : 0);
   }
   return bytes;
 }
@@ -67,6 +72,19 @@ bool evict_one(Execution& run, const Budget& budget) {
     }
   }
   return first && run.erase(std::get<3>(*first), std::get<2>(*first));
+}
+
+// True if all that has grown in the budget has only got a TTL.
+bool only_adds_ttls(const Execution& run, const State& before, const Budget& budget) {
+  return std::ranges::all_of(budget.spaces, [&](const std::string& space) {
+    return std::ranges::all_of(run.state.spaces.at(space), [&](const auto& one) {
+      const auto& [name, key] = one;
+      if (key.modified != run.revision) return true;
+      const auto old = before.spaces.at(space).find(name);
+      return old != before.spaces.at(space).end() && old->second.expires_ms == 0 && key.expires_ms != 0 &&
+             content_bytes(key) <= content_bytes(old->second) + (old->second.lease != 0 ? kEndBytes : 0);
+    });
+  });
 }
 
 int64_t change_bytes(const Change& change) {
@@ -122,7 +140,12 @@ bool Model::make_room(const LogEntry& entry, Execution& run, const State& before
     const int64_t reserve = (has_lease || delivers) && !entry.lacked_quota ? quota / 128 : 0;
     int64_t left = count_evicted(entry, budget);
     for (; bytes() > std::max(had, room + reserve); --left) {
-      if (!evict_one(run, budget)) return false;
+      if (evict_one(run, budget)) continue;
+      // A request with other effects may end the same way, and be refused.
+      const bool is_expire = run.request.action == "redis EXPIRE" || run.request.action == "redis PEXPIRE";
+      if (!run.state.is_closed || !only_adds_ttls(run, before, budget) || (entry.lacked_quota && !is_expire))
+        return false;
+      break;
     }
     while (left > 0 && (is_cluster_full || bytes() > std::max(had, room)) && evict_one(run, budget)) --left;
   }

@@ -101,9 +101,9 @@ constexpr Row kRows[] = {
     {kViewer,   kAll,       "GET",    "/api/v1/access-points"},
     {kViewer,   kUnlimited, "GET",    "/api/v1/cluster/config"},
     {kAdmin,    kUnlimited, "PATCH",  "/api/v1/cluster/config"},
-    {kAdmin,    kUnlimited, "GET",    "/api/v1/cluster/config/history /api/v1/cluster/secret"},
+    {kAdmin,    kUnlimited, "GET",    "/api/v1/cluster/config/history /api/v1/cluster/secret /api/v1/cluster/authority"},
     {kAdmin,    kUnlimited, "POST",   "/api/v1/cluster/config/rollback"},
-    {kAdmin,    kUnlimited, "POST",   "/api/v1/cluster/secret/switch /api/v1/cluster/secret/retire"},
+    {kAdmin,    kUnlimited, "POST",   "/api/v1/cluster/secret/switch /api/v1/cluster/secret/retire /api/v1/cluster/authority"},
     {kAdmin,    kUnlimited, "PUT",    "/api/v1/cluster/nodes/{id}/weight"},
 
     // Keys, locks and leases.

@@ -195,6 +195,17 @@ void Disk::quarantine(const ClusterId& cluster) {
   content_.note = cluster;
 }
 
+void Disk::refill(std::string snapshot, Index applied, std::vector<wal::Write> log) {
+  std::vector<Term> terms = std::exchange(content_, {}).durable;
+  terms.resize(applied.value);
+  content_.durable = terms;
+  content_.arrived = {std::move(snapshot), std::move(terms)};
+  for (wal::Write& one : log) {
+    write(std::move(one));
+    synced();
+  }
+}
+
 void Disk::damage(Track& tape) {
   if (content_.segments.empty()) return;
   content_.damaged = true;

@@ -63,6 +63,8 @@ class Disk {
   void trust() { content_.damaged = false; }
   // Removes all data, and notes the cluster that it belonged to.
   void quarantine(const ClusterId& cluster);
+  // Replaces all data by a snapshot of the entries up to `applied`, and a log that continues it.
+  void refill(std::string snapshot, Index applied, std::vector<wal::Write> log);
   const std::optional<ClusterId>& note() const { return content_.note; }
   void forget_note() { content_.note.reset(); }
 

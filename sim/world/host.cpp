@@ -69,6 +69,7 @@ uint64_t Host::fresh_word() { return hash64(machine_name(id_), ++words_) ^ tape_
 
 void Host::start() {
   if (is_up()) return;
+  if (std::exchange(files_are_deleted_, false)) wipe_disk();
   if (files_) files_->follow(disk_);
   wal::Recovered recovered = disk_.recover();
   const std::optional<Configuration>& checkpointed_rows = disk_.checkpoint_store().end.base.configuration;
@@ -313,7 +314,10 @@ void Host::log(const Notice& notice) {
 
 // No node may cause this unless the disk was rolled back or an operator asked for it. An exception are nodes
 // that wait for a cluster that was abandoned.
-void Host::quarantine(const std::string& reason, const ClusterId& cluster) {
+void Host::quarantine(const Quarantine& wanted) {
+  if (files_are_deleted_) return replace_lost_files(wanted);
+  const std::string& reason = wanted.reason;
+  const ClusterId cluster = wanted.cluster;
   const bool is_blank = node().raft().log().configuration().empty();
   const bool is_wished = std::exchange(rebuilds_now_, false);
   const bool is_abandoned = is_blank && disk_.note() && *disk_.note() != cluster;

@@ -82,6 +82,10 @@ class Host final : private Ports {
     database_.lose();
     forces_new_cluster_.reset();
   }
+  // Deletes the files under the running process, which goes on writing to them, and notices within a second.
+  // `is_unmounted`: instead, they are out of its reach until mount_again().
+  void lose_files(bool is_unmounted = false);
+  void mount_again();
   void damage_disk() { disk_.damage(tape_); }
   bool corrupt_checkpoint() { return disk_.rot(tape_); }
   bool forge_checkpoint(std::string_view value, std::string_view forgery) {
@@ -301,7 +305,9 @@ class Host final : private Ports {
   void install_snapshot(const Snapshot& snapshot) override;
   void make_snapshot(uint64_t ticket) override;
   bool query_snapshots(SnapshotQuery&& query) override;
-  void quarantine(const std::string& reason, const ClusterId& cluster) override;
+  void quarantine(const Quarantine& wanted) override;
+  // host_disk.cpp
+  void replace_lost_files(const Quarantine& wanted);
   void force_new_cluster(const ClusterId& cluster) override;
   void wake_at(Instant at) override;
   void log(const Notice& notice) override;
@@ -403,6 +409,7 @@ class Host final : private Ports {
   Duration disk_slowness_{};
   bool database_is_damaged_ = false;
   bool disk_is_full_ = false;
+  bool files_are_deleted_ = false;  // so they end with the process
   bool fails_sync_ = false;
   bool is_healed_ = false;
   uint64_t failed_syncs_ = 0;

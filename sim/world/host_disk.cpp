@@ -1,6 +1,8 @@
 // The log and the checkpoint store of a simulated machine, on a disk that may be slow, full or failing.
 #include <utility>
 
+#include "io/storage/directory/own_files.h"
+#include "io/storage/snapshot/format.h"
 #include "sim/world/files/files.h"
 #include "sim/world/host.h"
 
@@ -15,6 +17,40 @@ void Host::set_disk_full(bool full) {
   const bool was_told = !std::exchange(has_next_segment_, true);
   for (std::function<void()>& what : std::exchange(waits_for_room_, {})) what();
   if (was_told) run(process_, [](Driver& driver) { driver.log_is_full(false); });
+}
+
+void Host::lose_files(bool is_unmounted) {
+  trace_.line(events_.now(), name_, is_unmounted ? "has its volume unmounted" : "has its files deleted");
+  files_are_deleted_ = !is_unmounted;
+  const FilesLost lost{"the files are gone",
+                       is_unmounted ? FilesLost::Place::kOtherDisk : FilesLost::Place::kUsable};
+  events_.after(delays_.between(0s, 1s), [this, process = process_, lost] {
+    run(process, [lost](Driver& driver) { driver.files_lost(lost); });
+  });
+}
+
+void Host::mount_again() {
+  run(process_, [](Driver& driver) { driver.files_lost({}); });
+}
+
+void Host::replace_lost_files(const Quarantine& wanted) {
+  events_.after(kTurn, [this, wanted, process = process_] {
+    if (process != process_ || !is_up()) return;
+    const Store& state = node().store();
+    std::string snapshot;
+    snapshot::Encoder encoder(state.checkpoint_end(), snapshot);
+    state.for_each_row(
+        [&](std::string_view key, const RowValue& value) { encoder.add(key, value.text(), snapshot); });
+    encoder.finish(snapshot);
+    const Index applied = state.applied();
+    std::vector<wal::Write> log = log_in_memory(node().raft(), applied, profile_.segment_bytes);
+    end_process(wanted.saves_state ? "ends, to save its state" : "ends, to get its state from the others");
+    files_are_deleted_ = false;
+    database_.lose();
+    wanted.saves_state ? disk_.refill(std::move(snapshot), applied, std::move(log))
+                       : disk_.quarantine(wanted.cluster);
+    start_again();
+  });
 }
 
 void Host::write_log(wal::Write&& write) {

@@ -51,6 +51,10 @@ class SimIssuer final : public auth::NodeIssuer {
     return all;
   }
 
+  Result<auth::NodeAuthority> check_authority(const AuthorityFiles&) override {
+    return Error::invalid("simulated machines have no files that a new CA could replace");
+  }
+
   [[nodiscard]] std::string key_name(const std::string& request) override {
     return request.starts_with("bad") ? "" : request;
   }

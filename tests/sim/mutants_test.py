@@ -185,10 +185,15 @@ CAUGHT = [
     ("trim-in-one-step", "everybody waits while a large stream is trimmed"),
     ("keep-log-for-absent", "the log for a dead node fills the disks of the others"),
     ("hide-archive-gap", "nobody learns that a part of the past can't be restored"),
+    ("no-reserve-for-steps", "no entry is applied while writes wait for a long write"),
+    ("write-to-deleted-files", "writes are acknowledged, and gone after a restart"),
+    ("rebuild-at-once", "when all nodes lose their files, they also give up what they have in memory"),
 ]
 
 # Mutants that show the power of one procedure, which must catch them itself.
-TRIALS = {"keep-log-for-absent": "old entries make room", "hide-archive-gap": "a gap in the archive is notified"}
+TRIALS = {"keep-log-for-absent": "old entries make room", "hide-archive-gap": "a gap in the archive is notified",
+          "no-reserve-for-steps": "waiting writes don't starve a long write", "write-to-deleted-files": "deleted files are noticed",
+          "rebuild-at-once": "deleted files are noticed"}
 
 
 def first_seed(sim: str, mutant: str) -> tuple[int, str] | None:

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/base/mutant.h"
+#include "core/node/belonging/limits.h"
 #include "core/raft/quorum.h"
 
 namespace patronus {
@@ -81,6 +83,30 @@ void Departure::step(Now now, Effects& out) {
         "the leader's log conflicts with this replica's log; restart the replica to resync from scratch"});
   leave_if_removed(out);
   rebuild_if_told(now, out);
+  if (now.mono >= next_decision_) replace_lost_files(now, out);
+}
+
+void Departure::on_files_lost(Now now, const FilesLost& lost) {
+  const Duration patience =
+      MUTANT(kRebuildAtOnce) ? Duration{} : limits::kLostFilesPatience + raft_.contact_timeout();
+  if (lost.what.empty() != lost_.what.empty())
+    next_decision_ = lost.what.empty() ? Instant::never() : now.mono + patience;
+  lost_ = lost;
+}
+
+// Whatever deleted the files may have harmed more, so the others' data is preferred. But it is of no use
+// without their majority.
+void Departure::replace_lost_files(Now now, Effects& out) {
+  next_decision_ = now.mono + limits::kLostFilesCheck;
+  if (node_.stops || node_.quarantines || lost_.place == FilesLost::Place::kOtherDisk) return;
+  if (boot_.is_replica || !store_.applied()) {
+    node_.stops = true;
+    return out.emplace_back(Stop{lost_.what});
+  }
+  const bool saves = !others_store(now);
+  if (saves && (lost_.place != FilesLost::Place::kUsable || !store_.long_writes().empty())) return;
+  node_.quarantines = true;
+  out.emplace_back(Quarantine{lost_.what, raft_.hard_state().cluster_id, saves});
 }
 
 void Departure::leave_if_removed(Effects& out) {
@@ -94,8 +120,8 @@ void Departure::leave_if_removed(Effects& out) {
   out.emplace_back(Removed{"this node was removed from the cluster; its data directory can be deleted"});
 }
 
-bool Departure::others_serve(Now now) const {
-  if (node_.heard_leader(now).empty() || !node_.vouches(now)) return false;
+bool Departure::others_store(Now now) const {
+  if (node_.heard_leader(now).empty()) return false;
   const std::map<NodeId, MemberHealth> health = member_health(raft_, now);
   return quorum::has_majority(raft_.log().configuration(), [&](const Member& member) {
     const auto at = health.find(member.id);

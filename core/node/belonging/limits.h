@@ -12,5 +12,8 @@ inline constexpr size_t kDiskEpochsMax = 128;          // data directories whose
 inline constexpr Duration kDiskRolledBackInterval = 1s;  // between messages that tell a node of its rollback
 inline constexpr Duration kContradictionInterval = 1s;   // between log reports while logs contradict
 inline constexpr Duration kOtherAddressPatience = 20s;   // until a node with another address counts as moved
+// A node that has lost its files waits so long, and a contact timeout, to hear whether others have too.
+inline constexpr Duration kLostFilesPatience = 2s;
+inline constexpr Duration kLostFilesCheck = 250ms;  // between its decisions after that
 
 }  // namespace patronus::limits

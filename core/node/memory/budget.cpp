@@ -46,6 +46,16 @@ size_t MemoryBudget::needed() const {
   return sum(MemoryPool::kData, MemoryPool::kHistory) + kWorkingBytesMin + headroom();
 }
 
+bool MemoryBudget::fits_into(size_t limit) const {
+  MemoryBudget other = *this;
+  other.set_limit(limit);
+  return sum(MemoryPool::kData, MemoryPool::kHistory) <= limits::kSmallStateBytes || other.needed() <= limit;
+}
+
+bool MemoryBudget::is_overdrawn() const {
+  return of(MemoryPool::kOther) > headroom() && used() + headroom() / 2 > limit_;
+}
+
 size_t MemoryBudget::backlog_max() const {
   return CEILING(kBacklogBytes, std::clamp(spare() / limits::kBacklogShare, limits::kBacklogBytesMin,
                                            limits::kBacklogBytesMax));

@@ -53,6 +53,10 @@ class MemoryBudget {
   [[nodiscard]] size_t unclaimed() const;
   // The limit below which this node's data and history leave too little for its work.
   [[nodiscard]] size_t needed() const;
+  // False if a node with that limit would be too small for this node's data and history.
+  [[nodiscard]] bool fits_into(size_t limit) const;
+  // True if the node is close to its limit because of memory that no pool explains.
+  [[nodiscard]] bool is_overdrawn() const;
 
   [[nodiscard]] size_t backlog_max() const;
   [[nodiscard]] size_t clients_max() const;

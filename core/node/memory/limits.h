@@ -11,6 +11,8 @@ namespace patronus::limits {
 // last a moment.
 inline constexpr size_t kMemoryHeadroomShare = 8;
 inline constexpr size_t kMemoryHeadroomMin = 96 * kMiB;
+// No machine is too small for so much data and history.
+inline constexpr size_t kSmallStateBytes = 16 * kMiB;
 
 // What waits for a checkpoint may take this part of the spare memory.
 inline constexpr size_t kBacklogShare = 4;

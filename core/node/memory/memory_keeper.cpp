@@ -61,6 +61,9 @@ void MemoryKeeper::on_report(const MemoryHeld& held) {
 
 void MemoryKeeper::step(Now, Effects& out) {
   if (raft_.is_leader()) return;
+  const size_t limit = node_.memory.limit();
+  const bool tells_limit = store_.version() >= protocol::kCountedMemory && limit != MemoryBudget::kUnlimited;
+  node_.reports.set_memory_bytes(tells_limit ? std::optional(limit) : std::nullopt);
   const bool is_behind = raft_.applicable() > store_.applied() &&
                          (pauses_apply() || raft_.log().memory_of(store_.applied(), raft_.applicable()) >
                                                 CEILING(kUnappliedBytes, limits::kUnappliedBytesMax));

@@ -6,6 +6,7 @@
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/limits.h"
 #include "core/node/scripts/limits.h"
 #include "core/state/idempotency/deduplication.h"
 
@@ -17,14 +18,18 @@ PendingWrites::PendingWrites(uint64_t boot) : next_((boot << limits::kSequenceBi
   if (MUTANT(kSequenceFromZero)) next_ = 1;
 }
 
-bool PendingWrites::has_room(protocol::Version version) const {
-  return pending_.size() < limits::kWritesInFlightMax - 1 &&
-         next_ - resolved_below() < window_of(version) - 1 &&
-         bytes_ < CEILING(kPendingBytes, limits::kPendingWriteBytesMax);
+bool PendingWrites::has_room(protocol::Version version, bool is_own) const {
+  const bool has_reserve = is_own && !MUTANT(kNoReserveForSteps);
+  const auto part_of = [&](size_t all) {
+    return all - 1 - (has_reserve ? 0 : all / limits::kOwnWritesShare);
+  };
+  return pending_.size() < part_of(limits::kWritesInFlightMax) &&
+         next_ - resolved_below() < part_of(window_of(version)) &&
+         (has_reserve || bytes_ < CEILING(kPendingBytes, limits::kPendingWriteBytesMax));
 }
 
 void PendingWrites::add(PendingWrite write) {
-  PATRONUS_ASSERT(has_room(protocol::kNewest), "the caller asks for room first");
+  PATRONUS_ASSERT(has_room(protocol::kNewest, true), "the caller asks for room first");
   bytes_ += write.command.size();
   write.since = write.sent_at;
   write.patience = write.deadline - write.since;

@@ -41,8 +41,9 @@ class PendingWrites {
   // Each boot has its own range of sequence numbers, so that none is ever used twice.
   explicit PendingWrites(uint64_t boot);
 
-  // False if too many writes are pending: a new one must be refused.
-  bool has_room(protocol::Version version) const;
+  // False if too many writes are pending: a new one must be refused. The node's own writes have a reserve,
+  // since those of clients may be waiting for them, as for the steps of a long write.
+  bool has_room(protocol::Version version, bool is_own = false) const;
   // The sequence number of the next write, and the lowest one that is still pending.
   uint64_t next_sequence() const { return next_; }
   uint64_t resolved_below() const { return pending_.empty() ? next_ : pending_.begin()->first; }

@@ -36,8 +36,9 @@ struct AuditedKeys {
   const char* deletion;
 };
 constexpr AuditedKeys kBalancerKeys{kJoinNamespace, "balancer.", "balancer.add", "balancer.remove"};
-constexpr std::array<AuditedKeys, 6> kAuditedKeys{{
+constexpr std::array<AuditedKeys, 7> kAuditedKeys{{
     {kJoinNamespace, "token.", "node.invite", "node.uninvite"},
+    {kJoinNamespace, "authority-change", "authority.replace", "authority.replace"},
     kBalancerKeys,
     {kJoinNamespace, "front.settings", "balancer.set", "balancer.set"},
     {kJoinNamespace, "front.certificate", "balancer.certificate.set", "balancer.certificate.unset"},

@@ -8,6 +8,7 @@
 #include "core/state/accounts/api_token.h"
 #include "core/state/kv/access_keys.h"
 #include "core/state/kv/leases/leases.h"
+#include "core/state/kv/limits.h"
 #include "core/state/quota.h"
 
 namespace patronus {
@@ -100,7 +101,21 @@ size_t Keys::system_count() const {
 size_t Keys::memory_bytes() const {
   const size_t unused = count_ * kUnusedKeyBytes + expiring_count_ * (kExpiryOverheadBytes * 3 / 4) +
                         elements_.count() * (kElementOverheadBytes / 2);
-  return bytes_ - std::min(unused, bytes_ * 3 / 4);
+  return bytes_ - std::min(unused, bytes_ * 3 / 4) + namespace_bytes(protocol::kNewest);
+}
+
+size_t Keys::namespace_bytes(protocol::Version version) const {
+  return version >= protocol::kCountedMemory ? namespace_count_ * limits::kNamespaceBytes : 0;
+}
+
+size_t Keys::held_bytes(std::string_view first) const {
+  const auto at = held_bytes_.find(first);
+  return at == held_bytes_.end() ? 0 : at->second;
+}
+
+std::optional<size_t> Keys::held_bytes_max(std::string_view first) const {
+  return registry_.budget_of(first).quota.transform(
+      [](size_t quota) { return std::max(quota, limits::kHeldBytesMin); });
 }
 
 size_t Keys::system_bytes() const {
@@ -117,7 +132,7 @@ size_t Keys::used_bytes(const Budget& budget) const {
 }
 
 size_t Keys::excess(const Budget& budget) const {
-  return budget.quota ? growth(*budget.quota, used_bytes(budget)) : 0;
+  return budget.quota ? growth(*budget.quota + budget.tolerated, used_bytes(budget)) : 0;
 }
 
 uint64_t Keys::evicted(std::string_view ns) const {
@@ -231,7 +246,8 @@ void Keys::count_in(Spaces::iterator space, const Item& item, const KeyView& one
     if (adds) long_keys_.items_.emplace(row_key_, item);
     if (!adds) long_keys_.items_.erase(row_key_);
   }
-  if (is_system_namespace(ns)) follow_system_key(ns, one, adds);
+  if (is_system_namespace(ns)) return follow_system_key(ns, one, adds);
+  if (keys.bytes == (adds ? cost : 0)) adjust<size_t>(namespace_count_, 1, adds);
 }
 
 void Keys::follow_collection(const KeyView& old, const KeyView& made) {
@@ -244,6 +260,12 @@ void Keys::follow_collection(const KeyView& old, const KeyView& made) {
 
 void Keys::follow_system_key(std::string_view ns, const KeyView& one, bool adds) {
   if (ns == kKeyEventsNamespace) adjust<size_t>(event_settings_count_, 1, adds);
+  if ((ns == kHeldNamespace || ns == kIndexNamespace) && !one.content_type.empty()) {
+    const auto own = held_bytes_.try_emplace(std::string(one.content_type)).first;
+    adjust(own->second, cost_of(one), adds);
+    if (own->second == 0) held_bytes_.erase(own);
+    return;
+  }
   if (is_lease_namespace(ns)) {
     const std::string owner = Leases::owner_of(ns, one);
     if (owner.empty()) return;

@@ -187,6 +187,12 @@ class Keys : public CustomComponent {
   uint64_t evicted(std::string_view ns) const;
 
   size_t quota_bytes() const { return bytes_; }
+  // What the namespaces of clients count in the quota besides that.
+  size_t namespace_bytes(protocol::Version version) const;
+  // Of the waits, subscriptions and undelivered elements of the Redis application with this first namespace
+  // (redis/holdings.h), and how much they may take; nullopt: only the cluster's quota limits them.
+  size_t held_bytes(std::string_view first) const;
+  std::optional<size_t> held_bytes_max(std::string_view first) const;
   // An estimate of the memory that they take. The quota allows for more.
   size_t memory_bytes() const;
   uint64_t hash() const {
@@ -289,7 +295,9 @@ class Keys : public CustomComponent {
   Registry registry_;
   std::optional<RowFeed> access_feed_;
   size_t bytes_ = 0;
+  Registry::ByName<size_t> held_bytes_;  // none is 0
   size_t count_ = 0;
+  size_t namespace_count_ = 0;  // of clients, with keys
   size_t cleared_count_ = 0;
   size_t expiring_count_ = 0;
   size_t event_settings_count_ = 0;  // keys in kKeyEventsNamespace

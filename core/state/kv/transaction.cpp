@@ -80,11 +80,19 @@ size_t Transaction::growth_of(const Budget& budget) const {
   return growth(freed, added);
 }
 
+bool Transaction::only_adds_ttls() const {
+  return std::ranges::all_of(steps_, [](const Step& step) {
+    if (!step.after) return true;
+    return step.before && step.before.expires_lease_ms() == 0 && step.after.expires_lease_ms() != 0 &&
+           cost_of(step.after.view()) <= cost_of(step.before.view()) + kExpiryOverheadBytes;
+  });
+}
+
 std::optional<WriteResult> Transaction::make_room(std::string_view ns, Share share) {
   const Budget budget = keys_.registry().budget_of(ns);
   const std::optional<size_t>& quota = budget.quota;
   const auto cluster_lacks = [&] {
-    return growth(room().left_for(share), growth(bytes_before_, keys_.quota_bytes()));
+    return growth(room().left_for(share), growth(bytes_before_, keys_bytes()));
   };
   // One that is above its quota, which was lowered, must only not grow.
   const auto namespace_lacks = [&]() -> size_t {
@@ -99,7 +107,13 @@ std::optional<WriteResult> Transaction::make_room(std::string_view ns, Share sha
   if (budget.eviction != Eviction::kNone)
     evict(budget, std::max(cluster_lacks(), namespace_lacks()), limits::kEvictedPerWriteMax);
   if (has_clash_) return refused(Outcome::kRefused);
-  if (namespace_lacks() > 0) return namespace_is_full(ns, *quota);
+  if (namespace_lacks() == 0 && cluster_lacks() == 0) return std::nullopt;
+  // TTLs are a remedy for a full quota, and each key takes only one.
+  if (terms_.version >= protocol::kCountedMemory && !is_system_namespace(ns) && only_adds_ttls()) {
+    share = Share::kLeased;
+  } else if (namespace_lacks() > 0) {
+    return namespace_is_full(ns, *quota);
+  }
   return cluster_lacks() > 0 ? std::optional(refused(Outcome::kQuotaExceeded)) : std::nullopt;
 }
 
@@ -141,7 +155,7 @@ void Transaction::commit() {
   replaced_.clear();
   if (keys_.elements().has_garbage())
     reap(limits::kElementsReapedPerCommit + 2 * (keys_.elements().changed() - reaped_for_));
-  bytes_before_ = keys_.quota_bytes();
+  bytes_before_ = keys_bytes();
 }
 
 void Transaction::roll_back() {
@@ -208,7 +222,7 @@ void Transaction::sweep(std::string_view ns, size_t count_max) {
 void Transaction::overwrite(std::string_view ns, std::string_view key, const Item& item) {
   PATRONUS_ASSERT(steps_.empty(), "nothing is left to be undone");
   keys_.exchange(ns, key, item, terms_.at);
-  bytes_before_ = keys_.quota_bytes();
+  bytes_before_ = keys_bytes();
 }
 
 }  // namespace patronus

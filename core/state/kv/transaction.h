@@ -46,7 +46,7 @@ class Transaction {
       : keys_(keys),
         log_(log),
         terms_(terms),
-        bytes_before_(keys.quota_bytes()),
+        bytes_before_(keys_bytes()),
         reaped_for_(keys.elements().changed()) {}
   Transaction(const Transaction&) = delete;
   Transaction& operator=(const Transaction&) = delete;
@@ -139,6 +139,12 @@ class Transaction {
   // Evicts. Returns the refusal if the changes still don't fit.
   [[nodiscard]] std::optional<WriteResult> make_room(std::string_view ns, Share share);
 
+  // In the cluster's quota.
+  [[nodiscard]] size_t keys_bytes() const {
+    return keys_.quota_bytes() + keys_.namespace_bytes(terms_.version);
+  }
+  // True if the steps give keys a TTL, and add nothing else.
+  [[nodiscard]] bool only_adds_ttls() const;
   // What the steps have added to the budget, less what they have freed.
   [[nodiscard]] size_t growth_of(const Budget& budget) const;
   void follow_history_budgets(const Step& step);

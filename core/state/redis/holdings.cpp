@@ -47,8 +47,17 @@ std::string subscriptions_of(std::string_view application, ChannelKind kind, con
   return key;
 }
 
-void put_own(Overlay& keys, std::string_view ns, std::string_view key, std::string_view value) {
-  keys.put(ns, key, {Item(KeyView{key, value})});
+std::string_view owner_in(protocol::Version version, std::string_view application) {
+  return version >= protocol::kCountedMemory ? application : std::string_view();
+}
+
+void put_own(Overlay& keys, std::string_view ns, std::string_view key, std::string_view value,
+             std::string_view owner) {
+  keys.put(ns, key, {Item(KeyView{key, value, owner})});
+}
+
+void put_own(Call& call, std::string_view ns, std::string_view key, std::string_view value) {
+  put_own(call.keys, ns, key, value, owner_in(call.context.version, call.context.application));
 }
 
 // What undoes a pop is in the holding itself, or else in pieces that the holding lists.
@@ -63,7 +72,7 @@ void hold_give_back(Call& call, std::string_view key, Held& held) {
   if (all.size() <= piece_bytes) held.give_back = all;
   for (size_t offset = held.give_back.size(); offset < all.size(); offset += piece_bytes) {
     held.indexed.push_back(kHeldPieceMark + std::string(key) + row_name(offset));
-    put_own(call.keys, kIndexNamespace, held.indexed.back(), all.substr(offset, piece_bytes));
+    put_own(call, kIndexNamespace, held.indexed.back(), all.substr(offset, piece_bytes));
   }
 }
 
@@ -105,7 +114,7 @@ uint64_t end_held(std::string_view key, bool gives_back, Transaction& changes) {
   return work;
 }
 
-void subscribe(uint64_t holder, const Subscription& wanted, Overlay& keys) {
+void subscribe(uint64_t holder, const Subscription& wanted, protocol::Version version, Overlay& keys) {
   const std::string_view name = wanted.name;
   const std::string subscription = subscriptions_of(wanted.application, wanted.kind, &name);
   const std::string key = row_name(holder) + subscription;
@@ -114,8 +123,9 @@ void subscribe(uint64_t holder, const Subscription& wanted, Overlay& keys) {
     return;
   }
   const Held held{{subscription + row_name(holder)}};
-  put_own(keys, kHeldNamespace, key, serialized(held));
-  put_own(keys, kIndexNamespace, held.indexed.front(), row_name(wanted.clients));
+  const std::string_view owner = owner_in(version, wanted.application);
+  put_own(keys, kHeldNamespace, key, serialized(held), owner);
+  put_own(keys, kIndexNamespace, held.indexed.front(), row_name(wanted.clients), owner);
 }
 
 }  // namespace
@@ -154,13 +164,13 @@ bool note_waiter(Call& call, Index at) {
     Writer(value).u64(waiter.ticket);
     for (const std::string& wanted : call.wait->keys) {
       held.indexed.push_back(queue_of(call.ns(), wanted) + row_name(at.value) + value);
-      put_own(call.keys, kIndexNamespace, held.indexed.back(), value);
+      put_own(call, kIndexNamespace, held.indexed.back(), value);
     }
   } else {
     hold_give_back(call, key, held);
   }
   const bool holds_elements = !call.wait && !(held.give_back.empty() && held.indexed.empty());
-  if (call.wait || holds_elements) put_own(call.keys, kHeldNamespace, key, serialized(held));
+  if (call.wait || holds_elements) put_own(call, kHeldNamespace, key, serialized(held));
   return holds_elements;
 }
 
@@ -216,7 +226,8 @@ WriteResult run(const RedisHolderOp& op, Transaction& keys) {
   keys.commit();
   if (!lives) return refused(Outcome::kNoSuchLease);
   Overlay changes(&keys.keys());
-  for (const Subscription& wanted : op.subscriptions) subscribe(op.holder, wanted, changes);
+  for (const Subscription& wanted : op.subscriptions)
+    subscribe(op.holder, wanted, keys.terms().version, changes);
   write_changes(changes, keys);
   if (keys.commit(kHeldNamespace, Share::kOrdinary)) result.outcome = Outcome::kQuotaExceeded;
   return result;

@@ -7,6 +7,7 @@
 //                   's', subscription, holder              the number of clients
 //                   'p', holder, ticket, offset            a piece of what undoes a pop, if that is large
 //
+// From protocol::kCountedMemory on, the content type of the last two is the application (Keys::held_bytes()).
 // What an ended holder has held counts no more. Later entries remove it, and put its popped elements back.
 #pragma once
 

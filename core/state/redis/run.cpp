@@ -168,6 +168,8 @@ bool EntryRun::commit_keys(Share share) {
 }
 
 bool EntryRun::commit_system_keys(Share share) {
+  const Keys& state = keys_.keys();
+  const size_t held_before = state.held_bytes(op_.application);
   std::string_view ns;
   for (size_t i = 0; i < changes_.changes(); ++i) {
     const Overlay::Change change = changes_.change(i);
@@ -175,7 +177,14 @@ bool EntryRun::commit_system_keys(Share share) {
     ns = change.ns;
     write_change(change, keys_);
   }
-  return ns.empty() || !keys_.commit(ns, share);
+  if (ns.empty()) return true;
+  const size_t held = state.held_bytes(op_.application);
+  if (share != Share::kUnlimited && held > held_before &&
+      held > state.held_bytes_max(op_.application).value_or(SIZE_MAX)) {
+    keys_.roll_back();
+    return false;
+  }
+  return !keys_.commit(ns, share);
 }
 
 }  // namespace

@@ -38,6 +38,10 @@ void Registry::note(std::string_view ns, std::string_view key, std::optional<std
   if (ns == kClosureNamespace) follow(closures_, key, value);
   if (ns == kGroupNamespace) follow(groups_, key, value);
   if (ns == kEtcdNumberingNamespace) follow(etcd_numberings_, key, value);
+  if (ns == kCapacityNamespace && key == kCapacityKey) {
+    const int64_t bytes = exact_number(value.value_or("")).value_or(0);
+    capacity_ = bytes > 0 ? static_cast<size_t>(bytes) : SIZE_MAX;
+  }
   if (ns == kApplicationNamespace) note_application(key, value);
   if (ns == kSettingsNamespace) {
     follow(settings_, key, value);
@@ -100,7 +104,9 @@ const EtcdNumbering& Registry::etcd_numbering(std::string_view ns) const {
   return found == nullptr ? kPlain : *found;
 }
 
-size_t Registry::quota() const { return quota_.value_or(CEILING(kStateBytes, limits::kStateBytesMax)); }
+size_t Registry::configured_quota() const {
+  return quota_.value_or(CEILING(kStateBytes, limits::kStateBytesMax));
+}
 
 // A namespace that evicts is always full, so it must not take all the room of the others.
 std::optional<size_t> Registry::quota_of(const NamespaceSettings& settings) const {

@@ -40,6 +40,9 @@ enum class Permission : uint8_t {
   kPrivate,
 };
 
+// The only key of kCapacityNamespace. Its value is a decimal number.
+inline constexpr std::string_view kCapacityKey = "quota";
+
 // The cluster's quota; nullopt: the default one.
 [[nodiscard]] std::optional<size_t> quota_set_in(const ClusterSettings& settings);
 
@@ -50,6 +53,7 @@ struct Budget {
   std::optional<size_t> quota = {};  // nullopt: only the cluster's quota limits it
   Eviction eviction = Eviction::kNone;
   std::span<const std::string> namespaces = {};  // in ascending order; empty if it is a namespace's own
+  size_t tolerated = 0;  // so much more stays without eviction, since a lack of memory deletes nothing
 
   [[nodiscard]] bool is_shared() const { return !namespaces.empty(); }
   [[nodiscard]] bool covers(std::string_view ns) const {
@@ -108,8 +112,9 @@ class Registry {
   [[nodiscard]] const ByName<Group>& groups() const { return groups_; }
   // The namespaces' own settings, as they are stored.
   [[nodiscard]] const ByName<NamespaceSettings>& configured() const { return settings_; }
-  // The cluster's quota.
-  [[nodiscard]] size_t quota() const;
+  // The cluster's quota: the setting, or what the voters' memory can serve if that is less.
+  [[nodiscard]] size_t quota() const { return std::min(configured_quota(), capacity_); }
+  [[nodiscard]] size_t configured_quota() const;
   [[nodiscard]] const ClusterSettings& cluster_settings() const { return cluster_settings_; }
   // Rises whenever a key of kConfigNamespace changes. It differs between processes.
   [[nodiscard]] uint64_t config_changes() const { return config_changes_; }
@@ -167,6 +172,7 @@ class Registry {
   ByName<EtcdNumbering> etcd_numberings_;
   ClusterSettings cluster_settings_;
   std::optional<size_t> quota_;
+  size_t capacity_ = SIZE_MAX;
   uint64_t config_changes_ = 0;
 };
 

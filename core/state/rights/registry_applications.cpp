@@ -80,9 +80,13 @@ Budget Registry::budget_of(std::string_view ns) const {
   const auto at = in_effect_.find(ns);
   if (at == in_effect_.end()) return {ns};
   const auto& [settings, pool] = at->second;
-  if (pool == nullptr) return {ns, quota_of(settings), settings.eviction};
-  return {pool->application, quota_of({.quota_bytes = pool->quota_bytes, .eviction = pool->eviction}),
-          pool->eviction, pool->namespaces};
+  Budget budget = pool == nullptr
+                      ? Budget{ns, settings.quota_bytes, settings.eviction}
+                      : Budget{pool->application, pool->quota_bytes, pool->eviction, pool->namespaces};
+  if (budget.quota || budget.eviction == Eviction::kNone) return budget;
+  budget.quota = quota_of({.eviction = budget.eviction});
+  budget.tolerated = configured_quota() / limits::kEvictingShare - *budget.quota;
+  return budget;
 }
 
 const Application* Registry::application(std::string_view name) const {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "io/contract/cluster/authority_change.h"
 #include "io/contract/cluster/balancer_probes.h"
 #include "io/contract/cluster/balancers.h"
 #include "io/contract/cluster/joins.h"
@@ -53,6 +54,7 @@ struct BalancerReport {
   std::string version = {};
   std::string error = {};
   std::optional<BalancerProbes> probes = {};
+  std::optional<Index> authority_step = {};
 
   Object table() {
     return {{"revision", revision, integer(0, INT64_MAX), "Revision of the latest configuration received."},
@@ -67,7 +69,9 @@ struct BalancerReport {
             {"version", version, optional(text(32))},
             {"error", error, optional(text(4 * limits::kKiB)),
              "The agent's current error. Long messages are truncated."},
-            {"probes", probes, kOptional, "The results of probing the probe_targets."}};
+            {"probes", probes, kOptional, "The results of probing the probe_targets."},
+            {"authority_step", authority_step, kOptional,
+             "The revision of the authority_change that HAProxy has applied."}};
   }
 };
 
@@ -97,6 +101,7 @@ struct BalancerConfiguration {
   bool fast_failover = false;
   std::optional<std::vector<ProbeTarget>> probe_targets = {};
   bool yields = false;
+  std::optional<AuthorityChange> authority_change = {};
 
   Object table() {
     return {
@@ -123,7 +128,8 @@ struct BalancerConfiguration {
          {"probe_targets", probe_targets, kOptional,
           "Included in the response to a report if the node accepts probe results."},
          {"yield", yields, kOptional,
-          "True if the load balancer is unreachable and should release the virtual IP address to another."}}};
+          "True if the load balancer is unreachable and should release the virtual IP address to another."},
+         {"authority_change", authority_change, kOptional, "Present while the CA is being replaced."}}};
   }
 };
 

@@ -100,6 +100,7 @@ struct ClusterStatus : PublicStatus {
   std::optional<Index> applied_index = {};
   std::optional<uint64_t> state_bytes = {};
   std::optional<uint64_t> state_quota_bytes = {};
+  std::optional<uint64_t> configured_quota_bytes = {};
   std::string keyed_writes_refused_to = {};
   std::optional<uint64_t> memory_needed_bytes = {};
   std::vector<NearQuota> namespaces_near_quota = {};
@@ -152,12 +153,14 @@ struct ClusterStatus : PublicStatus {
          {"commit_index", commit_index, kOptional},
          {"applied_index", applied_index, kOptional},
          {"state_bytes", state_bytes, kOptional},
-         {"state_quota_bytes", state_quota_bytes, kOptional},
+         {"state_quota_bytes", state_quota_bytes, kOptional, "The quota in effect."},
+         {"configured_quota_bytes", configured_quota_bytes, kOptional,
+          "The quota_bytes setting. Omitted unless the voters' memory limits the quota to a lower value."},
          {"keyed_writes_refused_to", keyed_writes_refused_to, kOptional,
           "The ID of a user who sends more writes with an Idempotency-Key than the cluster can retain for "
           "ten minutes. Omitted if no such write was rejected in the last minute."},
          {"memory_needed_bytes", memory_needed_bytes, kOptional,
-          "Memory required on each node when the quota is fully used."},
+          "Memory required on each node to use all of the configured quota."},
          {"namespaces_near_quota", namespaces_near_quota, kSome,
           "Namespaces without eviction that have less than 10% of their quota left. Omitted if there are "
           "none."},

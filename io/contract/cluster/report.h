@@ -102,11 +102,26 @@ struct ShortReport {
   }
 };
 
+struct AuthorityEnd {
+  std::string name = {};
+  int64_t days = 0;
+
+  Object table() {
+    return {{"name", name}, {"days", days, "Whole days until it expires; negative once it has expired."}};
+  }
+};
+
 // It travels between nodes of different releases, so a field never changes its meaning.
 struct NodeReport : ShortReport {
   std::vector<ComponentReport> components = {};
   std::vector<int64_t> certificate_ends = {};
+  std::optional<AuthorityEnd> authority = {};
+  std::optional<Index> authority_step = {};
+  std::string authority_problem = {};
   std::optional<int64_t> revocations_end = {};
+  std::string lost_files = {};
+  std::string rebuilt_files = {};
+  std::vector<std::string> missing_files = {};
   std::optional<int64_t> disk_free_bytes = {};
   std::optional<int64_t> disk_size_bytes = {};
   std::string file_system = {};
@@ -144,6 +159,18 @@ struct NodeReport : ShortReport {
     return {"",
             {{"components", components},
              {"certificate_ends", certificate_ends, "Certificate expiry times, in Unix seconds."},
+             {"authority", authority, kOptional,
+              "The first CA to expire in the chains of the node's certificates."},
+             {"authority_step", authority_step, kOptional,
+              "The revision of the last CA replacement step that the node completed."},
+             {"authority_problem", authority_problem, kOptional,
+              "The reason it can't complete the current step."},
+             {"lost_files", lost_files, kOptional,
+              "Identifies data files that disappeared while the node was running."},
+             {"rebuilt_files", rebuilt_files, kOptional,
+              "How and why the node rebuilt its data directory within the last hour."},
+             {"missing_files", missing_files, kOptional,
+              "Configuration, key and secret files that the node read at startup and that no longer exist."},
              {"revocations_end", revocations_end, kOptional,
               "When the node's certificate revocation list expires, in Unix seconds."},
              {"disk_free_bytes", disk_free_bytes, kOptional,

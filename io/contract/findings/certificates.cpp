@@ -10,6 +10,8 @@ namespace {
 
 // As in the alerts of deploy/prometheus/alerts.yml.
 constexpr int64_t kExpiryDays = 21;
+// Clients need time to get the next CA.
+constexpr int64_t kAuthorityAdviceDays = 90;
 
 std::string until(int64_t days) {
   return days == 0 ? "within a day" : "in " + plural(static_cast<uint64_t>(days), "day");
@@ -54,6 +56,20 @@ void look_at_certificates(const Examined& one, const contract::ClusterStatus* st
                  "a certificate for node " + one.node +
                      (has_expired ? " has expired" : " expires " + until(*one.certificate_days)),
                  renewal_of(status, one.node, has_expired)));
+}
+
+void look_at_authorities(const std::vector<Examined>& examined, std::vector<Finding>& findings) {
+  const contract::AuthorityEnd* first = nullptr;
+  for (const Examined& one : examined) {
+    const std::optional<contract::AuthorityEnd>& end = one.report.authority;
+    if (end && (first == nullptr || end->days < first->days)) first = &*end;
+  }
+  if (first == nullptr || first->days > kAuthorityAdviceDays) return;
+  findings.push_back(finding_of(
+      first->days > kExpiryDays ? Severity::kOk : Severity::kWarning, "authority_expires", "",
+      "the CA '" + first->name + "'" + (first->days < 0 ? " has expired" : " expires " + until(first->days)) +
+          ", which invalidates every certificate it has signed",
+      {"replace the CA. On the host with the CA directory, run `patronusctl tls replace --dir DIR`"}));
 }
 
 // The nodes have copies of one list.

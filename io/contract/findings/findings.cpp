@@ -64,8 +64,10 @@ class Diagnosis {
       look_at_safeguards(one, findings_);
       look_at_certificates(one, status_, findings_);
       const contract::NodeView* member = listed(one.node);
+      look_at_files(one, findings_);
       look_at_disk(one, member != nullptr && member->has_full_disk(), findings_);
     }
+    look_at_authorities(examined_, findings_);
     look_at_revocations(examined_, findings_);
     if (status_ != nullptr) {
       look_at_network(*status_, findings_);
@@ -329,7 +331,10 @@ class Diagnosis {
       add(Severity::kWarning, "drains", id,
           "node " + id + " is draining and receives no new clients from load balancers",
           {"when maintenance is complete, run", "patronusctl node undrain " + id});
-    if (node.has_full_disk())
+    const auto has_lost_files = [&](const Examined& one) {
+      return one.node == id && !one.report.lost_files.empty();
+    };
+    if (node.has_full_disk() && std::ranges::none_of(examined_, has_lost_files))
       add(Severity::kWarning, "disk_full", id,
           "the disk on node " + id + " is full, so the node can't accept writes", {kMakeRoom});
     if (node.awaits_vote())

@@ -56,6 +56,7 @@ void look_at_removed_nodes(const contract::ClusterStatus& status, std::vector<Fi
                               bool has_expired);
 void look_at_certificates(const Examined& one, const contract::ClusterStatus* status,
                           std::vector<Finding>& findings);
+void look_at_authorities(const std::vector<Examined>& examined, std::vector<Finding>& findings);
 void look_at_revocations(const std::vector<Examined>& examined, std::vector<Finding>& findings);
 
 // ---- exports.cpp: exports to PostgreSQL that have stopped.
@@ -84,6 +85,7 @@ inline constexpr const char* kMakeRoom =
     "free up space or expand the disk; the node detects the change automatically. The aside-N directories in "
     "its data directory contain old data and can be deleted";
 // `is_full`: there is a finding about that already.
+void look_at_files(const Examined& one, std::vector<Finding>& findings);
 void look_at_disk(const Examined& one, bool is_full, std::vector<Finding>& findings);
 void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>& findings);
 void look_at_quota(const contract::ClusterStatus& status, std::vector<Finding>& findings);

@@ -99,7 +99,8 @@ std::optional<Finding> memory_shortage(const std::string& node, const NodeMemory
 
 void look_at_memory(const std::vector<Examined>& examined, const contract::ClusterStatus& status,
                     std::vector<Finding>& findings) {
-  const std::optional<uint64_t> quota = status.state_quota_bytes;
+  const std::optional<uint64_t> quota =
+      status.configured_quota_bytes ? status.configured_quota_bytes : status.state_quota_bytes;
   const std::optional<uint64_t> needed = status.memory_needed_bytes;
   for (const Examined& one : examined) {
     const std::optional<NodeMemory> memory = memory_in(one.report);
@@ -108,8 +109,17 @@ void look_at_memory(const std::vector<Examined>& examined, const contract::Clust
         findings.push_back(std::move(*pressure));
     }
     if (!memory || !quota || !needed) continue;
-    if (auto shortage = memory_shortage(one.node, *memory, *quota, *needed))
-      findings.push_back(std::move(*shortage));
+    std::optional<Finding> shortage = memory_shortage(one.node, *memory, *quota, *needed);
+    if (!shortage) continue;
+    if (status.configured_quota_bytes && status.state_quota_bytes)
+      shortage->text += "; the quota in effect is " + rounded_size(*status.state_quota_bytes);
+    const auto member = std::ranges::find(status.nodes, one.node, &contract::NodeView::id);
+    if (member != status.nodes.end() && member->awaits_vote() && one.report.memory &&
+        one.report.memory->needed_bytes > memory->bytes) {
+      shortage->severity = Severity::kWarning;
+      shortage->text += ". The node is too small to become a voter";
+    }
+    findings.push_back(std::move(*shortage));
   }
 }
 

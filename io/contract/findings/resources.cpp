@@ -18,6 +18,28 @@ std::string mebibytes(uint64_t bytes) { return std::to_string(bytes >> 20U) + " 
 
 }  // namespace
 
+void look_at_files(const Examined& one, std::vector<Finding>& findings) {
+  const contract::NodeReport& report = one.report;
+  if (!report.lost_files.empty()) {
+    findings.push_back(finding_of(
+        Severity::kCritical, "files_lost", one.node,
+        "node " + one.node + " has stopped accepting writes: " + report.lost_files,
+        {"if the volume was unmounted, mount it again. If the directory was deleted, the node rebuilds it as "
+         "soon as it can write there. Don't restart the node: its memory may hold the only copy of the "
+         "data"}));
+  }
+  if (!report.rebuilt_files.empty()) {
+    findings.push_back(finding_of(Severity::kWarning, "files_rebuilt", one.node,
+                                  "node " + one.node + " rebuilt its data directory " + report.rebuilt_files,
+                                  {"find out what deleted the files. This warning clears after an hour"}));
+  }
+  for (const std::string& path : report.missing_files) {
+    findings.push_back(finding_of(Severity::kWarning, "file_missing", one.node,
+                                  path + " is missing on node " + one.node + ", so the node can't restart",
+                                  {"restore the file before the node restarts"}));
+  }
+}
+
 void look_at_disk(const Examined& one, bool is_full, std::vector<Finding>& findings) {
   // A replica always starts empty, so it has nothing to lose.
   if (const std::optional<FileSystemRisk> risk = risk_of_file_system(one.report.file_system)) {
@@ -106,12 +128,14 @@ void look_at_quota(const contract::ClusterStatus& status, std::vector<Finding>& 
   const std::optional<uint64_t> most = status.state_quota_bytes;
   if (!used || !most || !is_quota_near(*used, *most)) return;
   const bool is_full = is_quota_full(*used, *most);
+  const std::string raise = status.configured_quota_bytes
+                                ? "add memory to the nodes, which is what limits the quota"
+                                : "raise the quota with `patronusctl config set quota_bytes SIZE`";
   findings.push_back(
       finding_of(is_full ? Severity::kWarning : Severity::kOk, is_full ? "quota_full" : "quota_fills", "",
                  "the cluster is using " + mebibytes(*used) + " of its " + mebibytes(*most) +
                      (is_full ? " quota, so writes that need more space are rejected" : " quota"),
-                 {"delete unneeded keys, set a TTL on them, or raise the quota with "
-                  "`patronusctl config set quota_bytes SIZE`. To list the namespaces, run",
+                 {"delete unneeded keys, set a TTL on them, or " + raise + ". To list the namespaces, run",
                   "patronusctl namespace list"}));
 }
 

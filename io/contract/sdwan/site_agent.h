@@ -15,6 +15,7 @@
 #include "core/base/limits.h"
 #include "core/base/types.h"
 #include "core/state/tables/site_agent_ops.h"
+#include "io/contract/cluster/authority_change.h"
 #include "io/contract/route.h"
 
 namespace patronus::limits {
@@ -120,16 +121,19 @@ struct PlannedSite {
   std::vector<PlannedLine> lines = {};
   std::vector<std::string> networks = {};
   bool takes_reach = false;
+  std::optional<AuthorityChange> authority_change = {};
 
   Object table() {
-    return {"PlannedSite",
-            {{"id", id},
-             {"name", name},
-             {"probe_key", probe_key, "Base64url-encoded."},
-             {"lines", lines},
-             {"networks", networks, "The site's own networks."},
-             {"takes_reach", takes_reach, kOptional,
-              "Whether the cluster accepts `reach`, uplink and path reports, and the `unconfirmed` state."}}};
+    return {
+        "PlannedSite",
+        {{"id", id},
+         {"name", name},
+         {"probe_key", probe_key, "Base64url-encoded."},
+         {"lines", lines},
+         {"networks", networks, "The site's own networks."},
+         {"takes_reach", takes_reach, kOptional,
+          "Whether the cluster accepts `reach`, uplink and path reports, and the `unconfirmed` state."},
+         {"authority_change", authority_change, kOptional, "The latest replacement of the cluster's CA."}}};
   }
   friend bool operator==(const PlannedSite&, const PlannedSite&) = default;
 };
@@ -265,6 +269,7 @@ struct PlanRequest {
   uint32_t wait_seconds = 0;
   AgentStatusView status = {};
   std::optional<AgentReachView> reach = {};
+  std::optional<Index> authority_step = {};
 
   Object table() {
     return {{"site_digest", site_digest, optional(text(16, 16)), "The value from the previous response."},
@@ -274,7 +279,9 @@ struct PlanRequest {
             {"wait_seconds", wait_seconds, optional(integer(0, limits::kPlanWaitSecondsMax)),
              "How long to wait for a change."},
             {"status", status, kDefaulted},
-            {"reach", reach, kOptional}};
+            {"reach", reach, kOptional},
+            {"authority_step", authority_step, kOptional,
+             "The revision of the authority_change that the agent has applied."}};
   }
 };
 

@@ -162,6 +162,7 @@ LoadedConfig make_config(const Sources& sources) {
   Reading in(sources, loaded);
   if (has_quoted_values(in)) return loaded;
   loaded.config.node_id = sources.host_name;
+  loaded.config.setting_files = sources.paths;
   read_rows(in, loaded.config);
   read_listen_ports(in, loaded.config);
   read_peers(in, loaded.config);

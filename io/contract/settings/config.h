@@ -94,7 +94,8 @@ struct Config {
   std::optional<RestoreSetting> restore;
   Duration checkpoint_interval = limits::kCheckpointInterval;
   size_t log_retained_bytes = limits::kLogRetainedBytesMax;
-  size_t memory_limit = 0;  // 0: that of the control group or the machine
+  std::vector<std::string> setting_files;  // that the settings were read from
+  size_t memory_limit = 0;                 // 0: that of the control group or the machine
   Duration request_timeout = std::chrono::seconds(10);
   Duration drain_grace = std::chrono::seconds(3);
   std::string web_directory;  // the dashboard's files; empty for those in the program
@@ -292,6 +293,7 @@ struct Sources {
   std::map<std::string, std::string, std::less<>> environment;  // includes values from _FILE variables
   std::map<std::string, std::string, std::less<>> file;
   std::map<std::string, std::string, std::less<>> file_lines;  // where each of these stands: "path:line"
+  std::vector<std::string> paths;                              // of all files that were read
   std::string host_name;
   // Addresses of this machine's interfaces that other machines can reach.
   std::vector<std::string> own_addresses;

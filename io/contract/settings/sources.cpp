@@ -37,7 +37,8 @@ std::optional<std::string_view> setting_in_file(std::string_view name) {
 
 // Reads a value from a file and removes line ends at its end, which editors add. Nullopt if the file can't be
 // read.
-std::optional<std::string> value_in(const std::string& path) {
+std::optional<std::string> value_in(const std::string& path, Sources& sources) {
+  sources.paths.push_back(parse_path(path).path);
   std::variant<std::string, int> read = read_text_file(parse_path(path).path, kFileBytesMax);
   auto* content = std::get_if<std::string>(&read);
   if (content == nullptr) return std::nullopt;
@@ -91,7 +92,7 @@ void read_environment(const char* const* environment, Sources& sources, std::vec
     if (is_setting(name)) {
       sources.environment.emplace(name, value);
     } else if (const std::optional<std::string_view> setting = setting_in_file(name)) {
-      std::optional<std::string> content = value_in(value);
+      std::optional<std::string> content = value_in(value, sources);
       if (!content) {
         errors.push_back("PATRONUS_" + std::string(name) + "='" + value +
                          "' can't be read; expected a readable file of at most 64 KiB");
@@ -118,6 +119,7 @@ void read_config_file(const std::string& path, Sources& sources, std::vector<std
                      "by patronusctl setup");
     return;
   }
+  sources.paths.push_back(parse_path(path).path);
   size_t number = 0;
   for (size_t begin = 0; begin < content->size();) {
     const size_t end = std::min(content->find('\n', begin), content->size());
@@ -149,7 +151,7 @@ void read_config_file(const std::string& path, Sources& sources, std::vector<std
     }
     if (in_file) {
       const std::string path_of_value = *value;
-      value = value_in(path_of_value);
+      value = value_in(path_of_value, sources);
       if (!value) {
         errors.push_back(where + "refers to '" + path_of_value +
                          "', which can't be read; expected a readable file of at most 64 KiB");

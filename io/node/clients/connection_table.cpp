@@ -59,6 +59,9 @@ ConnectionTable::Place& ConnectionTable::add(ConnId conn, Protocol protocol, Cli
   const std::optional<Network> ip = parse_ip(remote.ip);
   Place& place = places_[conn] = {conn, protocol, &server, auth::client_of(remote.ip, {}, proxies_).limit_key,
                                   ip && proxies_.contains(*ip)};
+  place.idle_bytes = (protocol == Protocol::kGrpc ? limits::kGrpcConnectionBytes : limits::kConnectionBytes) +
+                     (remote.secure ? limits::kTlsConnectionBytes : 0);
+  set_kept(place, 0);
   pool.strangers.add(conn, place.address, place.is_proxys);
   ++*pool.count;
   return place;
@@ -68,6 +71,7 @@ void ConnectionTable::remove(Place& place) {
   const ConnId conn = place.conn;
   set_input(place, 0);
   set_output(place, 0);
+  kept_ -= place.kept;
   room_of(place).remove(conn);
   --*pool_of(place.protocol).count;
   places_.erase(conn);
@@ -175,6 +179,12 @@ std::string ConnectionTable::text_of_limit(const Pool* full) const {
          std::string(full->clients) + " are in use (" + std::string(full->setting) + ")";
 }
 
+size_t ConnectionTable::kept_max() const {
+  return std::max(bytes_max_ - std::min(bytes_max_, in_queues_), limits::kClientBytesMin);
+}
+
+size_t ConnectionTable::room_to_keep() const { return kept_max() - std::min(kept_max(), kept_); }
+
 void ConnectionTable::end_excess() {
   for (; !lost_.empty(); lost_.pop_back()) {
     if (const auto at = places_.find(lost_.back()); at != places_.end()) end(at->second);
@@ -188,9 +198,12 @@ void ConnectionTable::end_excess() {
     if (pool.output > pool.limits.output_bytes)
       free_memory(&pool, &Place::output, pool.output / kFreedShare, std::string(kUnread));
   }
-  // The queues have limits of their own, and connections always get a part.
-  if (held_bytes() <= std::max(bytes_max_ - std::min(bytes_max_, in_queues_), limits::kClientBytesMin))
-    return;
+  const bool gives_way = std::exchange(must_give_way_, false) && kept_ > limits::kKeptBytesSpared;
+  if (gives_way || kept_ > kept_max())
+    free_memory(nullptr, &Place::kept, kept_ / kFreedShare,
+                "connections and their subscriptions and watches");
+  // The queues have limits of their own, and requests always get a part.
+  if (held_bytes() <= std::max(room_to_keep(), limits::kClientBytesMin)) return;
   const size_t input = sum_of(&Pool::input);
   const size_t output = sum_of(&Pool::output);
   input > output

@@ -56,6 +56,8 @@ class ConnectionTable {
     bool is_lost = false;          // enforce() will end it
     size_t input = 0;
     size_t output = 0;
+    size_t kept = 0;        // the connection itself, and what its requests have left, such as subscriptions
+    size_t idle_bytes = 0;  // the first of these
   };
   // A limit that was reached, and who held the most: an application, or else an address.
   struct Shortage {
@@ -97,6 +99,18 @@ class ConnectionTable {
     pool_of(place.protocol).output += bytes - place.output;
     place.output = bytes;
   }
+  // What the server keeps for the connection besides its input and output.
+  void set_kept(Place& place, size_t bytes) {
+    bytes += place.idle_bytes;
+    needs_look_ = needs_look_ || bytes > place.kept;
+    kept_ += bytes - place.kept;
+    place.kept = bytes;
+  }
+  // How much more all connections may keep.
+  [[nodiscard]] size_t room_to_keep() const;
+  // Memory is short for an unknown reason: the next enforce() ends some connections of the client that keeps
+  // the most.
+  void give_way() { needs_look_ = must_give_way_ = true; }
   // False while it must wait for other connections of its client with much input. `active_at` is when it has
   // last sent something or was served. Call it whenever its input has changed.
   [[nodiscard]] bool may_read(const Place& place, Instant active_at, Instant now) {
@@ -125,6 +139,7 @@ class ConnectionTable {
   }
   [[nodiscard]] const ClientLimits& limits() const { return limits_; }
   [[nodiscard]] size_t held_bytes() const { return sum_of(&Pool::input) + sum_of(&Pool::output); }
+  [[nodiscard]] size_t kept_bytes() const { return kept_; }
 
  private:
   struct Pool {
@@ -152,6 +167,7 @@ class ConnectionTable {
   [[nodiscard]] ClientRoom& most_loaded(Pool* full, ClientRoom Pool::* room);
   [[nodiscard]] Place& first_to_go(ClientRoom& room);
   [[nodiscard]] std::string text_of_limit(const Pool* full) const;
+  [[nodiscard]] size_t kept_max() const;
   void end_excess();
   // Null stands for all pools.
   void free_memory(const Pool* pool, size_t Place::* held, size_t bytes, const std::string& what);
@@ -171,6 +187,8 @@ class ConnectionTable {
   LargeInputs large_inputs_;
   size_t bytes_max_ = SIZE_MAX;
   size_t in_queues_ = 0;
+  size_t kept_ = 0;
+  bool must_give_way_ = false;
   bool needs_look_ = false;  // enforce() may find something
   Shortage shortage_;
   Instant shown_until_;

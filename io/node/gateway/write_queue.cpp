@@ -12,6 +12,7 @@ namespace patronus {
 WriteQueue::WriteQueue(size_t bytes_max, const WorkLimits& work_limits)
     : work_limits_(work_limits),
       waiting_bytes_max_(limits::kWaitingWritesFactor * bytes_max),
+      applications_bytes_max_(bytes_max - bytes_max / limits::kReservedWritesShare),
       pending_(bytes_max),
       waiting_room_(waiting_bytes_max_) {}
 
@@ -21,6 +22,7 @@ void WriteQueue::set_memory_max(size_t bytes) {
 
 bool WriteQueue::take(Claim& claim, Instant now) {
   if (now < work_limits_.ready_at(claim.account)) return false;
+  if (claim.work > 0 && pending_.taken() >= applications_bytes_max_) return false;
   const auto own = work_.find(claim.account);
   if (own != work_.end() && !fits_beside(own->second, claim.work)) return false;
   claim.taken = pending_.take(claim.account, claim.bytes);

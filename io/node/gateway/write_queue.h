@@ -56,7 +56,8 @@ class WriteQueue {
 
   const WorkLimits& work_limits_;
   const size_t waiting_bytes_max_;
-  Instant served_at_;  // of the last take_next() that found nothing
+  const size_t applications_bytes_max_;  // the rest is for logins, renewals and administration
+  Instant served_at_;                    // of the last take_next() that found nothing
   WriteShares pending_;
   WriteShares waiting_room_;
   // By account. None is 0 or empty, except that a lone account's work stays for its next write.

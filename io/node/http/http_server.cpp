@@ -124,6 +124,7 @@ void HttpServer::settle(Conn& one, Now now) {
     one.handling = true;
     one.asked = true;
     one.stream = incoming->id;
+    one.request_bytes = limits::kWaitingRequestBytes + 3 * incoming->request.target.size();
     if (one.lent) count_for_proxy(one);
     table_.touch(one.place);
     table_.set_input(one.place, one.http.buffered_bytes());
@@ -237,6 +238,7 @@ void HttpServer::flush_one(ConnId conn, Now now) {
   }
   pace_reading(one, now);
   settle(one, now);
+  table_.set_kept(one.place, one.handling ? one.request_bytes : one.http.stream_bytes());
 }
 
 void HttpServer::pace_reading(Conn& one, Now now) {

@@ -70,6 +70,7 @@ class HttpServer final : public ClientServer {
     activity::Client client;
     Instant began;
     http::StreamId stream = {};  // of the latest request
+    size_t request_bytes = 0;    // that are kept until it is answered
     bool asked = false;          // has sent a request
     Instant heard_at;
     bool paused = false;

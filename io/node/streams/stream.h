@@ -36,6 +36,8 @@ class Stream {
   [[nodiscard]] virtual Next turn(const Turn& turn, std::string& out) = 0;
   // Bytes from the client after status 101, or a message of a gRPC client. A turn follows.
   virtual void received(std::string_view, Now) {}
+  // Besides limits::kStreamBytes, as of its last turn.
+  [[nodiscard]] virtual size_t memory_bytes() const { return 0; }
   // When it needs a turn at the latest.
   [[nodiscard]] virtual Instant deadline() const { return Instant::never(); }
   // What a gRPC client is told after Next::kEnd. If something is wrong, its next request finds out what.

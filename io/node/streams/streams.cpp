@@ -90,6 +90,7 @@ size_t Streams::take_turn(ConnId conn, Now now, bool drains) {
   std::string out;
   const Stream::Next next = place.stream->turn(
       {now, limits::kStreamUnwrittenMax - unread, drains, place.outlet->is_input_done()}, out);
+  place.outlet->set_stream_bytes(limits::kStreamBytes + place.stream->memory_bytes());
   if (!out.empty()) place.outlet->append(now.mono, out);
   if (next == Stream::Next::kEnd) place.outlet->finish(now.mono, place.stream->ending());
   if (!out.empty() || next == Stream::Next::kEnd) touch_(conn);

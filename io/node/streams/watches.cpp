@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "io/base/limits.h"
+#include "io/node/limits.h"
 
 namespace patronus {
 
@@ -20,6 +21,12 @@ WatchStream::WatchStream(ConnId conn, WatchList watched, const Caller& caller, G
       next_progress_(now.mono + limits::kWatchProgressInterval) {
   if (MUTANT(kSkipFirstChange)) watched_.seen = watched_.seen.next();
   if (MUTANT(kRepeatLastChange)) watched_.seen = watched_.seen.prev();
+}
+
+size_t WatchStream::memory_bytes() const {
+  size_t bytes = 0;
+  for (const Watch& one : watched_.all) bytes += limits::kStreamBytes + 2 * one.prefix.size();
+  return bytes;
 }
 
 void WatchStream::lag_from(Index revision) {

@@ -25,6 +25,7 @@ class WatchStream final : public Stream, private Watches::Subscriber {
   ~WatchStream() override { shared_.unsubscribe(subscription_); }
 
   Next turn(const Turn& turn, std::string& out) override;
+  size_t memory_bytes() const override;
   Instant deadline() const override { return next_progress_; }
 
  private:

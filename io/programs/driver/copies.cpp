@@ -54,12 +54,15 @@ void Driver::archive_job_done(archive::JobResult&& result) {
 }
 
 bool Driver::perform_snapshot(Effect& effect) {
+  // The data directory's path may lead to another disk now.
+  constexpr const char* kNoFiles = "can't transfer a snapshot while the data files are missing";
   if (std::holds_alternative<MakeSnapshot>(effect)) {
-    ports_.make_transfer_copy();
+    has_lost_files_ ? step(SnapshotMade{std::nullopt, kNoFiles}) : ports_.make_transfer_copy();
   } else if (auto* wanted = std::get_if<SendPart>(&effect)) {
     ports_.read_part(std::move(*wanted));
   } else if (auto* keep = std::get_if<WritePart>(&effect)) {
-    ports_.keep_part(std::move(keep->part));
+    has_lost_files_ ? step(PartWritten{keep->part.offset, kNoFiles})
+                    : ports_.keep_part(std::move(keep->part));
   } else if (const auto* install = std::get_if<InstallSnapshot>(&effect)) {
     // The process is about to restart from the snapshot, so no further event matters.
     stopped_ = true;

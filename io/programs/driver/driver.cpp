@@ -236,7 +236,7 @@ void Driver::perform(Effect&& effect) {
     leave_as_removed(std::move(removed->reason));
   } else if (const auto* aside = std::get_if<Quarantine>(&effect)) {
     stopped_ = true;
-    ports_.quarantine(aside->reason, aside->cluster);
+    ports_.quarantine(*aside);
   } else if (auto* redial = std::get_if<Redial>(&effect)) {
     to_redial_.push_back(std::move(redial->peer));
   } else if (auto* tell = std::get_if<TellScripts>(&effect)) {

@@ -93,6 +93,8 @@ class Driver final : private PeerLinks::Listener,
   void log_written(Duration took);
   // True if the disk has no room for the next segment of the log; false once it has room again.
   void log_is_full(bool full);
+  // From then on the node accepts no entries, until it is told that the files are back.
+  void files_lost(FilesLost lost);
   // The result of Ports::read_log().
   void log_read(LogRead&& read);
   // The last piece given to Ports::checkpoint() was taken. For `is_lost`, see CheckpointTaken.
@@ -306,6 +308,7 @@ class Driver final : private PeerLinks::Listener,
   wal::Extents extents_;
   size_t segment_bytes_;
   bool log_is_full_ = false;
+  bool has_lost_files_ = false;
   size_t batch_bytes_max_;  // a batch never spans segments
   struct WantedSnapshot {
     uint64_t ticket = 0;

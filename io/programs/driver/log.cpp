@@ -7,6 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/buggify.h"
 #include "core/base/limits.h"
+#include "core/base/mutant.h"
 #include "io/programs/driver/driver.h"
 #include "io/storage/limits.h"
 
@@ -80,7 +81,7 @@ void Driver::log_written(Duration took) {
   writing_.reset();
   metrics_.wal_fsync.observe(took);
   recorder_.wrote_log(took);
-  report(ComponentReport{"wal"});
+  if (!has_lost_files_) report(ComponentReport{"wal"});
   if (!std::exchange(boot_is_durable_, true)) links_.start(now_.mono);
   later_.emplace_back(WriteDone{through, took});
   performing_ = true;
@@ -94,11 +95,22 @@ void Driver::log_is_full(bool full) {
   step(Wake{});
 }
 
+void Driver::files_lost(FilesLost lost) {
+  now_ = ports_.now();
+  has_lost_files_ = !lost.what.empty();
+  report(ComponentReport{"wal", !has_lost_files_, lost.what});
+  report(std::move(lost));
+  step(Wake{});
+}
+
 // Bytes left in the last segment, minus those already waiting to be written. nullopt if there will be another
 // segment.
 std::optional<size_t> Driver::log_space() const {
+  // A long write must be finished before the state can be saved.
+  const bool lacks_files = has_lost_files_ && !MUTANT(kWriteToDeletedFiles);
+  if (lacks_files && node_.store().long_writes().empty()) return 0;
   // While a checkpoint waits for room, memory ends the log's growth too.
-  const bool is_stalled = checkpoint_waits_ && node_.is_backlogged();
+  const bool is_stalled = lacks_files || (checkpoint_waits_ && node_.is_backlogged());
   const size_t most = is_stalled ? node_.context().boot.log_reserve.margin - 1 : SIZE_MAX;
   if (!log_is_full_) return is_stalled ? std::optional(most) : std::nullopt;
   // The write needs a new segment, which doesn't exist yet.

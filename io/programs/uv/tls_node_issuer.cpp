@@ -15,7 +15,9 @@
 #include "io/protocols/tls/credentials.h"
 #include "io/protocols/tls/issue.h"
 #include "io/protocols/tls/revocation.h"
+#include "io/protocols/tls/session.h"
 #include "io/protocols/tls/signing_request.h"
+#include "io/protocols/tls/trust.h"
 
 namespace patronus::uv {
 namespace {
@@ -39,46 +41,60 @@ const X509* signer_of(const X509* authority, const std::vector<tls::Certificate>
   return found == roots.end() ? nullptr : found->get();
 }
 
-std::optional<api::NodeAuthority> load_authority(const Config& config, std::vector<std::string>& errors) {
-  const tls::NamedFile file{config.node_authority->variable, config.node_authority->path};
-  const tls::NamedFile trusted{config.peer_tls->authority.variable, config.peer_tls->authority.path};
-  std::string pem;
-  if (std::string error = tls::read_file(file, kRemedy, pem); !error.empty()) {
-    errors.push_back(std::move(error));
-    return std::nullopt;
-  }
-  const auto parsed = tls::parse_authority(pem, pem);
-  if (!parsed.ok()) {
-    errors.push_back(file.text() + " can't be used: " + parsed.message() + kRemedy);
-    return std::nullopt;
-  }
-  const auto& authority = *parsed;
-  auto roots = tls::read_authorities(trusted);
-  if (!roots.ok()) {
-    errors.push_back(roots.message());
-    return std::nullopt;
-  }
-  const X509* root = signer_of(authority.certificate.get(), *roots);
-  if (root == nullptr) {
-    errors.push_back(file.text() + " was not signed by the CA in " + trusted.text() + kRemedy);
-    return std::nullopt;
-  }
+// The error begins with a verb. `trusted` names the file of the roots.
+Result<api::NodeAuthority> node_authority_in(const std::string& pem,
+                                             const std::vector<tls::Certificate>& roots,
+                                             const std::string& trusted) {
+  const auto authority = TRY(tls::parse_authority(pem, pem).prefixed("can't be used: "));
+  const X509* root = signer_of(authority.certificate.get(), roots);
+  if (root == nullptr) return Error::invalid("was not signed by the CA in " + trusted);
   api::NodeAuthority loaded;
   loaded.certificate = tls::to_pem(authority.certificate.get());
   loaded.key = tls::key_pem(authority.key.get());
-  for (const tls::Certificate& one : *roots) loaded.roots += tls::to_pem(one.get());
+  for (const tls::Certificate& one : roots) loaded.roots += tls::to_pem(one.get());
   loaded.pin = fingerprint(root);
   loaded.not_after = tls::not_after(authority.certificate.get());
+  if (loaded.key.size() <= limits::kWrappedPlainBytesMax &&
+      loaded.certificate.size() + loaded.roots.size() <= limits::kJoinRecordBytesMax)
+    return loaded;
+  return Error::invalid("or " + trusted + " is too large to store in the cluster: the limit is " +
+                        std::to_string(limits::kWrappedPlainBytesMax) + " bytes for the key and " +
+                        std::to_string(limits::kJoinRecordBytesMax) + " bytes for all certificates");
+}
+
+Result<api::NodeAuthority> load_authority(const Config& config) {
+  const tls::NamedFile file{config.node_authority->variable, config.node_authority->path};
+  const tls::NamedFile trusted{config.peer_tls->authority.variable, config.peer_tls->authority.path};
+  const auto roots = TRY(tls::read_authorities(trusted));
+  std::string pem;
+  if (std::string error = tls::read_file(file, kRemedy, pem); !error.empty()) return Error::invalid(error);
+  auto loaded = node_authority_in(pem, roots, trusted.text());
   OPENSSL_cleanse(pem.data(), pem.size());
-  if (loaded.key.size() > limits::kWrappedPlainBytesMax ||
-      loaded.certificate.size() + loaded.roots.size() > limits::kJoinRecordBytesMax) {
-    errors.push_back(file.text() + " or " + trusted.text() +
-                     " is too large to store in the cluster: the limit is " +
-                     std::to_string(limits::kWrappedPlainBytesMax) + " bytes for the key and " +
-                     std::to_string(limits::kJoinRecordBytesMax) + " bytes for all certificates" + kRemedy);
-    return std::nullopt;
-  }
+  if (!loaded.ok()) return Error::invalid(file.text() + " " + loaded.message() + kRemedy);
   return loaded;
+}
+
+// Lets two nodes with certificates of this authority connect, in memory.
+Result<> try_handshake(const api::NodeAuthority& authority, int64_t now) {
+  const auto signer = TRY(tls::parse_authority(authority.key, authority.certificate));
+  const auto made =
+      TRY(tls::issue(signer, {"trial", "trial", {}, {now - tls::kBackdatedSeconds, now + kDay}}));
+  const tls::Credentials credentials{
+      .chain = TRY(tls::parse_certificates(made.certificate + authority.certificate)),
+      .key = TRY(tls::parse_private_key(made.key)),
+      .authorities = TRY(tls::parse_certificates(authority.roots))};
+  const auto context = TRY(tls::Context::make(tls::Role::kPeer, credentials));
+  tls::Session dialler(*context, tls::Side::kDialler);
+  tls::Session acceptor(*context, tls::Side::kAcceptor);
+  dialler.set_cluster_time(now);
+  acceptor.set_cluster_time(now);
+  for (std::string bytes = dialler.take_output(); !bytes.empty(); bytes = dialler.take_output()) {
+    acceptor.receive(bytes);
+    dialler.receive(acceptor.take_output());
+  }
+  if (dialler.established() && acceptor.established()) return {};
+  return Error::invalid("such a node " +
+                        (dialler.failure().empty() ? acceptor.failure() : dialler.failure()));
 }
 
 bool is_revoked(const X509* authority, X509* certificate, const std::string& lists) {
@@ -96,9 +112,13 @@ bool is_revoked(const X509* authority, X509* certificate, const std::string& lis
 }  // namespace
 
 Result<auth::NodeIssuer::Issued> TlsNodeIssuer::issue(const Asked& asked) {
+  const auto key = TRY(tls::parse_signing_request(asked.request).prefixed("certificate_request "));
+  return issue_for_key(asked, key.get());
+}
+
+Result<auth::NodeIssuer::Issued> issue_for_key(const auth::NodeIssuer::Asked& asked, EVP_PKEY* key) {
   const auto signer =
       TRY(tls::parse_authority(asked.key, asked.authority).prefixed("can't use the cluster CA: "));
-  const auto key = TRY(tls::parse_signing_request(asked.request).prefixed("certificate_request "));
   for (const std::string& name : asked.names) {
     if (!tls::is_alternative_name(name))
       return Error::invalid("names contains '" + name + "', which is not a valid host name or IP address");
@@ -114,8 +134,8 @@ Result<auth::NodeIssuer::Issued> TlsNodeIssuer::issue(const Asked& asked) {
       std::min(asked.now + kNodeCertificateDays * kDay, tls::not_after(signer.certificate.get()));
   if (request.validity.not_after <= asked.now) return Error::failed("the cluster's node CA has expired");
   const auto certificate =
-      TRY(tls::issue_for(signer, request, key.get()).prefixed("OpenSSL failed to issue the certificate: "));
-  return Issued{tls::to_pem(certificate.get()), request.validity.not_after};
+      TRY(tls::issue_for(signer, request, key).prefixed("OpenSSL failed to issue the certificate: "));
+  return auth::NodeIssuer::Issued{tls::to_pem(certificate.get()), request.validity.not_after};
 }
 
 Result<std::vector<std::string>> TlsNodeIssuer::check(const Renewal& renewal) {
@@ -137,6 +157,26 @@ Result<std::vector<std::string>> TlsNodeIssuer::check(const Renewal& renewal) {
   return std::move(info.names);
 }
 
+Result<auth::NodeAuthority> TlsNodeIssuer::check_authority(const AuthorityFiles& files) {
+  // Load balancers look for the list of each certificate in a chain among these.
+  const std::string all = tls::with_authorities(files.authorities, files.node_authority);
+  TRY(tls::parse_certificates(files.authorities).prefixed("ca.crt "));
+  const auto roots = TRY(tls::parse_certificates(all));
+  auto authority = TRY(node_authority_in(files.node_authority, roots, "ca.crt").prefixed("node-ca.pem "));
+  if (!tls::is_signed_by(authority.certificate, files.authorities))
+    return Error::invalid("node-ca.pem was not signed by the CA in ca.crt");
+  for (const tls::Certificate& one : roots) {
+    const std::string name = "'" + tls::common_name(one.get()) + "'";
+    if (X509_check_ca(one.get()) == 0) return Error::invalid(name + " is not a CA certificate");
+    if (tls::not_before(one.get()) > files.now || tls::not_after(one.get()) <= files.now + kDay)
+      return Error::invalid("the CA " + name + " is not valid yet, or expires within a day");
+    if (!files.revocations.empty() && tls::lists_of(tls::to_pem(one.get()), files.revocations).empty())
+      return Error::invalid("ca.crl has no usable revocation list signed by " + name);
+  }
+  TRY(try_handshake(authority, files.now).prefixed("nodes would reject the certificates from node-ca.pem: "));
+  return authority;
+}
+
 bool lacks_node_authority(const Config& config) {
   std::error_code error;
   return config.node_authority && !std::filesystem::exists(config.node_authority->path, error) && !error;
@@ -145,8 +185,10 @@ bool lacks_node_authority(const Config& config) {
 api::JoinSettings load_join_settings(const Config& config, std::vector<std::string>& errors) {
   api::JoinSettings settings;
   settings.issuer = std::make_shared<TlsNodeIssuer>();
-  if (config.node_authority && config.peer_tls && errors.empty() && !lacks_node_authority(config))
-    settings.authority = load_authority(config, errors);
+  if (config.node_authority && config.peer_tls && errors.empty() && !lacks_node_authority(config)) {
+    Result<api::NodeAuthority> loaded = load_authority(config);
+    loaded.ok() ? void(settings.authority = std::move(*loaded)) : errors.push_back(loaded.message());
+  }
   settings.is_first_node = settings.authority.has_value();
   return settings;
 }

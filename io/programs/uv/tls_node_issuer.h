@@ -9,6 +9,7 @@
 #include "core/base/result.h"
 #include "io/contract/settings/config.h"
 #include "io/protocols/auth/node_issuer.h"
+#include "io/protocols/tls/openssl.h"
 #include "io/protocols/tls/served.h"
 #include "io/services/cluster/join_settings.h"
 
@@ -21,6 +22,7 @@ class TlsNodeIssuer final : public auth::NodeIssuer {
  public:
   Result<Issued> issue(const Asked& asked) override;
   Result<std::vector<std::string>> check(const Renewal& renewal) override;
+  Result<auth::NodeAuthority> check_authority(const AuthorityFiles& files) override;
   [[nodiscard]] std::string key_name(const std::string& request) override {
     return tls::requested_key_name(request);
   }
@@ -29,6 +31,9 @@ class TlsNodeIssuer final : public auth::NodeIssuer {
   }
   [[nodiscard]] std::optional<tls::AccountKey> make_account_key() override { return tls::make_account_key(); }
 };
+
+// Like TlsNodeIssuer::issue(), for this key instead of that of `asked.request`.
+Result<auth::NodeIssuer::Issued> issue_for_key(const auth::NodeIssuer::Asked& asked, EVP_PKEY* key);
 
 // True if PATRONUS_NODE_CA names a missing file. That is no error once the cluster has the authority. It is
 // worth a log line, since before that nobody can join with a token.

@@ -13,6 +13,15 @@
 
 namespace patronus::auth {
 
+// The authority that signs for nodes, as read from files, to be written to the state.
+struct NodeAuthority {
+  std::string certificate;  // PEM, as are the next two
+  std::string key;
+  std::string roots;  // what clients and nodes trust: the root's certificate and this one
+  std::string pin;    // SHA-256 of the root's certificate
+  int64_t not_after = 0;
+};
+
 class NodeIssuer {
  public:
   NodeIssuer() = default;
@@ -47,6 +56,15 @@ class NodeIssuer {
   // A load balancer doesn't know the cluster secret. It may renew its certificate because it has its key.
   // Returns the names in the certificate, or why it can't be renewed.
   virtual Result<std::vector<std::string>> check(const Renewal& renewal) = 0;
+  // The content of the files of a CA that is to replace the present one.
+  struct AuthorityFiles {
+    std::string node_authority;
+    std::string authorities;
+    std::string revocations;  // may be empty
+    int64_t now = 0;          // Unix seconds
+  };
+  // An error unless nodes would accept the certificates that it signs.
+  virtual Result<NodeAuthority> check_authority(const AuthorityFiles& files) = 0;
   // A name of at most 64 bytes for the public key in a signing request; empty if the request is invalid.
   [[nodiscard]] virtual std::string key_name(const std::string& request) = 0;
 

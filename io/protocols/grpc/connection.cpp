@@ -122,7 +122,7 @@ struct Connection::Access {
     Connection& connection = self(data);
     const CallId id = frame->hd.stream_id;
     connection.has_greeted_ = true;
-    if (frame->hd.type == NGHTTP2_RST_STREAM) connection.count_reset();
+    if (frame->hd.type == NGHTTP2_RST_STREAM) connection.count_reset(id);
     const bool is_headers = frame->hd.type == NGHTTP2_HEADERS;
     Call* call = is_headers || frame->hd.type == NGHTTP2_DATA ? connection.open_call(id) : nullptr;
     if (call == nullptr) return 0;
@@ -153,6 +153,7 @@ struct Connection::Access {
     const auto closed = connection.calls_.extract(id);
     if (closed.empty()) return 0;
     connection.head_bytes_ -= closed.mapped().head_bytes;
+    connection.kept_bytes_ -= closed.mapped().kept_bytes;
     connection.input_bytes_ -= closed.mapped().input.rest().size();
     connection.output_bytes_ -= closed.mapped().output.rest().size();
     if (!closed.mapped().status) connection.note(Event::Kind::kEnded, id);
@@ -268,7 +269,9 @@ void Connection::take_data(CallId id, std::string_view data) {
   }
 }
 
-void Connection::count_reset() {
+// A client that cancels calls before their responses could make work pile up beyond the limit of calls.
+void Connection::count_reset(CallId id) {
+  if (const Call* call = open_call(id); call == nullptr || call->is_answered) return;
   resets_paid_ = std::max(resets_paid_, now_) + limits::kGrpcResetInterval;
   if (resets_paid_ - now_ > limits::kGrpcResetsAtOnce * limits::kGrpcResetInterval)
     check(nghttp2_session_terminate_session(session_.get(), NGHTTP2_ENHANCE_YOUR_CALM));
@@ -339,6 +342,10 @@ void Connection::finish(CallId id, const Status& status) {
       response_headers(call->is_grpc || call->head_bytes > limits::kGrpcHeaderBytesMax ? "200" : "415");
   const Trailers headers(status, first);
   check(nghttp2_submit_response(session_.get(), id, headers.data(), headers.size(), nullptr));
+}
+
+void Connection::set_kept(CallId id, size_t bytes) {
+  if (Call* call = open_call(id)) kept_bytes_ += bytes - std::exchange(call->kept_bytes, bytes);
 }
 
 size_t Connection::unsent(CallId id) const {

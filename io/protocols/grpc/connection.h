@@ -70,6 +70,8 @@ class Connection {
   void finish(CallId id, const Status& status);
   // Bytes of the call that aren't in the output yet, for example because the client takes no more of them.
   [[nodiscard]] size_t unsent(CallId id) const;
+  // The owner keeps so much memory for the call, until it is closed.
+  void set_kept(CallId id, size_t bytes);
   // Resets the finished calls of which the client has taken nothing for so long. To be called regularly.
   void abandon_unread(Instant now, Duration patience);
 
@@ -86,6 +88,7 @@ class Connection {
   [[nodiscard]] bool has_greeted() const { return has_greeted_; }
   [[nodiscard]] size_t held_input() const;
   [[nodiscard]] size_t held_output() const { return output_bytes_; }
+  [[nodiscard]] size_t kept_bytes() const { return kept_bytes_; }
 
  private:
   struct Access;  // for nghttp2's callbacks
@@ -100,6 +103,7 @@ class Connection {
   struct Call {
     Head head;
     size_t head_bytes = 0;
+    size_t kept_bytes = 0;
     bool is_post = false;
     bool is_grpc = false;
     Queue input;
@@ -114,7 +118,7 @@ class Connection {
   [[nodiscard]] Call* open_call(CallId id);
   void begin(CallId id, Call& call);
   void take_data(CallId id, std::string_view data);
-  void count_reset();
+  void count_reset(CallId id);
   void note(Event::Kind kind, CallId id);
   void check(int result) { is_broken_ = is_broken_ || result != 0; }
 
@@ -123,6 +127,7 @@ class Connection {
   size_t head_bytes_ = 0;
   size_t input_bytes_ = 0;
   size_t output_bytes_ = 0;
+  size_t kept_bytes_ = 0;
   Instant now_;
   Instant resets_paid_;  // when the client's resets so far will be forgotten
   bool has_greeted_ = false;

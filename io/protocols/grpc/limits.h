@@ -17,7 +17,7 @@ inline constexpr size_t kGrpcCallInputMax =
     kGrpcMessageBytesMax + 64 * kKiB;                         // messages that aren't taken yet
 inline constexpr size_t kGrpcInputMax = 64 * kMiB;            // the same, of all its calls
 inline constexpr size_t kGrpcCallBytes = kKiB;                // what a call counts besides
-inline constexpr uint32_t kGrpcResetsAtOnce = kGrpcCallsMax;  // calls that the client cancels,
+inline constexpr uint32_t kGrpcResetsAtOnce = kGrpcCallsMax;  // unanswered calls that are cancelled,
 inline constexpr Duration kGrpcResetInterval = 1ms;           // and then one in this time
 inline constexpr size_t kGrpcFramesQueuedMax = 4'096;         // then nothing more is read
 inline constexpr size_t kGrpcUnwrittenMax = 256 * kKiB;       // given to the socket

@@ -11,7 +11,7 @@ namespace patronus::http {
 namespace {
 
 // An empty buffer larger than this is freed, so that idle connections take little memory.
-constexpr size_t kKeptCapacity = 65536;
+constexpr size_t kKeptCapacity = 512;
 // At most this much is reserved for a body before any of it has arrived.
 constexpr size_t kReservedBody = 65536;
 
@@ -66,6 +66,7 @@ std::optional<Incoming> Connection::next_request() {
   ready_bytes_ -= size_of(next.request);
   if (++ready_at_ == ready_.size()) {
     ready_.clear();
+    if (ready_.capacity() > 1) ready_.shrink_to_fit();
     ready_at_ = 0;
   }
   return next;
@@ -401,7 +402,8 @@ void Connection::flush(Instant now) {
     first_id_ = next_id_;
   }
   if (first_id_ == next_id_) idle_since_ = now;
-  if (is_streaming()) std::vector<Slot>().swap(slots_);  // a node may have thousands of streams
+  // A node may have thousands of streams and idle connections.
+  if (slots_.empty() && (is_streaming() || slots_.capacity() > 1)) slots_.shrink_to_fit();
   note_output(now, before);
 }
 

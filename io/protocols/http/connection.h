@@ -81,6 +81,8 @@ class Connection final : public Outlet {
   [[nodiscard]] bool is_streaming() const { return body_stream_ != BodyStream::kNone; }
   // A response with status 101 was sent: what follows, in both directions, is not HTTP.
   [[nodiscard]] bool is_taken_over() const override { return body_stream_ == BodyStream::kOther; }
+  void set_stream_bytes(size_t bytes) override { stream_bytes_ = bytes; }
+  [[nodiscard]] size_t stream_bytes() const { return stream_bytes_; }
   // Bytes of output that on_written() has not reported yet.
   [[nodiscard]] size_t unwritten() const override { return unwritten_; }
 
@@ -164,6 +166,7 @@ class Connection final : public Outlet {
   // HTTP/1.0 has no chunks: the body ends when the connection closes. kOther: another protocol.
   enum class BodyStream : uint8_t { kNone, kPlain, kChunked, kOther };
   BodyStream body_stream_ = BodyStream::kNone;
+  size_t stream_bytes_ = 0;
 
   HeadScanner head_;
   BodyReader body_;

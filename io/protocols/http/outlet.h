@@ -19,6 +19,8 @@ class Outlet {
   virtual void finish(Instant now, const grpc::Status& status) = 0;
   // Bytes that the client has not been sent yet.
   [[nodiscard]] virtual size_t unwritten() const = 0;
+  // The stream keeps so much memory, which counts for the client's connection.
+  virtual void set_stream_bytes(size_t) {}
   // The client's bytes belong to the stream.
   [[nodiscard]] virtual bool is_taken_over() const { return false; }
   // The next message that a gRPC client has sent after its request began.

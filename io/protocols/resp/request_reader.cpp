@@ -19,6 +19,8 @@ constexpr int64_t kUntrustedWordBytesMax = 16'384;
 
 // Room for so many words is kept between commands.
 constexpr size_t kKeptWords = 16;
+// An empty buffer up to this size is kept for the next command.
+constexpr size_t kIdleBytesKept = 512;
 // More than this is freed although further commands follow it.
 constexpr size_t kReadBytesKept = 16 * kLineBytesMax;
 
@@ -133,7 +135,7 @@ void RequestReader::release() {
   if (!places_.empty()) return;
   begin_ = at_;
   if (at_ < input_.size() && (at_ < kReadBytesKept || at_ < input_.size() / 2)) return;
-  if (input_.capacity() > kLineBytesMax) {
+  if (input_.capacity() > kIdleBytesKept) {
     input_.substr(at_).swap(input_);
   } else {
     input_.clear();

@@ -1,10 +1,12 @@
 #include "io/protocols/tls/context.h"
 
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 
 #include <algorithm>
 
 #include "io/base/limits.h"
+#include "io/protocols/tls/issue.h"
 #include "io/protocols/tls/limits.h"
 
 namespace patronus::tls {
@@ -82,10 +84,35 @@ bool set_resumption(SSL_CTX* context, Role role) {
   return SSL_CTX_set_num_tickets(context, 0) == 1;
 }
 
+// Of several certificates for one CA, the one that lasts longest counts.
+Context::AuthorityEnd first_authority_end(const Credentials& credentials) {
+  Context::AuthorityEnd first;
+  X509* subject = credentials.chain.front().get();
+  for (int depth = 0; depth <= limits::kTlsChainDepthMax; ++depth) {
+    X509* issuer = nullptr;
+    for (const auto* all : {&credentials.chain, &credentials.authorities}) {
+      for (const Certificate& one : *all) {
+        if (X509_check_issued(one.get(), subject) == X509_V_OK &&
+            (issuer == nullptr || not_after(one.get()) > not_after(issuer)))
+          issuer = one.get();
+      }
+    }
+    if (issuer == nullptr || issuer == subject) break;
+    if (!first || not_after(issuer) < first->second) first = {common_name(issuer), not_after(issuer)};
+    subject = issuer;
+  }
+  return first;
+}
+
 }  // namespace
 
-Context::Context(Role role, ContextHandle handle, int64_t not_after)
-    : role_(role), handle_(std::move(handle)), not_after_(not_after) {}
+Context::Context(Role role, ContextHandle handle, const Credentials& credentials)
+    : role_(role),
+      handle_(std::move(handle)),
+      not_after_(tls::not_after(credentials.chain.front().get())),
+      authority_end_(first_authority_end(credentials)) {
+  for (const Certificate& one : credentials.authorities) authorities_ += to_pem(one.get());
+}
 
 Result<std::shared_ptr<const Context>> Context::make(Role role, const Credentials& credentials) {
   ERR_clear_error();
@@ -99,8 +126,7 @@ Result<std::shared_ptr<const Context>> Context::make(Role role, const Credential
     // Idle connections of clients release their buffers, since there may be thousands.
     SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
   }
-  const int64_t end = tls::not_after(credentials.chain.front().get());
-  return std::shared_ptr<const Context>(new Context(role, std::move(handle), end));
+  return std::shared_ptr<const Context>(new Context(role, std::move(handle), credentials));
 }
 
 SslHandle Context::new_connection() const { return SslHandle(SSL_new(handle_.get())); }

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "core/base/result.h"
 #include "io/protocols/tls/credentials.h"
@@ -25,17 +27,25 @@ class Context {
   Role role() const { return role_; }
   // When this end's certificate expires, in Unix seconds.
   int64_t not_after() const { return not_after_; }
+  // The common name and the expiry of the first CA to expire in that certificate's chain, as far as it is
+  // known.
+  using AuthorityEnd = std::optional<std::pair<std::string, int64_t>>;
+  const AuthorityEnd& authority_end() const { return authority_end_; }
+  // Those that it trusts, in PEM form.
+  const std::string& authorities() const { return authorities_; }
   // This end's certificate; valid as long as the context exists.
   const X509* certificate() const { return SSL_CTX_get0_certificate(handle_.get()); }
   // Null only if memory is short.
   [[nodiscard]] SslHandle new_connection() const;
 
  private:
-  Context(Role role, ContextHandle handle, int64_t not_after);
+  Context(Role role, ContextHandle handle, const Credentials& credentials);
 
   Role role_;
   ContextHandle handle_;
   int64_t not_after_;
+  AuthorityEnd authority_end_;
+  std::string authorities_;
 };
 
 }  // namespace patronus::tls

@@ -63,8 +63,12 @@ struct Session::Access {
     const X509* certificate = X509_STORE_CTX_get_current_cert(store);
     // The authority has signed it already, so this machine's clock is behind. One wrong clock must not cut a
     // node off. Only a certificate for the time after this node's own is really early.
-    if (X509_STORE_CTX_get_error(store) == X509_V_ERR_CERT_NOT_YET_VALID &&
-        not_before(certificate) < not_after(SSL_get_certificate(ssl))) {
+    const int error = X509_STORE_CTX_get_error(store);
+    const bool is_clock_behind = error == X509_V_ERR_CERT_NOT_YET_VALID &&
+                                 not_before(certificate) < not_after(SSL_get_certificate(ssl));
+    const bool is_clock_ahead = error == X509_V_ERR_CERT_HAS_EXPIRED && self->cluster_time_ &&
+                                *self->cluster_time_ < not_after(certificate);
+    if (is_clock_behind || is_clock_ahead) {
       X509_STORE_CTX_set_error(store, X509_V_OK);
       accepted = 1;
     }

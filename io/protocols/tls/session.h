@@ -30,6 +30,10 @@ class Session {
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
+  // The other end's certificates count as valid if they are at this time, in Unix seconds. Call it before
+  // receive().
+  void set_cluster_time(std::optional<int64_t> seconds) { cluster_time_ = seconds; }
+
   // Uses these lists from now on. The connection fails if they contain a certificate of the other end's
   // chain.
   void refuse_revoked(std::shared_ptr<const RevocationLists> revoked);
@@ -76,6 +80,7 @@ class Session {
   bool keeps_memory_;
   std::shared_ptr<const RevocationLists> revoked_;
   bool established_ = false;
+  std::optional<int64_t> cluster_time_;
   bool input_closed_ = false;
   bool output_closed_ = false;
   std::string failure_;

@@ -13,6 +13,7 @@
 #include "io/protocols/auth/secret.h"
 #include "io/protocols/auth/tokens/bearer.h"
 #include "io/protocols/auth/tokens/renewal_token.h"
+#include "io/services/authority/authority_change.h"
 #include "io/services/authority/stored_authority.h"
 #include "io/services/cluster/acme_options.h"
 #include "io/services/cluster/balancer_names.h"
@@ -70,6 +71,7 @@ contract::BalancerConfiguration configuration_for(const ClusterService& node, co
   // Not this node's own setting, or an agent would alternate between the responses of different nodes.
   const std::string* failover = node.state.registry().cluster_settings().find(kFailoverSetting);
   out.fast_failover = failover != nullptr && *failover == "fast";
+  out.authority_change = unfinished_authority_change(node.state);
   for (const auto& [name, stored] : stored_balancers(node.state))
     out.balancers.push_back({name, stored.address, stored.node});
   return out;
@@ -253,7 +255,9 @@ Step take_balancer_report(ClusterService& node, Call& call, Now now) {
   const BalancerReach reach = node.balancers.reach(now.mono);
   configuration.probe_targets = reach.targets_for(name, front_settings(node.state).virtual_ip());
   configuration.yields = reach.must_yield(name);
-  return respond_with(configuration);
+  return after_recording(
+      node.state, std::string(kBalancerStepPrefix) + name, report.authority_step.value_or(Index{}),
+      [configuration](Now) -> Step { return respond_with(configuration); }, now);
 }
 
 // Only for the key of its enrolment, so that a removal revokes all that it has.

@@ -25,7 +25,9 @@ namespace patronus::api {
 namespace {
 
 void add_namespace_survey(contract::ClusterStatus& out, const StateView& store) {
-  out.memory_needed_bytes = limits::node_memory_for(store.quota() + history_budgets(store.registry()));
+  const uint64_t configured = store.registry().configured_quota();
+  if (configured != store.quota()) out.configured_quota_bytes = configured;
+  out.memory_needed_bytes = limits::node_memory_for(configured + history_budgets(store.registry()));
   for (const NamespaceFigures& one : namespaces_near_quota(store))
     out.namespaces_near_quota.push_back({one.name, one.bytes, one.quota_bytes.value_or(0)});
   for (const ApplicationSize& one : applications_near_quota(store))

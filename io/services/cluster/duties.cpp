@@ -10,6 +10,7 @@
 #include "io/contract/codec.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/duties.h"
+#include "io/services/cluster/capacity.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/cluster/event_survey.h"
 #include "io/services/cluster/joins.h"
@@ -78,6 +79,8 @@ void add_duties(ClusterService& node, Duties& duties) {
   duties.every(limits::kKeyCheckInterval,
                [&node](DutyHost& host, Now now) { keep_certificate_keys(node, host, now); });
   duties.every(limits::kKeyCheckInterval, [&node](DutyHost& host, Now) { keep_placement(node, host); });
+  duties.every(limits::kKeyCheckInterval,
+               [&node](DutyHost& host, Now now) { host.write_if_any(missing_capacity(node, now)); });
   duties.add([&node, recorder = events::Recorder()](DutyHost& host, Now now) mutable {
     record_events(node, recorder, host, now);
   });

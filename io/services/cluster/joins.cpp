@@ -12,6 +12,7 @@
 #include "io/protocols/auth/secret.h"
 #include "io/protocols/auth/tokens/bearer.h"
 #include "io/protocols/auth/tokens/renewal_token.h"
+#include "io/services/authority/authority_change.h"
 #include "io/services/authority/stored_authority.h"
 #include "io/services/cluster/access_points.h"
 #include "io/services/cluster/balancer_records.h"
@@ -249,7 +250,8 @@ std::optional<BatchOp> missing_authority(JoinSettings& settings, const StateView
   if (!settings.authority) return std::nullopt;
   const std::optional<KeyView> record = store.get(kJoinNamespace, kAuthorityKey);
   const std::optional<StoredAuthority> stored = stored_authority(store);
-  if (stored && stored->not_after >= settings.authority->not_after) {
+  // The files may be those of a CA that is being replaced.
+  if (unfinished_authority_change(store) || (stored && stored->not_after >= settings.authority->not_after)) {
     auth::wipe(settings.authority->key);
     settings.authority.reset();
     return std::nullopt;

@@ -7,6 +7,7 @@
 #include "core/base/hash.h"
 #include "core/node/node.h"
 #include "io/contract/codec.h"
+#include "io/contract/findings/findings.h"
 #include "io/contract/limits.h"
 #include "io/services/backups/archiver.h"
 #include "io/services/cluster/balancers.h"
@@ -31,9 +32,16 @@ contract::NodeTraffic traffic_of(const Metrics& metrics) {
   return traffic;
 }
 
-void add_machine(contract::NodeReport& report, const ProcessFigures& figures) {
+void add_machine(contract::NodeReport& report, const ProcessFigures& figures, int64_t cluster_ms) {
   for (const auto& [name, end] : figures.certificates_end)
     report.certificate_ends.push_back(std::llround(end));
+  if (const auto& end = figures.authority_end)
+    report.authority = {end->first, findings::days_until_first({end->second}, cluster_ms / 1000).value_or(0)};
+  if (figures.authority_step) report.authority_step = figures.authority_step;
+  report.authority_problem = figures.authority_problem;
+  report.lost_files = figures.lost_files;
+  report.rebuilt_files = figures.rebuilt_files;
+  report.missing_files = figures.missing_files;
   if (figures.revocations_end) report.revocations_end = std::llround(*figures.revocations_end);
   if (figures.disk) {
     report.disk_free_bytes = std::llround(figures.disk->free_bytes);
@@ -67,7 +75,7 @@ contract::NodeReport own_report(const ClusterService& node, Now now) {
   const ProcessFigures figures = node.control.process_figures();
   contract::NodeReport report;
   for (ComponentView& one : components_of(node.core, now)) report.components.push_back({std::move(one)});
-  add_machine(report, figures);
+  add_machine(report, figures, node.cluster_stamp(now).wall_ms);
   if (figures.memory_bytes > 0) report.memory = use_of(node.core.memory());
   add_backups(report, node.backup, now.wall.unix_ms, node.cluster_stamp(now).wall_ms);
   // The finding no_backup requires that all nodes report false.

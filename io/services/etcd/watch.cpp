@@ -13,6 +13,7 @@
 
 #include "core/base/mutant.h"
 #include "io/base/limits.h"
+#include "io/node/limits.h"
 #include "io/node/streams/watches.h"
 #include "io/services/etcd/call.h"
 #include "io/services/etcd/watch_messages.h"
@@ -117,6 +118,7 @@ class WatchesOfClient final : public Stream {
     return has_lagging() ? Next::kContinue : Next::kWait;
   }
 
+  [[nodiscard]] size_t memory_bytes() const override { return watch_bytes_; }
   [[nodiscard]] Instant deadline() const override {
     return due_.empty() ? next_check_ : std::min(next_check_, due_.begin()->first);
   }
@@ -126,6 +128,10 @@ class WatchesOfClient final : public Stream {
   struct One {
     std::unique_ptr<WatchStream> stream;
     const WatchRequest* request = nullptr;  // in the stream
+
+    [[nodiscard]] size_t memory_bytes() const {
+      return limits::kStreamBytes + stream->memory_bytes() + request->key.size() + request->end.size();
+    }
   };
 
   bool is_permitted(Now now) {
@@ -214,6 +220,7 @@ class WatchesOfClient final : public Stream {
         std::make_unique<WatchStream>(conn_, std::move(watched), client_.caller, client_.node->gateway, now,
                                       std::move(messages), [this, id] { lagging_.insert(id); }),
         kept};
+    watch_bytes_ += watches_[id].memory_bytes();
     starts_.insert(from);
     lagging_.insert(id);
   }
@@ -238,6 +245,7 @@ class WatchesOfClient final : public Stream {
   bool remove(int64_t id) {
     const auto removed = watches_.extract(id);
     if (removed.empty()) return false;
+    watch_bytes_ -= removed.mapped().memory_bytes();
     lagging_.erase(id);
     due_.erase({removed.mapped().stream->deadline(), id});
     starts_.erase(starts_.find(removed.mapped().request->from));
@@ -274,6 +282,7 @@ class WatchesOfClient final : public Stream {
   WatchTurns turns_;
   std::optional<int64_t> cancelled_;  // the unfinished watch, once it has finished
   std::map<int64_t, One> watches_;
+  size_t watch_bytes_ = 0;
   std::multiset<Index> starts_;  // WatchRequest::from of each
   std::set<int64_t> lagging_;    // they may have something to send
   std::set<std::pair<Instant, int64_t>> due_;

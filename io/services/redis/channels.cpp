@@ -24,6 +24,8 @@ size_t subscription_bytes(std::string_view name) {
   return 2 * name.size() + limits::kRedisSubscriptionOverheadBytes;
 }
 
+size_t subscriber_bytes(std::string_view name) { return name.size() + limits::kRedisSubscriberOverheadBytes; }
+
 }  // namespace
 
 uint64_t Server::set_subscribed(ConnId conn, const Channel& channel, bool is_subscribed, Now now) {
@@ -37,6 +39,12 @@ uint64_t Server::set_subscribed(ConnId conn, const Channel& channel, bool is_sub
   const size_t more =
       (is_new ? subscription_bytes(name) : 0) - (clients.empty() ? subscription_bytes(name) : 0);
   all.bytes += more;
+  channel_bytes_ += more;
+  if (changes) {
+    const size_t own = is_subscribed ? subscriber_bytes(name) : 0 - subscriber_bytes(name);
+    all.subscriber_bytes += own;
+    conns_.at(conn)->subscription_bytes += own;
+  }
   all.pattern_bytes += kind == ChannelKind::kPattern ? more : 0;
   if (all.bytes == 0) listening_.erase(application);
   if (clients.empty()) channels_.erase(at);
@@ -53,10 +61,12 @@ std::string Server::subscription_obstacle(const Conn& one, ChannelKind kind,
   const size_t bytes_max =
       one.gets_messages() ? limits::kRedisChannelBytesMax : limits::kRedisSentinelChannelBytesMax;
   size_t more = 0;
+  size_t own = 0;
   for (const std::string& name : names) {
     if (name.size() > bytes_max)
       return "ERR channel names are limited to " + std::to_string(bytes_max) + " bytes";
     if (!channels_.contains({session.first_namespace, kind, name})) more += subscription_bytes(name);
+    own += subscriber_bytes(name);
   }
   if (!one.gets_messages()) return {};
   const auto found = listening_.find(session.first_namespace);
@@ -65,6 +75,13 @@ std::string Server::subscription_obstacle(const Conn& one, ChannelKind kind,
     return "ERR the application has too many distinct channels on this node";
   if (kind == ChannelKind::kPattern && all.pattern_bytes + more > limits::kRedisPatternBytesMax)
     return "ERR the application has too many distinct patterns on this node";
+  // An application may have as much as is left for the others.
+  if (all.subscriber_bytes + own > table_.room_to_keep())
+    return "OOM the application's subscriptions have reached their memory limit on this node";
+  const Keys& keys = gateway_.store().kv();
+  const std::optional<size_t> held_max = keys.held_bytes_max(session.first_namespace);
+  if (held_max && more > growth(std::max(all.bytes, keys.held_bytes(session.first_namespace)), *held_max))
+    return "OOM the application's subscriptions and waiting clients have reached the size of its quota";
   return {};
 }
 
@@ -138,6 +155,7 @@ void Server::follow_holder(Now now) {
       for (const auto& [conn, since] : clients) lost.insert(conn);
     }
     listening_.clear();
+    channel_bytes_ = 0;
     for (const auto& [until, conn] : blocked_) lost.insert(conn);
     for (const ConnId conn : lost) {
       ports_.close(conn);

@@ -148,6 +148,7 @@ struct Connection {
   std::vector<Waiter> undelivered;                              // the output has what was popped for them
   std::set<std::pair<ChannelKind, std::string>> subscriptions;  // that it was told of
   size_t shard_channels = 0;                                    // among them
+  size_t subscription_bytes = 0;                                // also of those that aren't confirmed
   std::optional<Subscribing> subscribing;
   bool has_published = false;
   bool has_waited = false;  // for the messages before its next command

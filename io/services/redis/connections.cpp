@@ -119,6 +119,11 @@ void Server::recount(Conn& one) {
   for (const Task& task : one.tasks) bytes += task.bytes;
   for (const Task& task : one.group) bytes += task.bytes;
   table_.set_input(one.place, bytes);
+  size_t kept = one.subscription_bytes + one.session.name.size() + one.watched_bytes +
+                one.watched.size() * limits::kRedisKeptKeyBytes;
+  if (one.blocked)
+    kept += 2 * one.blocked->task.bytes + one.blocked->keys.size() * limits::kRedisKeptKeyBytes;
+  table_.set_kept(one.place, kept);
 }
 
 void Server::flush(Now now) {

@@ -24,6 +24,9 @@ inline constexpr size_t kRedisNameBytesMax = 1'024;      // of CLIENT SETNAME
 inline constexpr size_t kRedisSubscriptionsMax = 65'536;  // of one connection
 // What one application's subscriptions at a node count: each name twice, and this.
 inline constexpr size_t kRedisSubscriptionOverheadBytes = 512;
+// What a connection keeps for each of its subscriptions, and each key that it watches or waits for.
+inline constexpr size_t kRedisSubscriberOverheadBytes = 160;
+inline constexpr size_t kRedisKeptKeyBytes = 256;
 inline constexpr size_t kRedisSubscriptionBytesMax = 16 * kMiB;
 inline constexpr size_t kRedisPatternBytesMax = kMiB;    // among them; each message is compared with all
 inline constexpr size_t kRedisSentinelChannelsMax = 32;  // of one without a login

@@ -83,8 +83,8 @@ class Server final : public ClientServer, private Gateway::Codec {
   void set_address(Address address) { options_.address = std::move(address); }
   // Unanswered requests to the core.
   size_t unanswered() const { return unanswered_; }
-  // Of messages that wait to be passed on, and of what client tracking remembers.
-  size_t queued_bytes() const { return backlog_bytes_ + tapped_bytes_; }
+  // Of channels and the messages that wait to be passed on, and of what client tracking remembers.
+  size_t queued_bytes() const { return channel_bytes_ + backlog_bytes_ + tapped_bytes_; }
   size_t tracking_bytes() const { return tracker_.bytes(); }
   Instant deadline() const;
 
@@ -111,6 +111,7 @@ class Server final : public ClientServer, private Gateway::Codec {
   struct Listening {
     size_t bytes = 0;
     size_t pattern_bytes = 0;
+    size_t subscriber_bytes = 0;  // the sum of Connection::subscription_bytes
   };
   // What they have got since the last flush.
   struct Announced {
@@ -310,7 +311,8 @@ class Server final : public ClientServer, private Gateway::Codec {
   MemoryPeaks peaks_;
   WatchedKeys watched_keys_{gateway_};  // outlives the connections
   std::unordered_map<ConnId, std::unique_ptr<Conn>> conns_;
-  size_t unanswered_ = 0;  // groups, also of clients that have left
+  size_t channel_bytes_ = 0;  // the sum of Listening::bytes
+  size_t unanswered_ = 0;     // groups, also of clients that have left
   std::vector<ConnId> touched_;
   TurnBudget for_commands_{gateway_.meter()};
   RoundRobin<ConnId> held_;

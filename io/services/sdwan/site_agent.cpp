@@ -20,6 +20,7 @@
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/secret.h"
 #include "io/protocols/auth/tokens/bearer.h"
+#include "io/services/authority/authority_change.h"
 #include "io/services/sdwan/agent_measurements.h"
 #include "io/services/sdwan/service.h"
 
@@ -231,7 +232,9 @@ Step poll_plan(SdwanService& node, Call& call, Now now) {
   const bool is_news = agent.status != status || agent.reach != reach || agent.is_silent(lease_ms);
   if (is_news || lease_ms - agent.heard_lease_ms >= limits::kAgentHeartbeatMs)
     node.agent_reports.add({poll->agent.site, poll->agent.claim, status, reach}, is_news, now.mono);
-  return continue_plan_poll(node, poll, 0, now);
+  return after_recording(
+      node.state, std::string(kSiteStepPrefix) + poll->agent.site, request.authority_step.value_or(Index{}),
+      [&node, poll](Now later) { return continue_plan_poll(node, poll, 0, later); }, now);
 }
 
 Step take_route_report(SdwanService& node, Call& call, Now now) {

@@ -14,6 +14,7 @@
 #include "io/contract/codec.h"
 #include "io/contract/sdwan/site_agent.h"
 #include "io/protocols/auth/hmac.h"
+#include "io/services/authority/authority_change.h"
 #include "io/services/sdwan/probes/metering.h"
 #include "io/services/sdwan/probes/probe_key.h"
 #include "io/services/sdwan/unencrypted_pairs.h"
@@ -285,6 +286,7 @@ contract::PlanChanges SitePlans::changes(const StateView& state, auth::Crypto& c
                                          const KnownPlan& known) {
   const Plan& plan = current_plan(state, site);
   contract::PlanChanges changes{.site = planned_site(state.tables(), site, crypto)};
+  changes.site->authority_change = authority_change(state);
   changes.site_digest = to_hex(hash64(contract::to_json(*changes.site)));
   if (changes.site_digest == known.site_digest) changes.site.reset();
   state.meter().add(limits::kRequestWork + (plan.parts.size() + known.parts.size()) * limits::kLookedKeyWork);

@@ -120,7 +120,7 @@ std::vector<SettingError> check_settings(SettingTexts& texts, const Registry& re
   if (std::ranges::count(errors, kQuotaSetting, &SettingError::name) > 0) return errors;
   const uint64_t bytes = quota_in(texts).value_or(default_quota());
   const uint64_t histories = history_budgets(registry);
-  if (bytes < histories && bytes < registry.quota()) {
+  if (bytes < histories && bytes < registry.configured_quota()) {
     errors.push_back(
         {std::string(kQuotaSetting), "would be less than the total history_bytes of all namespaces, " +
                                          format_size(histories) + "; reduce history_bytes first"});
@@ -193,7 +193,7 @@ Step write_settings(SettingsService& node, const Call& call, Now now, SettingTex
                         edits_between(cluster_texts(store), wanted)};
   if (change.edits.empty()) return present_config(node, now);
   if (const uint64_t quota = quota_in(wanted).value_or(default_quota());
-      quota > store.quota() && !was_quota(store, quota)) {
+      quota > store.registry().configured_quota() && !was_quota(store, quota)) {
     if (const auto refusal = refuse_higher_quota(node, quota, now)) return *refusal;
   }
   return submit_settings(node, call,

@@ -193,6 +193,22 @@ Result<Snapshot> write_transfer_copy(CheckpointStore& checkpoint_store, const st
   return !outcome.ok() ? failure(outcome.message()) : failure(done.message(), done.error().kind);
 }
 
+Result<> write_state(const std::string& path, const CheckpointEnd& end,
+                     const std::function<void(const RowSink&)>& rows) {
+  Output output(TRY(File::open(path, O_WRONLY | O_CREAT | O_TRUNC)));
+  std::string bytes;
+  Result<> done;
+  snapshot::Encoder encoder(end, bytes);
+  rows([&](std::string_view key, std::string_view value) {
+    if (!done.ok()) return;
+    encoder.add(key, value, bytes);
+    done = output.take(bytes, false);
+  });
+  TRY(done);
+  encoder.finish(bytes);
+  return output.take(bytes, true);
+}
+
 Arrival install_arrived(const std::string& directory, Incarnation incarnation, const ClusterId& cluster,
                         bool must, size_t map_bytes, const LoadProgress& progress,
                         const std::function<void(const std::string&)>& complain) {

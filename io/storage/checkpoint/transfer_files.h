@@ -27,6 +27,11 @@ struct TransferPaths {
 Result<Snapshot> write_transfer_copy(CheckpointStore& checkpoint_store, const std::string& path,
                                      const std::function<bool()>& stop);
 
+// Writes a state as a durable snapshot file. `rows` passes all rows to its argument, in ascending order.
+using RowSink = std::function<void(std::string_view key, std::string_view value)>;
+Result<> write_state(const std::string& path, const CheckpointEnd& end,
+                     const std::function<void(const RowSink&)>& rows);
+
 // Runs before a node starts. Deletes transfer files that a former process made or fetched incompletely. If a
 // complete snapshot has arrived, checks all of it and replaces the checkpoint store atomically. A snapshot
 // that is damaged, from another cluster, not newer than the checkpoint store, or too large for the disk is

@@ -119,11 +119,15 @@ Result<> write_rebuild_note(const std::string& directory, const RebuildNote& not
   return write_note(directory, {false, note.cluster, ""});
 }
 
-QuarantineResult quarantine(const std::string& directory, const ClusterId& cluster) {
+QuarantineResult quarantine(const std::string& directory, const ClusterId& cluster,
+                            const std::function<void()>& refill) {
   QuarantineResult result = next_quarantine(directory);
   if (!result.failure.empty()) return result;
+  std::error_code error;
+  fs::create_directories(directory, error);
   Result<> done = write_note(directory, {true, cluster, result.name});
   if (done.ok()) done = move_all(directory, result.name);
+  if (done.ok() && refill) refill();
   if (done.ok()) done = write_note(directory, {false, cluster, result.name});
   result.failure = done.message();
   return result;

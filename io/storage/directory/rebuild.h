@@ -3,6 +3,7 @@
 // never counts as an empty node that may bootstrap a cluster.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -28,8 +29,10 @@ struct QuarantineResult {
   std::string failure;
 };
 // Quarantines all of the node's files and writes the note. After a power failure the next start completes
-// this. Fails if there are limits::kQuarantinedMax quarantined copies already.
-[[nodiscard]] QuarantineResult quarantine(const std::string& directory, const ClusterId& cluster);
+// this. Fails if there are limits::kQuarantinedMax quarantined copies already. `refill` may write new files;
+// they count only if it returns.
+[[nodiscard]] QuarantineResult quarantine(const std::string& directory, const ClusterId& cluster,
+                                          const std::function<void()>& refill = nullptr);
 // Quarantines the checkpoint store only. Use it if the log contains everything.
 [[nodiscard]] QuarantineResult quarantine_checkpoints(const std::string& directory);
 

@@ -141,25 +141,10 @@ Result<> begin_above(Content& content, Index seen) {
   return build(content);
 }
 
-Result<> write_state(const StateContent& content, const std::string& path) {
-  File file = TRY(File::open(path, O_WRONLY | O_CREAT | O_TRUNC));
-  std::string bytes;
-  uint64_t at = 0;
-  Result<> done;
-  const auto flush = [&](bool all) {
-    if (!done.ok() || (bytes.size() < limits::kMiB && !all)) return;
-    done = file.write_at(at, bytes);
-    at += bytes.size();
-    bytes.clear();
-  };
-  snapshot::Encoder encoder(content.end, bytes);
-  for (const auto& [key, value] : content.rows) {
-    encoder.add(key, value, bytes);
-    flush(false);
-  }
-  encoder.finish(bytes);
-  flush(true);
-  return !done.ok() ? done : file.sync_data();
+Result<> write_content(const StateContent& content, const std::string& path) {
+  return write_state(path, content.end, [&](const RowSink& add) {
+    for (const auto& [key, value] : content.rows) add(key, value);
+  });
 }
 
 // Writes the log of an empty node in the snapshot's cluster. The node then installs the snapshot like one
@@ -195,7 +180,7 @@ Result<SnapshotSummary> found(const Content& content, const RestoreOptions& opti
                          "); restore into an empty data directory");
   Result<> done = write_restore_note(options.directory, options.cluster);
   if (done.ok() && options.before_writing) done = options.before_writing();
-  if (done.ok()) done = write_state(content, transfer_paths(options.directory).arrived);
+  if (done.ok()) done = write_content(content, transfer_paths(options.directory).arrived);
   if (done.ok()) done = write_log(content, options.directory, options.incarnation);
   if (done.ok()) done = write_founding_note(options.directory, options.cluster);
   if (done.ok()) done = remove_restore_note(options.directory);
@@ -244,9 +229,9 @@ Result<> write_merged_snapshot(DatabaseContent&& database, const std::string& sn
   TRY(first_release::convert(database.rows, database.stamp));
   std::optional<StateContent> snapshot;
   if (!snapshot_file.empty()) snapshot = TRY(read_all(snapshot_file, true));
-  if (snapshot && snapshot->end.base.index > database.index) return write_state(*snapshot, to_file);
-  return write_state(TRY(merge_states(std::move(database), std::move(snapshot), node, Incarnation{1})),
-                     to_file);
+  if (snapshot && snapshot->end.base.index > database.index) return write_content(*snapshot, to_file);
+  return write_content(TRY(merge_states(std::move(database), std::move(snapshot), node, Incarnation{1})),
+                       to_file);
 }
 
 }  // namespace patronus

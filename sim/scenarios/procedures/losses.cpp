@@ -28,6 +28,7 @@ class LossTrials final : public LeadingTrials {
   void one_of_two_loses_its_disk();
   void an_old_copy_is_found_out();
   void a_cluster_is_founded_by_all();
+  void deleted_files_are_noticed();
 
   void write_some();
   void expect_written_everywhere();
@@ -63,6 +64,8 @@ std::vector<Trials::Trial> LossTrials::all() {
        }},
       {"a cluster is founded by all", true,
        [this] { try_apart(some_nodes(), Special{}, &LossTrials::a_cluster_is_founded_by_all); }},
+      {"deleted files are noticed", true,
+       [this] { try_apart(calm_profile(3), Special{}, &LossTrials::deleted_files_are_noticed); }},
   };
 }
 
@@ -209,6 +212,46 @@ void LossTrials::a_cluster_is_founded_by_all() {
   world().wait_until("all nodes are there, and no cluster is founded",
                      kLinkPatience + 10s + 6 * profile_.election_timeout, [&] { return all_vote(); });
   expect_one_state();
+}
+
+// One node alone gets its data from the others. Without their majority, each saves what it has in memory.
+void LossTrials::deleted_files_are_noticed() {
+  mend();
+  write_some();
+  std::vector<Host*> struck = nodes_;
+  for (uint32_t spared = tape_.choose(3); spared > 0; --spared)
+    struck.erase(struck.begin() + tape_.choose(static_cast<uint32_t>(struck.size())));
+  const bool is_unmounted = tape_.chance(250);
+  std::map<const Host*, std::pair<Incarnation, uint32_t>> before;
+  for (Host* one : struck) {
+    before[one] = {one->disk().incarnation(), one->boots()};
+    one->lose_files(is_unmounted);
+  }
+  const auto write = [&] {
+    const std::string key = "lasting" + std::to_string(++users_);
+    const bool is_done = ask(put(any(), key, key)).status == 201;
+    if (is_done) written_[key] = key;
+    return is_done;
+  };
+  (void)write();
+  pass(1100ms);
+  const auto has_restarted = [&](const Host* one) { return one->boots() > before.at(one).second; };
+  if (struck.size() > 1 && write() && std::ranges::none_of(struck, has_restarted))
+    fail("a write is acknowledged although a majority has lost its files");
+  if (is_unmounted) {
+    pass(5s + 4 * profile_.election_timeout);
+    if (std::ranges::any_of(struck, has_restarted)) fail("a node whose volume is unmounted writes elsewhere");
+    for (Host* one : struck) one->mount_again();
+  }
+  world().wait_until("a node doesn't get its files back", 60s, [&] {
+    return (is_unmounted || std::ranges::all_of(struck, has_restarted)) && all_vote() && serving() != nullptr;
+  });
+  const auto is_itself = [&](const Host* one) { return one->disk().incarnation() == before.at(one).first; };
+  if (struck.size() > 1 && std::ranges::count_if(struck, is_itself) + 1 < std::ssize(struck))
+    fail("several nodes have given up the data in their memory");
+  for (Host* one : nodes_) one->crash(true);
+  for (Host* one : nodes_) one->start();
+  expect_written_everywhere();
 }
 
 }  // namespace patronus::sim

@@ -3,6 +3,7 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <ranges>
 #include <string>
 #include <vector>
 
@@ -27,15 +28,19 @@ class NeighbourTrials final : public ApartTrials {
     return {{"a greedy application delays no other", true,
              [this] { try_apart(slow_profile(), {}, &NeighbourTrials::flood); }},
             {"no duty waits for a load to pause", true,
-             [this] { try_apart(tight_profile(), {}, &NeighbourTrials::endless_load); }}};
+             [this] { try_apart(tight_profile(), {}, &NeighbourTrials::endless_load); }},
+            {"waiting writes don't starve a long write", true,
+             [this] { try_apart(crowded_profile(), {}, &NeighbourTrials::crowd_long_write); }}};
   }
 
  private:
   [[nodiscard]] Profile slow_profile() const;
   [[nodiscard]] Profile tight_profile() const;
+  [[nodiscard]] Profile crowded_profile() const;
   void connect(const std::function<HostId()>& node);
   void flood();
   void endless_load();
+  void crowd_long_write();
   // Meanwhile the clients repeat the command.
   void wait_under_load(const model::Words& command, const std::string& what,
                        const std::function<bool()>& holds);
@@ -75,6 +80,16 @@ Profile NeighbourTrials::tight_profile() const {
   set(Ceiling::kUnappliedBytes, 500);
   set(Ceiling::kAppendBytes, 500);
   set(Ceiling::kDeletedAtOnce, 1);
+  return profile;
+}
+
+Profile NeighbourTrials::crowded_profile() const {
+  Profile profile = slow_profile();
+  profile.ceilings = {};
+  const auto set = [&](Ceiling which, size_t limit) { profile.ceilings[static_cast<size_t>(which)] = limit; };
+  set(Ceiling::kPendingBytes, 4'000);
+  set(Ceiling::kUnitBytes, 1'000);
+  set(Ceiling::kLongStepWork, 200);
   return profile;
 }
 
@@ -196,6 +211,23 @@ void NeighbourTrials::endless_load() {
                   [&] { return other.is_up() && other.node().store().applied() > back_at; });
   expect_that(first.log_reads() > 0 && other.installs() == 0, "a node doesn't catch up from the log on disk");
   wait_for(kGreedyClients);
+}
+
+void NeighbourTrials::crowd_long_write() {
+  Host& first = *leader();
+  const Store& state = first.node().store();
+  connect([&] { return first.id(); });
+  model::Words many{"MSET"};
+  for (int i = 0; i < 2 * kGreedyMembers; ++i) many.insert(many.end(), {std::to_string(i), "v"});
+  say(many, 1);
+  world().wait_until("a long write doesn't begin", 20s, [&] { return state.kv().is_held("g"); });
+  for (Talk& one : greedy_ | std::views::drop(1))
+    one.say(encode_redis({{"SET", "k", std::string(300, 'v')}}));
+  world().wait_until("a long write doesn't finish while writes wait for it", 20s,
+                     [&] { return greedy_.front().heard() == "+OK\r\n"; });
+  world().wait_until("writes that have waited for a long write get no reply", 20s, [&] {
+    return std::ranges::all_of(greedy_, [](Talk& one) { return one.heard().ends_with('\n'); });
+  });
 }
 
 }  // namespace

@@ -119,6 +119,7 @@ TEST(Membership, ALearnerMustBeHeardAndNearAndBesideAnOddNumberOfVotersAlsoStead
     EXPECT_FALSE(is_promoted({true, false, false, kNear + 1, kStable})) << id;
     EXPECT_FALSE(is_promoted({true, false, true, 0, kStable})) << id;
     EXPECT_FALSE(is_promoted({false, false, false, 0, kStable})) << id;
+    EXPECT_FALSE(is_promoted({.healthy = true, .steady = kStable, .has_memory = false})) << id;
   }
 }
 

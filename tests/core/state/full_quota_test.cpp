@@ -4,6 +4,7 @@
 #include <string>
 
 #include "core/state/kv/access_keys.h"
+#include "core/state/kv/limits.h"
 #include "io/storage/snapshot/restore_source.h"
 #include "tests/core/state/store_copies.h"
 #include "tests/core/state/tenants.h"
@@ -79,6 +80,35 @@ TEST_P(UsedUpQuota, ASnapshotAboveItsQuotaIsRestoredUnderThatQuota) {
   set_quota(kQuota);
   EXPECT_EQ(restore(snapshot), Outcome::kOk);
   EXPECT_EQ(keys_in("n"), Texts{"large"});
+}
+
+TEST_P(UsedUpQuota, ANamespaceCountsWhileItHasKeys) {
+  const auto growth_by = [&](const std::string& ns, const std::string& key) {
+    const size_t before = store.bytes();
+    put(ns, key);
+    return store.bytes() - before;
+  };
+  upgrade();
+  const size_t key_bytes = growth_by("old", "k");
+  write(RaiseVersionOp{protocol::kCountedMemory});
+  const size_t before = store.bytes();
+  EXPECT_EQ(growth_by("new", "k"), key_bytes + limits::kNamespaceBytes);
+  write(DeleteOp{"new", "k", {}});
+  EXPECT_EQ(store.bytes(), before);
+  EXPECT_EQ(growth_by("old", "l"), key_bytes);
+}
+
+TEST_P(UsedUpQuota, TheVotersMemoryRefusesGrowthAndDeletesNothing) {
+  write(RaiseVersionOp{protocol::kCountedMemory});
+  set("cache", {.eviction = Eviction::kOldest});
+  for (int i = 0; i < 8; ++i) put("cache", std::to_string(i), kQuota / 10);
+  put_system(kCapacityNamespace, std::string(kCapacityKey), std::to_string(kQuota));
+  tidy();
+  EXPECT_EQ(store.quota(), kQuota);
+  EXPECT_EQ(keys_in("cache").size(), 8U);
+  EXPECT_EQ(put("n", "large", kQuota / 2), Outcome::kQuotaExceeded);
+  EXPECT_EQ(put("cache", "8", kQuota / 10), Outcome::kOk);
+  EXPECT_EQ(keys_in("cache").size(), 8U);
 }
 
 }  // namespace

@@ -39,6 +39,19 @@ class Clocks(Case):
     def new_login(self, node: Node) -> Answer:
         return wait_for(f"a login at {node}", lambda: (lambda answer: answer if answer.status == 200 else None)(login(node)))
 
+    def test_a_node_whose_clock_is_years_ahead_accepts_certificates(self) -> None:
+        with Cluster(size=2, tls=True) as cluster:
+            wrong, other = cluster.nodes
+            clock = WallClock(cluster)
+            clock.give_to(wrong)
+            cluster.start()
+            wait_for(f"{other} to lead", lambda: other.is_leader() or other.post(FORCE, {"target": other.name}).status == 200)
+            clock.set("+2y")
+            wait_for("the clock to be wrong", lambda: not clock_of(wrong)["ok"])
+            self.assertEqual(other.terminate(), 0)
+            other.start()
+            cluster.wait_ready()
+
     def test_a_leader_with_a_wrong_clock_logs_nobody_out(self) -> None:
         with Cluster() as cluster:
             cluster.start()

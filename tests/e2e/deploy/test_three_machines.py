@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import re
+import shutil
 import subprocess
 import unittest
 from typing import Iterator
@@ -31,7 +32,8 @@ class ThreeMachines(Case):
             self.machines, self.manual = self.site.machines, self.site.manual
             for step in (self.deploy, self.use_the_address, self.each_haproxy_is_killed, self.each_machine_loses_power,
                          self.each_machine_is_restarted, self.drain_is_slow, self.network_is_cut, self.peer_port_is_forgotten,
-                         self.all_nodes_are_stopped, self.renewal_while_one_is_down, self.certificate_from_files):
+                         self.all_nodes_are_stopped, self.renewal_while_one_is_down, self.authority_is_replaced,
+                         self.certificate_from_files):
                 step()
                 self.site.wait_until_whole()
                 print(f"  {step.__name__}: done [{self.elapsed():.1f} s]", flush=True)
@@ -189,6 +191,20 @@ class ThreeMachines(Case):
         self.machines[NODES[2]].switch_on()
         self.assertEqual(self.site.wait_until_shown(NODES, trusted, first), second)
         self.assertEqual(self.site.outside.certificates_issued(), 2)
+
+    def authority_is_replaced(self) -> None:
+        first = self.machines[NODES[0]]
+        self.site.redis_url()
+        old = (first.directory / "etc/patronus/tls/ca.crt").read_text().splitlines()[1]
+        replace = "patronusctl tls replace --dir ~/patronus-authority"
+        with self.under_load() as traffic:
+            self.assertIn("both.crt", first.sh(replace).stderr)
+            shutil.copy(first.directory / "root/patronus-authority/next/both.crt", self.site.outside.directory / "ca.crt")
+            self.manual.sh(NODES[0], f"{replace} --yes")
+        self.assertEqual([traffic.failures(kind) for kind in traffic.visitors], [[], [], []])
+        for name in NODES:
+            self.assertEqual(self.manual.sh(name, f"grep -rlF -e '{old}' /etc/patronus /etc/haproxy || true"), "")
+        self.manual.sh(NODES[0], "systemctl restart patronusd")
 
     def certificate_from_files(self) -> None:
         """As certbot leaves them: links to a chain, and to a key in PKCS #8."""

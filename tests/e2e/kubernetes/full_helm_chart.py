@@ -194,6 +194,7 @@ class Chart(Case):
                  *(([f"replicas={number}"], "must be 3, 5 or 7") for number in (0, 1, 4, 9)),
                  (["image.repository="], "Set image.repository"),
                  (["image.repository=registry:5000/patronus:1.0"], "Use image.tag instead"),
+                 *(([f"resources.limits.memory={size}"], "at least 512Mi") for size in ("256Mi", "500M", "0.25Gi")),
                  (["storage.size=10GB"], "such as 10Gi"), (["zones.spread=required", "zones.names={a,b}"], "three zones"),
                  ([*INGRESS, "ingress.host=https://example.org/"], "must be a lowercase host name"),
                  (INGRESS[:2], "Set ingress.trustedProxies"),

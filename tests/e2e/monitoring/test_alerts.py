@@ -329,11 +329,21 @@ class OfQuotas(Case):
             self.assert_status(node.post("/api/v1/applications", {"name": "shop", "redis": True, "quota_bytes": 1000}), 201)
             self.assert_status(node.put("shop-3", "key", bytes(750)), 201)
             self.assertIn("application_fills", findings())
+            wait_for("the quota to follow the memory", lambda: "configured_quota_bytes" in node.status())
             fill_to(0.91)
             self.assertIn("quota_fills", findings())
             fill_to(0.98)
             self.assertIn("quota_full", findings())
-            self.assertIn("memory_full", findings())
+            status = node.status()
+            self.assertEqual((status["state_quota_bytes"], status["configured_quota_bytes"]), (50 << 20, 384 << 20))
+            self.assert_status(node.put("bulk", "more", bytes(1_500_000)), 507)
+            # With even less memory, nothing is deleted, and keys can still be removed.
+            self.assertEqual(node.terminate(), 0)
+            node.environment["PATRONUS_MEMORY_LIMIT"] = "64MiB"
+            node.start()
+            cluster.wait_ready()
+            wait_for("the memory to be full", lambda: "memory_full" in findings())
+            self.assertEqual(node.get("bulk", "key0").status, 200)
             self.assertTrue(node.status()["degraded"])
             metrics = node.ask("GET", "/metrics").body.decode()
             for name in ("cluster_state_size_bytes", "patronus_state_quota_bytes", 'patronus_namespace_bytes{name="small"}',
@@ -341,6 +351,7 @@ class OfQuotas(Case):
                          'patronus_namespace_quota_bytes{name="small"}', 'patronus_application_bytes{application="shop"}',
                          'patronus_application_quota_bytes{application="shop"}', 'patronus_application_evicts{application="shop"}'):
                 self.assertIn(f"\n{name} ", metrics)
+            self.assertIn(node.ask("DELETE", "/api/v1/state/bulk/key0").status, (200, 204))
         self.saw("what NamespaceNearlyFull, ApplicationNearlyFull, QuotaNearlyFull, QuotaFull and MemoryNearlyFull read; "
                  "alerts_test.yml has the rules")
 

@@ -12,6 +12,7 @@ from case import main
 from certificates import patronusctl
 from cluster import Cluster, clean_environment
 from confirmation import UNCONFIRMED
+from load import Writers
 from operators import CONFLICT, NOT_ALLOWED, OK, USAGE, Ctl
 from ports import Ports
 from processes import end_with_parent
@@ -63,6 +64,38 @@ class SiteAgents(Ctl):
 
     def wait_active(self, site: str) -> None:
         wait_for(f"{site} to be active", lambda: self.admin("site", "show", site)["status"] == "active")
+
+    def test_the_authority_is_replaced(self) -> None:
+        assert self.cluster.authority is not None
+        directory, old = self.cluster.authority.directory, self.cluster.authority.certificate.read_text()
+        self.add_site("Bern", f"127.0.0.1:{self.ports.take()}")
+        self.ok(self.join("bern", self.admin("site", "invite", "Bern")["invitation"]))
+
+        def replace(*flags: str) -> subprocess.CompletedProcess[str]:
+            return self.person.run("tls", "replace", "--dir", str(directory), *flags, *self.person.flags(),
+                                   PATRONUS_TOKEN=str(self.cluster.nodes[0].token))
+
+        self.assertIn("site Bern", replace("--wait", "0s").stderr, "its agent isn't running")
+        bern = self.start("bern")
+        self.assertEqual(replace().returncode, USAGE, "the clients must be ready first")
+        for node in self.cluster.nodes:
+            node.context.load_verify_locations(directory / "next/both.crt")
+        with Writers(self.cluster, pause=0.02) as writers:
+            self.ok(replace("--yes"))
+            self.assertEqual({one.attempts for one in writers.finish()}, {1})
+        self.assertNotIn("can't reach", bern.log())
+
+        # Nothing of the old CA is left, and everything works without it.
+        self.assertEqual(bern.stop(), OK)
+        for node in self.cluster.nodes:
+            node.kill()
+            node.context = self.cluster.authority.client_context()
+        for node in self.cluster.nodes:
+            node.start()
+        self.cluster.wait_ready()
+        self.start("bern").wait_logged("connected to the cluster")
+        for file in (directory / "ca.crt", self.person.home / "bern/ca.crt"):
+            wait_for(f"{file} to lack the old CA", lambda file=file: old.splitlines()[1] not in file.read_text())
 
     def test_agents_join_follow_the_cluster_and_are_revoked(self) -> None:
         bern_line, oslo_line, new_line = (f"127.0.0.{host}:{self.ports.take()}" for host in (1, 2, 3))

@@ -27,7 +27,7 @@ class IdlePorts : public Ports {
   void install_snapshot(const Snapshot&) override {}
   void make_snapshot(uint64_t) override {}
   bool query_snapshots(SnapshotQuery&&) override { return false; }
-  void quarantine(const std::string&, const ClusterId&) override {}
+  void quarantine(const Quarantine&) override {}
   void force_new_cluster(const ClusterId&) override {}
   bool hash_password(auth::PasswordJob&&) override { return false; }
   void wake_at(Instant) override {}

@@ -257,6 +257,9 @@ void Contract::check_namespaces() {
   check("setNodeWeight", "PUT /api/v1/cluster/nodes/a/weight", 200, R"({"weight":5})");
   check("weight", "GET /health/weight", 200);
   check("accessPoints", "GET /api/v1/access-points", 200);
+  check("takeAuthorityStep", "POST /api/v1/cluster/authority", 409,
+        R"({"step":"drop","authorities":"a","node_authority":"b","revocations":"c"})");
+  check("authorityChange", "GET /api/v1/cluster/authority", 200);
   check("secretStatus", "GET /api/v1/cluster/secret", 200);
   check("switchSecret", "POST /api/v1/cluster/secret/switch", 409, R"({"to":"0123456789ab"})");
   check("retireSecret", "POST /api/v1/cluster/secret/retire", 200);

@@ -81,6 +81,8 @@ inline std::map<std::string, Details> details_of_the_rest() {
       {"PATCH /api/v1/cluster/config", {R"({"quota_bytes":null})"}},
       {"POST /api/v1/cluster/config/rollback", {R"({"version":0})"}},
       {"POST /api/v1/cluster/secret/switch", {R"({"to":"0123456789ab"})"}},
+      {"POST /api/v1/cluster/authority",
+       {R"({"step":"drop","authorities":"a","revocations":"r","node_authority":"n"})"}},
       {"PUT /api/v1/cluster/nodes/{id}/weight", {R"({"weight":5})"}},
       {"POST /api/v1/tokens", {R"({"name":"t","role":"viewer"})"}},
       {"PUT /api/v1/state/{namespace}/{key}", {"1"}},

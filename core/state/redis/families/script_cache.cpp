@@ -112,7 +112,10 @@ void keep_script(Call& c) {
   const std::vector<CachedScript> all = cached_scripts(c);
   size_t bytes = c[2].size();
   for (const CachedScript& script : all) bytes += script.bytes;
-  for (size_t i = 0; all.size() - i >= limits::kScriptsMax || bytes > limits::kScriptsBytesMax;
+  size_t bytes_max = limits::kScriptsBytesMax;
+  if (c.context.version >= protocol::kCountedMemory)
+    bytes_max = std::min(bytes_max, c.keys.state().held_bytes_max(c.context.application).value_or(SIZE_MAX));
+  for (size_t i = 0; i < all.size() && (all.size() - i >= limits::kScriptsMax || bytes > bytes_max);
        bytes -= all[i++].bytes)
     forget_script(c, all[i]);
   store_script(c, key, c[2], {all.empty() ? 0 : all.back().label.age + 1, own});

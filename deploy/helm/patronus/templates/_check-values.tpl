@@ -32,6 +32,16 @@
   {{- fail (printf "storage.size is %q, but must be a whole number followed by Gi or Ti, such as 10Gi." $values.storage.size) }}
 {{- end }}
 
+{{- /* An existing release must stay upgradable. Its quota follows its memory. */}}
+{{- $memory := dig "limits" "memory" "" ($values.resources | default dict) }}
+{{- if and $memory .Release.IsInstall }}
+  {{- $unit := regexFind "[kKMGT]i?$" (toString $memory) }}
+  {{- $factor := get (dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776) $unit }}
+  {{- if lt (mulf (trimSuffix $unit (toString $memory)) $factor) 536870912.0 }}
+    {{- fail (printf "resources.limits.memory is %v, but a node needs at least 512Mi." $memory) }}
+  {{- end }}
+{{- end }}
+
 {{- if and (eq $values.zones.spread "required") $values.zones.names (lt (len (uniq $values.zones.names)) 3) }}
   {{- fail "zones.spread=required needs at least three zones in zones.names: with only two, one zone would hold a majority of the nodes." }}
 {{- end }}

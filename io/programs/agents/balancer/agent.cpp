@@ -130,7 +130,8 @@ class Agent {
     attempt_step(result.problems, [&] { follow_with_keepalived(self_, known_, result); });
     attempt_step(result.problems, [&] {
       const bool may_ask = known_.certificate_names != own_names_ || AgentClock::now() >= own_at_;
-      if (may_ask && lacks_own_certificate(known_)) fetched.own = fetch_own_certificate(self_, nodes);
+      if ((may_ask && lacks_own_certificate(known_)) || has_retired_certificate(known_))
+        fetched.own = fetch_own_certificate(self_, nodes);
     });
     attempt_step(result.problems, [&] {
       if (lacks_shared_certificate(known_)) fetched.shared = fetch_shared_certificate(self_, nodes);
@@ -160,6 +161,8 @@ class Agent {
         .version = kProgramVersion,
         .error = tls::printable(error_).substr(0, limits::kBalancerErrorBytesMax)};
     if (!haproxy) return report;
+    if (known_.authority_change && has_applied_authority_change(known_))
+      report.authority_step = known_.authority_change->revision;
     own_ports_.observe(self_, known_, *haproxy);
     own_ports_.fill(report.probes.emplace());
     probes_.fill(*report.probes);

@@ -24,6 +24,7 @@
 #include "io/programs/agents/site/pairs.h"
 #include "io/programs/agents/site/resolver.h"
 #include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/uv/trust_files.h"
 #include "io/protocols/curl/client.h"
 #include "io/protocols/tls/asn1.h"
 
@@ -112,7 +113,16 @@ class SiteAgent {
       request.reach = carriers_.reach(pairs_.answers_inside());
       request.reach->tunnel_key = tunnel_key_;
     }
+    if (authority_step_) request.authority_step = authority_step_;
     link_.poll(std::move(request));
+  }
+
+  void follow_authority() {
+    const std::optional<contract::AuthorityChange>& change = plan_.site().authority_change;
+    if (!change || change->revision == authority_step_) return;
+    const Result<> done = uv::follow_as_client(directory_.authorities_file(), *change);
+    if (done.ok()) authority_step_ = change->revision;
+    if (!done.ok()) log_line("can't follow the replacement of the cluster's CA: " + done.message());
   }
 
   void take_received() {
@@ -121,6 +131,7 @@ class SiteAgent {
       if (!received.changes->more && std::exchange(state_.version, kProgramVersion) != kProgramVersion)
         is_plan_saved_ = false;
       follow(std::move(*received.changes));
+      follow_authority();
       note_problems();
       poll();
       if (!std::exchange(state_.has_reported, true)) review();
@@ -199,6 +210,7 @@ class SiteAgent {
   RunState state_;
   RunState saved_state_;
   contract::PlanCopy plan_;
+  Index authority_step_;  // that the file of authorities has
   bool is_plan_saved_ = true;
   Instant save_plan_at_;
   FileWriter writer_;

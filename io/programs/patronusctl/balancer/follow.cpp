@@ -21,6 +21,7 @@
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/protocols/tls/served.h"
+#include "io/protocols/tls/trust.h"
 
 namespace patronus::ctl::balancer {
 namespace {
@@ -40,6 +41,7 @@ Wanted lasting_part(Wanted cluster) {
   cluster.authorities.clear();
   cluster.revocations.clear();
   cluster.acme_due = false;
+  cluster.authority_change.reset();
   return cluster;
 }
 
@@ -102,6 +104,21 @@ File lock_files() {
 
 bool lacks_own_certificate(const Wanted& cluster) {
   return needs_own_certificate(tls::served_info(text_of(kOwnPem)), cluster.certificate_names, ctl::now());
+}
+
+bool has_retired_certificate(const Wanted& cluster) {
+  const auto& change = cluster.authority_change;
+  return change && change->step >= contract::AuthorityStep::kReissue &&
+         !tls::is_signed_by(text_of(kOwnPem), change->authorities);
+}
+
+bool has_applied_authority_change(const Wanted& cluster) {
+  const std::string lists = text_of(kRevocationsFile);
+  const auto& change = cluster.authority_change;
+  return change && text_of(kAuthoritiesFile) == cluster.authorities && !has_retired_certificate(cluster) &&
+         tls::lists_of(cluster.authorities, lists, change->revocations) ==
+             tls::lists_of(cluster.authorities, lists) &&
+         !is_there(kHaproxyReloadDue);
 }
 
 bool lacks_shared_certificate(const Wanted& cluster) {

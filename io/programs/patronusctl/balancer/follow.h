@@ -30,6 +30,9 @@ struct Fetched {
 };
 [[nodiscard]] bool lacks_own_certificate(const Wanted& cluster);
 [[nodiscard]] bool lacks_shared_certificate(const Wanted& cluster);
+// While the CA is replaced: its own certificate must be replaced now; HAProxy has all that the step needs.
+[[nodiscard]] bool has_retired_certificate(const Wanted& cluster);
+[[nodiscard]] bool has_applied_authority_change(const Wanted& cluster);
 [[nodiscard]] contract::OwnCertificate fetch_own_certificate(const Enrolment& self, const Nodes& nodes);
 [[nodiscard]] contract::SharedCertificate fetch_shared_certificate(const Enrolment& self, const Nodes& nodes);
 

@@ -66,9 +66,8 @@ Made make(const IssueOptions& options) {
   const tls::Authority authority = open_authority(options.directory);
   const int64_t end = tls::not_after(authority.certificate.get());
   if (end <= now()) {
-    throw Stop{kError,
-               "the CA in '" + options.directory + "' expired on " + rfc3339_seconds(end) +
-                   "; create a new CA with patronusctl tls init --dir DIR and reissue all node certificates"};
+    throw Stop{kError, "the CA in '" + options.directory + "' expired on " + rfc3339_seconds(end) +
+                           "; replace it with patronusctl tls replace --dir DIR"};
   }
   if (validity.not_after > end) {
     print_warning("the certificate will expire together with its CA on " + rfc3339_seconds(end));

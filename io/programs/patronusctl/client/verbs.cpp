@@ -8,6 +8,7 @@
 
 #include "io/base/json/writer.h"
 #include "io/base/limits.h"
+#include "io/base/values/duration.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 
 namespace patronus::ctl {
@@ -95,6 +96,13 @@ void await_status(Cluster& cluster, const std::function<bool(const contract::Clu
     if (const auto status = status_of(cluster); !status->is_complete() || shows_it(*status)) return;
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
+}
+
+Duration duration_of(const std::string& option, const std::string& text, Duration min) {
+  const std::optional<Duration> duration = parse_duration(text);
+  if (duration && *duration >= min) return *duration;
+  throw Stop{kUsage, "invalid " + option + " '" + text + "': expected a duration of at least " +
+                         format_duration(min) + ", such as 30s or 10m"};
 }
 
 }  // namespace patronus::ctl

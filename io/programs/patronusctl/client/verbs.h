@@ -57,6 +57,9 @@ struct Consent {
 // ask: without a terminal, or with JSON output.
 [[nodiscard]] bool may_go_on(const Consent& consent, const std::string& step);
 
+// The value of an option. Throws Stop{kUsage} unless it is a duration of at least `min`.
+[[nodiscard]] Duration duration_of(const std::string& option, const std::string& text, Duration min);
+
 // Prints that a write was done whose response has no content: a sentence, or an object with this field, which
 // is true. Returns kOk, like the next.
 int print_done(const Cluster& cluster, std::string_view field, std::string_view sentence);

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <thread>
 
+#include "io/base/values/size.h"
 #include "io/contract/cluster/admin.h"
 #include "io/contract/findings/findings.h"
 #include "io/contract/findings/zones.h"
@@ -119,6 +120,10 @@ int show_status(Cluster& cluster) {
   rows.insert(rows.end(), {{"quorum", shown(status.quorum)},
                            {"tolerance", shown(status.failure_tolerance)},
                            {"commit", shown(status.commit_index)}});
+  if (status.configured_quota_bytes) {
+    rows.push_back({"quota", rounded_size(status.state_quota_bytes.value_or(0)) + " (limited by memory; " +
+                                 rounded_size(*status.configured_quota_bytes) + " configured)"});
+  }
   print_rows(rows);
   print_line("");
   print_nodes(status.nodes);

@@ -6,6 +6,7 @@
 
 #include "io/programs/patronusctl/certificates/authority.h"
 #include "io/programs/patronusctl/certificates/revocation.h"
+#include "io/programs/patronusctl/cluster/replace_authority.h"
 
 namespace patronus::ctl {
 namespace {
@@ -144,6 +145,22 @@ void add_tls_commands(const Verb& top) {
                .with_commas(),
            Option("--name", provided.names, "comma-separated names or addresses to add to every certificate")
                .with_commas()});
+
+  auto& replace = top.keep<ReplaceOptions>();
+  tls.add(
+      "replace",
+      "Replace the CA of a running cluster without downtime. Nodes, load balancers and site agents first "
+      "trust "
+      "both CAs, then get new certificates, then remove the old CA. Repeat the command to continue after an "
+      "interruption.",
+      {replace_authority, replace},
+      {Option("--dir", replace.directory,
+              "CA directory. The new CA is created in its subdirectory next, unless you put your own there")
+           .required(),
+       Option("--wait", replace.wait, "how long to wait for all machines in each step").with_default(),
+       {"--force", replace.force,
+        "continue without replicas, load balancers and site agents that don't follow in time; they must join "
+        "again"}});
 
   add_revocation(tls);
 

@@ -243,13 +243,6 @@ void give_up(const Connection& connection, const HeldLock& lock, const LockGiven
                   "; it will be released when its lease expires, within " + g.ttl);
 }
 
-Duration duration_of(const std::string& option, const std::string& text, Duration min) {
-  const std::optional<Duration> duration = parse_duration(text);
-  if (duration && *duration >= min) return *duration;
-  throw Stop{kUsage, "invalid " + option + " '" + text + "': expected a duration of at least " +
-                         format_duration(min) + ", such as 30s or 10m"};
-}
-
 int run_with_lock(Cluster& cluster, const Connection& connection, const LockGiven& g) {
   const auto seconds =
       std::chrono::ceil<std::chrono::seconds>(duration_of("--ttl", g.ttl, std::chrono::seconds(5)));

@@ -16,8 +16,10 @@
 #include "io/base/limits.h"
 #include "io/base/text.h"
 #include "io/base/values/address.h"
+#include "io/base/values/size.h"
 #include "io/contract/cluster/joins.h"
 #include "io/contract/findings/file_system.h"
+#include "io/contract/limits.h"
 #include "io/programs/patronusctl/balancer/set_up.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
@@ -37,6 +39,7 @@
 #include "io/programs/patronusctl/setup/change_options.h"
 #include "io/programs/patronusctl/setup/network_check.h"
 #include "io/programs/patronusctl/setup/restore.h"
+#include "io/programs/uv/memory_limit.h"
 #include "io/programs/uv/net/own_addresses.h"
 #include "io/programs/uv/node_settings.h"
 #include "io/protocols/auth/remote.h"
@@ -198,6 +201,10 @@ void check(const SetupGiven& given) {
                    "'. Use setup --reconfigure to change its address, or setup --remove to undo the setup" +
                    (given.starts ? "; to continue instead, run " + completing_command(given) : "")};
   }
+  // A machine that is sold with the minimum shows somewhat less, since the kernel keeps a part.
+  if (const uint64_t memory = uv::memory_limit(0); memory < limits::kNodeMemoryMin / 8 * 7)
+    throw Stop{kUsage, "this machine has " + rounded_size(memory) + " of memory, but a node needs at least " +
+                           rounded_size(limits::kNodeMemoryMin)};
   if (const std::string risk = storage_risk(given);
       !risk.empty() && given.token.empty() && !given.allows_unsafe_storage)
     throw Stop{kUsage,

@@ -78,6 +78,7 @@ ConnId TlsStreams::on_accepted(ListenPort listen_port, const Remote& remote) {
   make_room_for_handshake();
   auto stream = std::make_unique<Stream>(
       *context, listen_port == ListenPort::kEtcd ? tls::Side::kGrpcAcceptor : tls::Side::kAcceptor, revoked_);
+  stream->session.set_cluster_time(cluster_time_);
   stream->listen_port = listen_port;
   stream->remote = remote;
   stream->who = name_of_unknown(listen_port, remote);
@@ -110,6 +111,7 @@ bool TlsStreams::has_arrivals(ListenPort listen_port) const {
 void TlsStreams::dial(ConnId conn, const std::string& address, size_t attempt) {
   if (peers_) {
     auto stream = std::make_unique<Stream>(*peers_, tls::Side::kDialler, revoked_);
+    stream->session.set_cluster_time(cluster_time_);
     stream->dialled = true;
     stream->who = "the node at " + address;
     streams_.emplace(conn, std::move(stream));

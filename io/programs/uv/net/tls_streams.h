@@ -49,6 +49,8 @@ class TlsStreams final : private TcpStreams::Listener {
   void use_for_peers(Context context) { peers_ = std::move(context); }
   // Closes all streams whose other end has a certificate in these lists, and refuses new ones.
   void use_revocations(const Revocations& revoked);
+  // See tls::Session::set_cluster_time().
+  void set_cluster_time(int64_t seconds) { cluster_time_ = seconds; }
   const Revocations& revocations() const { return revoked_; }
   const Context& https() const { return https_; }
   const Context& peers() const { return peers_; }
@@ -131,7 +133,8 @@ class TlsStreams final : private TcpStreams::Listener {
   Context https_;
   Context peers_;
   Revocations revoked_;  // null if no lists are configured
-  Streams streams_;      // streams with an id of the driver
+  std::optional<int64_t> cluster_time_;
+  Streams streams_;  // streams with an id of the driver
   // Accepted streams during their handshake, oldest first. Their ids are assigned here, outside the range of
   // the driver's ids.
   Streams arrivals_;

@@ -104,7 +104,10 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
 
 Server::Server(const Config& config, Certificates&& certificates, OpenedData&& data,
                std::optional<DatabaseLock>&& database, uint64_t seed, std::string version)
-    : config_(config), directory_(std::move(data.directory)), watchdog_(limits::kWatchdogTimeout, bark) {
+    : config_(config),
+      directory_(std::move(data.directory)),
+      own_files_(directory_.path, first_segment(directory_.recovered), directory_.recovered.position.segment),
+      watchdog_(limits::kWatchdogTimeout, bark) {
   log_done_ = std::make_unique<Handle<uv_async_t>>();
   uv_async_init(loop_.get(), log_done_->get(), [](uv_async_t* handle) { Handle<uv_async_t>::call(handle); });
   log_done_->on([this] { on_log_done(); });
@@ -182,6 +185,7 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
       loop_.get(), config_.live.values.probe_interval, config_.live.values.probe_rate,
       [this] { return now(); }, *driver_, [this] { needs_flush_ = true; });
   use_certificates(std::move(certificates));
+  watch_files();
   if (!database_) return;
   backup_ = std::make_shared<BackupMailbox>(config_.database_path);
   reloader_->add(BackupWatch{backup_}, [this](backup::Report report) {
@@ -267,6 +271,8 @@ void Server::start_handles() {
   second_->on([this] {
     watchdog_.pat();
     switch_listeners();
+    look_at_own_files();
+    follow_authority();
     refresh_figures();
     record_history();
     refresh_service();
@@ -291,6 +297,12 @@ void Server::refresh_figures() {
   figures.memory_bytes = memory_limit(config_.memory_limit);
   figures.script_bytes = scripts_->memory_bytes();
   figures.verification_bytes = offer_memory_to_archive();
+  figures.lost_files = lost_files_;
+  figures.rebuilt_files = rebuilt_files_;
+  figures.missing_files = missing_files_;
+  // This machine's clock may be wrong. An empty node knows no better.
+  if (const Node& node = driver_->node(); node.raft().log().last_index())
+    streams_->set_cluster_time(node.cluster_stamp(now()).wall_ms / 1000);
   add_tls_figures(figures);
   add_database_figures(figures);
   driver_->set_process_figures(figures);
@@ -341,13 +353,6 @@ void Server::fail_at_once(const std::string& why) {
   std::_Exit(1);
 }
 
-void Server::quarantine(const std::string& reason, const ClusterId& cluster) {
-  log_line(LogLevel::kWarn, "rebuild", reason);
-  quarantines_ = cluster;
-  begins_again_ = true;
-  loop_.stop();
-}
-
 // Nothing is lost when the process ends, since the new one reads the log.
 void Server::force_new_cluster(const ClusterId& cluster) {
   if (const auto failed = write_founding_note(directory_.path, cluster).failure()) {
@@ -377,16 +382,17 @@ void Server::on_log_done() {
   }
   const std::optional<LogWriter::Done> done = writer_->take_done();
   if (!done) return;
-  if (!done->error.empty()) {
-    // The content of the disk is unknown now, so this node must not answer, vote or write any more.
-    fail_at_once(done->error + "; the log can no longer be trusted, stopping the node");
-  }
+  // The content of the disk is unknown now, so this node must not answer, vote or write any more.
+  if (!done->error.empty())
+    return on_failed_write(done->error + "; the log can no longer be trusted, stopping the node");
+  own_files_.wrote(written_segment_);
   driver_->log_written(done->took);
   needs_flush_ = true;
 }
 
 void Server::write_log(wal::Write&& write) {
   throttle_.log_written(write.bytes.size(), monotonic());
+  written_segment_ = write.segment;
   writer_->submit(std::move(write));
 }
 

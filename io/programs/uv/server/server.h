@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "io/contract/cluster/authority_change.h"
 #include "io/contract/settings/config.h"
 #include "io/programs/driver/driver.h"
 #include "io/programs/uv/archive_workers.h"
@@ -27,6 +28,7 @@
 #include "io/storage/checkpoint/checkpoint_writer.h"
 #include "io/storage/database/database_writer.h"
 #include "io/storage/directory/data_directory.h"
+#include "io/storage/directory/own_files.h"
 #include "io/storage/history/history_worker.h"
 #include "io/storage/log/log_writer.h"
 #include "io/storage/transfer/snapshot_worker.h"
@@ -50,8 +52,9 @@ class Server final : private Ports, private TlsStreams::Listener {
   int run();
   // After run(): whether the process must start again, with a received state or an empty data directory.
   bool begins_again() const { return begins_again_; }
-  // After run(): set if the data directory must be quarantined first. Contains its cluster's id.
-  const std::optional<ClusterId>& quarantines() const { return quarantines_; }
+  // After run(): quarantines the data directory if the node has asked for that, and saves a state that has
+  // lost its files. It waits for as long as that state can't be saved.
+  Result<> settle_directory();
   // Whether a signal has asked the process to stop.
   bool is_told_to_stop() const { return draining_; }
 
@@ -84,7 +87,10 @@ class Server final : private Ports, private TlsStreams::Listener {
   void tell_scripts(uint64_t process, std::string&& message) override { scripts_->tell(process, message); }
   void end_scripts(uint64_t process) override { scripts_->end(process); }
   void write_log(wal::Write&& write) override;
-  void compact_log(uint64_t first_kept_segment) override { writer_->cut(first_kept_segment); }
+  void compact_log(uint64_t first_kept_segment) override {
+    own_files_.cut(first_kept_segment);
+    writer_->cut(first_kept_segment);
+  }
   void read_log(const wal::Extent& extent) override {
     transfers_of_state_->read_log(directory_.path, driver_->node().raft().incarnation(), extent);
   }
@@ -102,7 +108,7 @@ class Server final : private Ports, private TlsStreams::Listener {
   bool query_snapshots(SnapshotQuery&& query) override {
     return transfers_of_state_->query(directory_.path, std::move(query));
   }
-  void quarantine(const std::string& reason, const ClusterId& cluster) override;
+  void quarantine(const Quarantine& wanted) override;
   void force_new_cluster(const ClusterId& cluster) override;
   void wake_at(Instant at) override;
   void settings_changed(const LiveSettings& settings) override;
@@ -127,6 +133,15 @@ class Server final : private Ports, private TlsStreams::Listener {
   void take_revocations(const TlsStreams::Revocations& lists);
   void warn_of_own_revocation();
   void add_tls_figures(ProcessFigures& figures) const;
+  // In server_authority.cpp.
+  void follow_authority();
+  Result<> update_tls_files(contract::AuthorityChange change);
+  [[nodiscard]] bool uses_tls_files() const;
+  // In server_files.cpp.
+  void watch_files();
+  void look_at_own_files();
+  // Ends the process, unless the write has failed because the files are lost.
+  void on_failed_write(std::string why);
   // In server_listeners.cpp.
   // A listener for Redis or etcd clients that follows the live settings.
   struct SwitchedListener {
@@ -175,6 +190,14 @@ class Server final : private Ports, private TlsStreams::Listener {
 
   Config config_;
   LogDirectory directory_;
+  OwnFiles own_files_;
+  uint64_t written_segment_ = 0;  // by the latest write
+  std::string lost_files_;        // these three are as in contract::NodeReport
+  std::string rebuilt_files_;
+  std::vector<std::string> missing_files_;
+  Index authority_step_;  // these two as well
+  std::string authority_problem_;
+  std::string failed_write_;  // while the files were lost
   Loop loop_;
   Watchdog watchdog_;
   Instant next_progress_;  // at which systemd is told again
@@ -223,7 +246,7 @@ class Server final : private Ports, private TlsStreams::Listener {
   bool draining_ = false;
   int exit_code_ = 0;
   bool begins_again_ = false;
-  std::optional<ClusterId> quarantines_;
+  std::optional<Quarantine> quarantines_;
 };
 
 }  // namespace patronus::uv

@@ -32,9 +32,8 @@ void Server::on_checkpoint_done() {
   }
   const std::optional<CheckpointWriter::Done> done = checkpoint_store_->take_done();
   if (!done) return;
-  if (!done->error.empty()) {
-    fail_at_once(done->error + "; the disk can no longer be trusted, stopping the node");
-  }
+  if (!done->error.empty())
+    return on_failed_write(done->error + "; the disk can no longer be trusted, stopping the node");
   driver_->checkpoint_taken(done->is_lost);
   needs_flush_ = true;
 }

@@ -68,13 +68,19 @@ void Server::warn_of_own_revocation() {
 void Server::add_tls_figures(ProcessFigures& figures) const {
   for (const auto& [name, context] :
        {std::pair("https", streams_->https()), std::pair("peer", streams_->peers())}) {
-    if (context) figures.certificates_end.emplace_back(name, static_cast<double>(context->not_after()));
+    if (!context) continue;
+    figures.certificates_end.emplace_back(name, static_cast<double>(context->not_after()));
+    const tls::Context::AuthorityEnd& end = context->authority_end();
+    if (end && (!figures.authority_end || static_cast<double>(end->second) < figures.authority_end->second))
+      figures.authority_end = {end->first, static_cast<double>(end->second)};
   }
   if (const TlsStreams::Context& own = streams_->peers())
     figures.peer_key = {tls::key_name(own->certificate()), own->not_after()};
   if (const TlsStreams::Revocations& lists = streams_->revocations()) {
     figures.revocations_end = static_cast<double>(lists->next_update());
   }
+  figures.authority_step = authority_step_;
+  figures.authority_problem = authority_problem_;
   figures.tls_failures = static_cast<double>(streams_->failures());
 }
 

@@ -56,6 +56,7 @@ class ServedCall final : public CallingClient, public http::Outlet {
   void append(Instant, std::string_view part) override { send(std::string(part)); }
   void finish(Instant, const grpc::Status& status) override { end(status); }
   [[nodiscard]] size_t unwritten() const override { return owner_.grpc().unsent(id_); }
+  void set_stream_bytes(size_t bytes) override { owner_.grpc().set_kept(id_, bytes); }
   [[nodiscard]] std::optional<std::string> take_message() override;
   [[nodiscard]] bool is_input_done() const override { return owner_.grpc().is_input_done(id_); }
 

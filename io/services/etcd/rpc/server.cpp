@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "io/node/limits.h"
 #include "io/protocols/auth/remote.h"
 #include "io/services/etcd/rpc/methods.h"
 
@@ -181,6 +182,7 @@ void Server::pace_reading(Conn& one, Now now) {
 void Server::recount(Conn& one) {
   table_.set_input(one.place, one.connection.held_input());
   table_.set_output(one.place, one.connection.held_output() + one.unwritten);
+  table_.set_kept(one.place, one.connection.kept_bytes() + one.calls.size() * limits::kWaitingRequestBytes);
 }
 
 void Server::scan(Now now) {

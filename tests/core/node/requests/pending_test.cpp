@@ -105,6 +105,7 @@ TEST_F(PendingWritesTest, TheWindowBeginsWithTheOldestPendingWrite) {
   EXPECT_LT(writes.next_sequence() - first, limits::kWritesInFlightMax) << "within the deduplication window";
   EXPECT_GT(writes.next_sequence() - first, limits::kWritesInFlightMax / 2);
   EXPECT_TRUE(writes.has_room(protocol::kWideWindows));
+  EXPECT_TRUE(writes.has_room(protocol::kOldest, true));
   EXPECT_TRUE(writes.resolve(first));
   EXPECT_TRUE(writes.has_room(protocol::kOldest));
   EXPECT_EQ(writes.resolved_below(), writes.next_sequence());
@@ -120,6 +121,7 @@ TEST_F(PendingWritesTest, TheirBytesAreLimitedAndFreedWhenTheyEnd) {
     return count;
   };
   EXPECT_EQ(fill(), 4U);
+  EXPECT_TRUE(writes.has_room(protocol::kOldest, true)) << "for the steps that they may be waiting for";
   EXPECT_TRUE(writes.resolve(writes.resolved_below()));
   EXPECT_TRUE(writes.take_expired(large.deadline));
   EXPECT_EQ(fill(), 2U);

@@ -235,6 +235,18 @@ TEST(Findings, WarnsOfWhatMayNotRestore) {
             "drill_failed");
 }
 
+TEST(Findings, WarnsOfTheEndOfAnAuthority) {
+  const auto with = [](int64_t days) {
+    Examined one = node("n1", kThree);
+    one.report.authority = {"Company CA", days};
+    return find({one});
+  };
+  EXPECT_TRUE(with(91).empty());
+  EXPECT_EQ(with(90).at(0).severity, Severity::kOk);
+  EXPECT_EQ(with(2).at(0).severity, Severity::kWarning);
+  EXPECT_EQ(with(-1).at(0).code, "authority_expires");
+}
+
 TEST(Findings, WarnsOfFileSystems) {
   const auto found = [](int64_t type) {
     Examined one = node("n1", kThree);

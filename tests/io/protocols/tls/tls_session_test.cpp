@@ -191,6 +191,25 @@ TEST(TlsRefusal, NotBecauseThisClockIsBehind) {
   EXPECT_EQ(pair.acceptor.peer_node(), "a");
 }
 
+TEST(TlsRefusal, NotBecauseThisClockIsAheadOfTheClusters) {
+  const auto is_accepted_at = [](int64_t day) {
+    Pair pair(peer("a", days(-10, -1)), peer("b"));
+    pair.acceptor.set_cluster_time(days(day, day).not_before);
+    exchange(pair.dialler, pair.acceptor);
+    return pair.acceptor.established();
+  };
+  EXPECT_TRUE(is_accepted_at(-2));
+  EXPECT_FALSE(is_accepted_at(0));
+}
+
+TEST(TlsContext, KnowsWhenItsAuthorityEnds) {
+  const Validity brief = days(-1, 2);
+  const TestAuthority company("Company CA", brief);
+  const auto made =
+      context(Role::kPeer, company.node("a"), authority().certificate() + company.certificate());
+  EXPECT_EQ(made->authority_end(), std::pair(std::string("Company CA"), brief.not_after));
+}
+
 TEST(TlsRefusal, OfTheOneThatBeginsAfterThisOneEnds) {
   const std::string words = refusal(peer("a", days(11, 20)));
   EXPECT_TRUE(words.starts_with("presented a certificate that is not valid before 20")) << words;

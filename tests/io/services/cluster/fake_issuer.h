@@ -28,6 +28,11 @@ class FakeIssuer final : public auth::NodeIssuer {
       return Error::failed("is revoked");
     return std::vector<std::string>{"www.example.org"};
   }
+  Result<auth::NodeAuthority> check_authority(const AuthorityFiles& files) override {
+    if (files.node_authority == "bad") return Error::invalid("is bad");
+    return auth::NodeAuthority{files.node_authority, "next key", files.authorities,
+                               std::string(auth::kPinBytes, 'n'), 1};
+  }
   std::string key_name(const std::string& request) override { return request == "bad" ? "" : request; }
   Result<tls::Served> check_served(
       const std::string& chain, const std::string& key,

@@ -370,6 +370,25 @@ TEST_F(Grpc, AClientThatCancelsWithoutEndOrNeverGreetsIsDisconnected) {
   EXPECT_FALSE(server.owns(1));
 }
 
+// As Go's KeepAliveOnce() does.
+TEST_F(Grpc, AClientMayCancelAnyNumberOfAnsweredCalls) {
+  Peer& peer = connect();
+  for (uint32_t resets = 0; resets < 2 * limits::kGrpcResetsAtOnce; resets += 256) {
+    std::vector<int32_t> calls(256);
+    for (int32_t& call : calls) {
+      call = peer.client.begin("/grpc.health.v1.Health/Check", {});
+      peer.client.send(call, "", true);
+    }
+    peer.reads = false;
+    work();
+    for (const int32_t call : calls) peer.client.cancel(call);
+    work();
+    peer.reads = true;
+    work();
+    ASSERT_TRUE(server.owns(peer.conn));
+  }
+}
+
 class GrpcRoom : public test::GrpcNode {
  protected:
   GrpcRoom() : GrpcNode({.grpc = {3, 100'000, 100'000}}) {}

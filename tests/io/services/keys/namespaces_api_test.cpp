@@ -10,6 +10,7 @@
 
 #include "core/base/archive.h"
 #include "io/contract/limits.h"
+#include "io/services/cluster/capacity.h"
 #include "tests/io/services/api_node.h"
 
 namespace patronus::api::namespaces_api_test {
@@ -229,6 +230,24 @@ TEST_F(NamespacesApi, AHigherQuotaNeedsReportedMemory) {
   api_.figures.memory_bytes = 0;
   EXPECT_EQ(set_quota("null").status, 200) << "a lower quota needs no report";
   EXPECT_EQ(api_.ask("GET /api/v1/cluster/config").text("quota_bytes"), "null");
+}
+
+TEST_F(NamespacesApi, TheQuotaInEffectIsWhatTheMemoryServes) {
+  const auto quota_mib_with = [&](uint64_t memory_mib) {
+    api_.figures.memory_bytes = memory_mib * kMiB;
+    if (auto write = missing_capacity(api_.services().cluster, api_.node.now()))
+      api_.node.write(std::move(*write));
+    return std::stoull(status_field("state_quota_bytes")) / kMiB;
+  };
+  EXPECT_EQ(quota_mib_with(256), 32U);
+  EXPECT_EQ(status_field("configured_quota_bytes"), std::to_string(384 * kMiB));
+  EXPECT_EQ(quota_mib_with(0), 32U) << "the memory is unknown";
+  EXPECT_EQ(quota_mib_with(512), 64U);
+  for (int i = 0; i < 20; ++i)
+    api_.node.write(PutOp{"n", std::to_string(i), Blob(std::string(kMiB, 'v')), "", {}});
+  EXPECT_EQ(quota_mib_with(128), 21U) << "the reserve stays above the data";
+  EXPECT_EQ(quota_mib_with(832), 384U);
+  EXPECT_FALSE(api_.ask("GET /api/v1/cluster/status").json().contains("configured_quota_bytes"));
 }
 
 TEST_F(NamespacesApi, AMemberManagesTheOwnPasswordAndSessions) {

@@ -52,6 +52,55 @@ TEST_F(RedisWaits, ATransactionDependsOnItsWatchedKeys) {
   EXPECT_EQ(exec("SET done 1"), array({kOk}));
 }
 
+class SmallApplication : public RedisWaits {
+ protected:
+  void set_quota(size_t bytes) {
+    const BatchStep step{StepKind::kPut, "redis", Blob(serialized(NamespaceSettings{.quota_bytes = bytes})),
+                         ""};
+    EXPECT_TRUE(node_.write(BatchOp{std::string(kSettingsNamespace), {}, {step}, {}}));
+  }
+  static std::string with_names(std::string command, int first) {
+    for (int i = first; i < first + 100; ++i) command += " name" + std::to_string(i);
+    return command;
+  }
+  size_t held_bytes() { return (*node_).store().kv().held_bytes("redis"); }
+};
+
+TEST_F(SmallApplication, ItsKeysGetATtlAlthoughItIsFull) {
+  EXPECT_EQ(say("SET a 1\r\nRPUSH b 1\r\nSET c 1"), kOk + number(1) + kOk);
+  set_quota(100);
+  EXPECT_EQ(say("EXPIRE a 100\r\nEXPIRE b 100"), number(1) + number(1));
+  EXPECT_TRUE(say("SET c longer EX 100").starts_with("-OOM"));
+  EXPECT_TRUE(say("SET d 1 EX 100").starts_with("-OOM"));
+}
+
+TEST_F(SmallApplication, ItsWaitsTakeNoMoreThanItsQuota) {
+  set_quota(limits::kMiB);
+  std::string reply;
+  ConnId conn = 10;
+  for (; reply.empty() && conn < 100; ++conn) {
+    log_in(conn);
+    reply = say(with_names("BRPOP", 0) + " 0", conn);
+  }
+  EXPECT_TRUE(reply.starts_with("-OOM")) << reply;
+  EXPECT_LE(held_bytes(), limits::kMiB);
+  EXPECT_GT(held_bytes(), limits::kMiB / 2);
+  EXPECT_EQ(say("LPUSH name0 job"), number(1)) << "they leave the keys their room";
+  EXPECT_EQ(heard(10), popped("name0", "job"));
+  for (; conn > 10; --conn) server_.ended(conn - 1);
+  pass(1s);
+  EXPECT_EQ(held_bytes(), 0U);
+}
+
+TEST_F(SmallApplication, NorDoItsSubscriptions) {
+  set_quota(limits::kMiB);
+  std::string reply;
+  for (int first = 0; !reply.starts_with('-') && first < 5'000; first += 100)
+    reply = say(with_names("SUBSCRIBE", first));
+  EXPECT_TRUE(reply.starts_with("-OOM"));
+  EXPECT_LE(held_bytes(), limits::kMiB);
+}
+
 // A cache has no history.
 class WatchInACache : public RedisWaits {
  protected:

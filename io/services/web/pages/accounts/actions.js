@@ -17,6 +17,7 @@ const WORDS = {
   "app.set": "updated application {}",
   "backup.set": "set the backup targets",
   "backup.unset": "removed the backup targets",
+  "authority.replace": "took a step in replacing the CA",
   "balancer.add": "enrolled load balancer {}",
   "balancer.certificate.set": "set the load balancer certificate",
   "balancer.certificate.unset": "removed the load balancer certificate",

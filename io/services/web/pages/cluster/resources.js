@@ -53,9 +53,19 @@ const COLUMNS = [
   { name: "Uptime", class: "middle end", width: "12%", value: row => row.report?.uptime_seconds, view: row => uptime_of(row.report) ?? "–" },
   ];
 
-/** @type {(status: { nodes: Node[] }) => unknown} */
-export function resource_card({ nodes }) {
+/** @typedef {{ nodes: Node[], state_bytes: number, state_quota_bytes: number, configured_quota_bytes?: number }} Status */
+
+/** @type {(status: Status) => unknown} */
+function quota_note({ state_bytes, state_quota_bytes, configured_quota_bytes }) {
+  if (!configured_quota_bytes) return null;
+  const text = `Memory limits the quota to ${bytes(state_quota_bytes)} (${bytes(configured_quota_bytes)} configured); ${bytes(state_bytes)} in use.`;
+  return h("div", { class: "body" }, text);
+}
+
+/** @type {(status: Status) => unknown} */
+export function resource_card(status) {
   const reports = app.data.resources?.value;
   if (!reports) return card("Resources", h("div", { class: "body" }, pending("resources")));
-  return card("Resources", table("resources", nodes.map(node => ({ ...node, report: node.healthy ? reports.get(node.id) : undefined })), COLUMNS));
+  const rows = status.nodes.map(node => ({ ...node, report: node.healthy ? reports.get(node.id) : undefined }));
+  return card("Resources", [table("resources", rows, COLUMNS), quota_note(status)]);
 }

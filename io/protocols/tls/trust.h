@@ -1,0 +1,25 @@
+// Compares and combines CA certificates and revocation lists in PEM form. A text that can't be parsed counts
+// as empty.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace patronus::tls {
+
+// The certificates of `present`, and then those of `added` that it lacks.
+[[nodiscard]] std::string with_authorities(std::string_view present, std::string_view added = {});
+[[nodiscard]] std::string without_authorities(std::string_view present, std::string_view removed);
+[[nodiscard]] inline bool shares_authority(std::string_view one, std::string_view other) {
+  return without_authorities(one, other) != with_authorities(one);
+}
+
+// One list for each of the authorities that has any: that of `present`, or else that of `added`.
+[[nodiscard]] std::string lists_of(std::string_view authorities, std::string_view present,
+                                   std::string_view added = {});
+
+// True if one of the authorities has signed the chain's first certificate; or any of its certificates.
+[[nodiscard]] bool is_signed_by(std::string_view chain, std::string_view authorities);
+[[nodiscard]] bool depends_on(std::string_view chain, std::string_view authorities);
+
+}  // namespace patronus::tls

@@ -1,0 +1,70 @@
+"""Files that are deleted under running nodes: nothing that was acknowledged is lost, and the operator is told."""
+
+from __future__ import annotations
+
+import shutil
+
+from case import Case, main
+from cluster import Cluster, Node
+from load import Writers, check_stored
+from waiting import wait_for
+
+
+def findings_of(node: Node) -> set[tuple[str, str]]:
+    answer = node.ask("GET", "/api/v1/cluster/findings")
+    return {(one["code"], one["node"]) for one in answer.json()["findings"]} if answer.status == 200 else set()
+
+
+def delete_log(node: Node) -> None:
+    for segment in node.data.glob("wal-*.seg"):
+        segment.unlink()
+
+
+class LostFiles(Case):
+    def test_one_node_and_then_all(self) -> None:
+        with Cluster(tls=True, election_timeout="1s").start() as cluster:
+            assert cluster.authority is not None
+            with Writers(cluster, pause=0.02) as writers:
+                writers.wait_for_more(10)
+                struck = cluster.followers()[0]
+                shutil.rmtree(struck.data)
+                struck.wait_logged("starting with an empty data directory")
+                cluster.wait_ready()
+                written = writers.finish()
+            wait_for("a finding", lambda: ("files_rebuilt", struck.name) in findings_of(struck))
+            wait_for("three voters", lambda: struck.status().get("failure_tolerance") == 1)
+
+            delete_log(cluster.nodes[0])
+            for node in cluster.nodes[1:]:
+                shutil.rmtree(node.data)
+            for node in cluster.nodes:
+                node.wait_logged("no longer accepting writes")
+            for node in cluster.nodes:
+                wait_for(f"{node} to have a log again", lambda node=node: any(node.data.glob("wal-*.seg")))
+            cluster.wait_ready()
+            cluster.wait_caught_up()
+            for node in cluster.nodes:
+                node.kill()
+            for node in cluster.nodes:
+                node.start()
+            cluster.wait_ready()
+            check_stored(cluster.leader(), written)
+
+            key = cluster.authority.key_of(struck.name)
+            key.unlink()
+            wait_for("a finding", lambda: ("file_missing", struck.name) in findings_of(cluster.leader()))
+            self.saw(f"{len(written)} writes")
+
+    def test_a_planned_stop_saves_the_state(self) -> None:
+        with Cluster(size=1).start() as cluster:
+            node = cluster.nodes[0]
+            self.assert_status(node.put("kept", "key", b"value"), 201)
+            shutil.rmtree(node.data)
+            self.assertEqual(node.terminate(), 0)
+            node.start()
+            cluster.wait_ready()
+            self.assertEqual(node.get("kept", "key").body, b"value")
+
+
+if __name__ == "__main__":
+    main()
