@@ -54,6 +54,8 @@ void DatabaseWriter::run() {
 }
 
 void DatabaseWriter::open() {
+  if (!volume_.is_mounted())
+    return give_up(Error::failed("the volume with " + options_.path + " is no longer mounted"));
   Result<Database> opened = Database::open(options_.path);
   if (!opened.ok()) {
     // DatabaseLock::take() refused files of other programs at the start, so this one appeared later and may
@@ -113,7 +115,7 @@ void DatabaseWriter::give_up(const Error& error) {
   database_.reset();
   retry_at_ = Clock::now() + options_.retry;
   answer(DatabaseReport{state, opening_, error.message});
-  if (error.kind != ErrorKind::kCorrupt) return;
+  if (error.kind != ErrorKind::kCorrupt || !volume_.is_mounted()) return;
   const DatabaseQuarantine aside = quarantine_database(options_.path);
   if (!aside.failure.empty())
     return answer(DatabaseReport{state, opening_, error.message + "; " + aside.failure});

@@ -19,6 +19,7 @@
 #include "io/storage/database/database.h"
 #include "io/storage/database/database_files.h"
 #include "io/storage/limits.h"
+#include "io/storage/volume.h"
 
 namespace patronus {
 
@@ -74,6 +75,7 @@ class DatabaseWriter {
 
   const Options options_;
   const DatabaseLock lock_;
+  const Volume volume_ = Volume::of_file(options_.path);
 
   // Used only by the writer's thread.
   std::optional<Database> database_;

@@ -1,12 +1,7 @@
 #include "io/storage/directory/own_files.h"
 
 #include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#include <cerrno>
-#include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include "core/wal/judgement.h"
@@ -16,28 +11,10 @@
 #include "io/storage/log/segments.h"
 
 namespace patronus {
-namespace {
-
-bool is_missing(const std::string& path) { return ::access(path.c_str(), F_OK) != 0 && errno == ENOENT; }
-
-// The directory, or the one in which it would be created.
-std::string nearest_to(const std::string& directory) {
-  std::error_code error;
-  std::filesystem::path nearest = std::filesystem::absolute(directory, error);
-  while (nearest.has_relative_path() && is_missing(nearest)) nearest = nearest.parent_path();
-  return nearest;
-}
-
-dev_t device_of(const std::string& path) {
-  struct stat about{};
-  return ::stat(path.c_str(), &about) == 0 ? about.st_dev : 0;
-}
-
-}  // namespace
 
 OwnFiles::OwnFiles(std::string directory, uint64_t first_segment, uint64_t last_segment)
     : directory_(std::move(directory)),
-      device_(device_of(directory_)),
+      volume_(directory_),
       first_segment_(first_segment),
       last_segment_(last_segment) {}
 
@@ -52,11 +29,10 @@ std::string OwnFiles::missing() const {
 FilesLost OwnFiles::look() const {
   const std::string path = missing();
   if (path.empty()) return {};
-  const std::string nearest = nearest_to(directory_);
-  if (device_of(nearest) != device_)
+  if (!volume_.is_mounted())
     return {"the volume with " + directory_ + " is no longer mounted", FilesLost::Place::kOtherDisk};
   return {path + " was deleted",
-          ::access(nearest.c_str(), W_OK) == 0 ? FilesLost::Place::kUsable : FilesLost::Place::kUnwritable};
+          volume_.is_writable() ? FilesLost::Place::kUsable : FilesLost::Place::kUnwritable};
 }
 
 std::vector<wal::Write> log_in_memory(const Raft& raft, Index applied, size_t segment_bytes) {

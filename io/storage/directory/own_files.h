@@ -2,8 +2,6 @@
 // kernel lets a process go on writing to a deleted file, so no write fails.
 #pragma once
 
-#include <sys/types.h>
-
 #include <algorithm>
 #include <cstdint>
 #include <string>
@@ -14,6 +12,7 @@
 #include "core/raft/raft.h"
 #include "core/state/store.h"
 #include "core/wal/format.h"
+#include "io/storage/volume.h"
 
 namespace patronus {
 
@@ -31,7 +30,7 @@ class OwnFiles {
   [[nodiscard]] std::string missing() const;
 
   std::string directory_;
-  dev_t device_;
+  Volume volume_;
   uint64_t first_segment_;
   uint64_t last_segment_;
 };

@@ -120,7 +120,7 @@ void HistoryWorker::flush(int64_t now) {
 }
 
 bool HistoryWorker::open() {
-  for (int attempt = 0; !file_ && attempt < 2; ++attempt) {
+  for (int attempt = 0; !file_ && attempt < 2 && volume_.is_mounted(); ++attempt) {
     Result<HistoryFile> opened = HistoryFile::open(path_);
     if (opened.ok()) {
       file_.emplace(std::move(*opened));

@@ -20,6 +20,7 @@
 #include "io/storage/history/limits.h"
 #include "io/storage/history/query.h"
 #include "io/storage/history/thinning.h"
+#include "io/storage/volume.h"
 
 namespace patronus {
 
@@ -54,6 +55,7 @@ class HistoryWorker {
   [[nodiscard]] std::vector<history::Point> points_of(const std::string& track, const history::Query& query);
 
   const std::string path_;
+  const Volume volume_ = Volume::of_file(path_);
   const std::function<void()> notify_;
   const Duration flush_interval_;
   const uint64_t spare_bytes_;

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import os
 import shutil
+import subprocess
+import unittest
 
 from case import Case, main
-from cluster import Cluster, Node
+from cluster import Cluster, Node, binary
 from load import Writers, check_stored
 from waiting import wait_for
 
@@ -54,6 +57,32 @@ class LostFiles(Case):
             key.unlink()
             wait_for("a finding", lambda: ("file_missing", struck.name) in findings_of(cluster.leader()))
             self.saw(f"{len(written)} writes")
+
+    @unittest.skipUnless(os.geteuid() == 0, "a mount namespace needs root")
+    def test_nothing_is_rebuilt_below_an_unmounted_volume(self) -> None:
+        with Cluster(tls=False, settings={"PATRONUS_ALLOW_UNSAFE_STORAGE": "on"}) as cluster:
+            node, other = cluster.nodes[:2]
+            volume = node.data.with_name("volume")
+            for directory in (node.data, volume):
+                directory.mkdir(parents=True)
+            mount = f"mount --bind {volume} {node.data}"
+            node.environment["PATRONUS_DB_PATH"] = str(node.data / "dashboard.db")
+            node.program = node.data.with_name("start")
+            node.program.write_text(f"#!/bin/sh\nexec unshare -m sh -c 'mount -t tmpfs none {volume} && {mount} && exec {binary()}'\n")
+            node.program.chmod(0o755)
+            cluster.start()
+            assert node.process is not None
+            beside_node = ["nsenter", "-m", "-t", str(node.process.pid)]
+
+            subprocess.run([*beside_node, "umount", "-l", node.data], check=True)
+            wait_for("a finding", lambda: ("files_lost", node.name) in findings_of(other))
+            wait_for("the database to give up", lambda: b"dashboard.db is no longer mounted" in node.ask("GET", "/health/ready").body)
+            wait_for("a write", lambda: other.put("kept", "key", b"value").status == 201)
+            self.assertLessEqual({file.name for file in node.data.iterdir()}, {"commit"}, "which holds only an index")
+
+            subprocess.run([*beside_node, *mount.split()], check=True)
+            cluster.wait_ready()
+            self.assertEqual(node.get("kept", "key").body, b"value")
 
     def test_a_planned_stop_saves_the_state(self) -> None:
         with Cluster(size=1).start() as cluster:
