@@ -214,6 +214,7 @@ def add_installation_tests(tests: list[Test]) -> None:
     containers.e2e("e2e/full_truth", "full_truth", make=["test-package"], min_load=1.5, timeout=2 * HOUR)
     containers.e2e("install/minimal", "full_minimal", make=["test-package", "dist"])
     containers.e2e("e2e/full_restore", "full_restore", make=["test-package"])
+    containers.e2e("e2e/full_small_machines", "full_small_machines")
     containers.e2e("e2e/full_containers", "full_containers", make=["build-release", "build-sim"])
 
 

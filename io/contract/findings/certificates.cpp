@@ -69,7 +69,7 @@ void look_at_authorities(const std::vector<Examined>& examined, std::vector<Find
       first->days > kExpiryDays ? Severity::kOk : Severity::kWarning, "authority_expires", "",
       "the CA '" + first->name + "'" + (first->days < 0 ? " has expired" : " expires " + until(first->days)) +
           ", which invalidates every certificate it has signed",
-      {"replace the CA. On the host with the CA directory, run `patronusctl tls replace --dir DIR`"}));
+      {"replace the CA. On the host with the CA directory, run `patronusctl tls replace`"}));
 }
 
 // The nodes have copies of one list.

@@ -190,13 +190,15 @@ std::string as_typed(const std::string& text, const Connection& connection, cons
     from = at + kProgram.size();
     const std::string_view rest = std::string_view(text).substr(from);
     // These need no login. `node renew` asks the node on its own machine.
-    const bool is_local = rest.starts_with("tls ") || rest.starts_with("node renew") ||
-                          rest.starts_with("balancer renew") || rest.starts_with("balancer setup") ||
-                          rest.starts_with("backup run") || rest.starts_with("setup ");
+    const bool is_local = (rest.starts_with("tls ") && !rest.starts_with("tls replace")) ||
+                          rest.starts_with("node renew") || rest.starts_with("balancer renew") ||
+                          rest.starts_with("balancer setup") || rest.starts_with("backup run") ||
+                          rest.starts_with("setup ");
     typed += connection.program + " " + (is_local ? "" : connection.flags);
     for (const auto& [verb, option] :
          {std::pair<std::string_view, std::string>{"tls renew", " --dir " + directory_with("ca.key", ca)},
           {"tls crl", " --dir " + directory_with("ca.key", ca)},
+          {"tls replace", " --dir " + directory_with("ca.key", ca)},
           {"node recover", secret_option(cluster)}}) {
       if (!rest.starts_with(verb)) continue;
       typed += std::string(verb) + option;
