@@ -74,7 +74,7 @@ std::optional<Problem> refuse_authority_step(const contract::AuthorityProgress& 
 Checked<JoinResponder> plan_authority_step(const ClusterService& node,
                                            const contract::AuthorityStepWanted& wanted,
                                            const NodeAuthority& next, JoinChange& change, Now now) {
-  const JoinResponder respond = [&node](Now later) -> Step {
+  JoinResponder respond = [&node](Now later) -> Step {
     return respond_with(authority_progress(node, later));
   };
   const contract::AuthorityProgress progress = authority_progress(node, now);
