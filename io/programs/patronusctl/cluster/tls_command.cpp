@@ -159,7 +159,7 @@ void add_tls_commands(const Verb& top) {
            .required(),
        Option("--wait", replace.wait, "how long to wait for all machines in each step").with_default(),
        {"--force", replace.force,
-        "continue without replicas, load balancers and site agents that don't follow in time; they must join "
+        "continue without replicas, load balancers and site agents that miss the deadline; they must join "
         "again"}});
 
   add_revocation(tls);
