@@ -353,6 +353,10 @@ bench-redis: build-release ## compare collections, a script and memory usage wit
 	@deploy/deps.sh bench
 	@bench/redis_commands.py $(COMMANDS)
 
+bench-wide: build-nodes ## time every command, method and route, beside Valkey and etcd where they have it; WIDE=--help
+	@deploy/deps.sh wide
+	@bench/wide.py $(WIDE)
+
 bench-jobs: build-nodes ## compare BullMQ and Sidekiq performance with standalone Redis and Redis Sentinel; QUEUES=--help
 	@deploy/deps.sh jobs
 	@bench/jobs.py $(QUEUES)

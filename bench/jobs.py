@@ -15,7 +15,7 @@ from statistics import median, quantiles
 from typing import Any
 
 from interruption import BenchError, run_to_end, say
-from patronus import ROOT
+from patronus import ROOT, from_harness
 from queues.servers import SERVERS, Server, read_of_process
 from report import ratio, text_table
 from systems import end_with_parent
@@ -46,21 +46,11 @@ def parse_arguments() -> argparse.Namespace:
     return parser.parse_args()
 
 
-@functools.cache
-def npm_packages() -> str:
-    """Installs those of the end-to-end tests, whose modules can't be imported beside the benchmarks' own."""
-    program = "import offsite; print(offsite.installed('clients'))"
-    done = subprocess.run([sys.executable, "-c", program], cwd=ROOT / "tests/e2e/harness", stdout=subprocess.PIPE, text=True, check=False)
-    if done.returncode != 0:
-        raise BenchError("BullMQ could not be installed")
-    return done.stdout.splitlines()[-1]
-
-
 def run_client(library: str, phase: str, jobs: int, connection: dict[str, Any], **variables: str) -> dict[str, Any]:
     """Returns the figures of a client that has found all its jobs."""
     variables |= {"JOBS_CONNECTION": json.dumps(connection), "JOBS_PHASE": phase, "JOBS_COUNT": str(jobs)}
     if library == "bullmq":
-        variables["PACKAGES_HOME"] = npm_packages()
+        variables["PACKAGES_HOME"] = from_harness("installed('clients')")
         command = ["node", str(PROGRAMS / "bullmq.js"), phase, str(jobs)]
     else:
         command = [*(["ruby"] if phase == "add" else ["sidekiq", "-c", str(SIDEKIQ_THREADS), "-r"]), str(PROGRAMS / "sidekiq_jobs.rb")]

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import functools
 import json
 import os
 import secrets
 import shutil
+import subprocess
+import sys
 import time
 from pathlib import Path
 from typing import Optional, Sequence
@@ -31,6 +34,16 @@ def find_binary(name: str, variable: str, remedy: str = "run `make`") -> str:
     if not found:
         raise BenchError(f"{path} is missing: {remedy}, or name another one in {variable}")
     return str(Path(found).resolve())
+
+
+@functools.cache
+def from_harness(call: str) -> str:
+    """Installs programs as the end-to-end tests do, whose modules can't be imported beside the benchmarks' own."""
+    done = subprocess.run([sys.executable, "-B", "-c", f"import offsite; print(offsite.{call})"], cwd=ROOT / "tests/e2e/harness",
+                          stdout=subprocess.PIPE, text=True, check=False)
+    if done.returncode != 0:
+        raise BenchError(f"the installation has failed: {call}")
+    return done.stdout.splitlines()[-1]
 
 
 class Patronus(Cluster):

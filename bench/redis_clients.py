@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, Callable, Optional
 
 from interruption import BenchError
-from patronus import JSON_BODY, Patronus
+from patronus import JSON_BODY, Patronus, from_harness
 from systems import Cluster, Node, end_with_parent, free_ports
 
 CLIENTS = 64
@@ -25,18 +25,18 @@ class Redis(Cluster):
 
     name = "redis"
 
-    def __init__(self, binary: str, directory: Path) -> None:
+    def __init__(self, binary: str, directory: Path, *options: str) -> None:
         super().__init__()
         port = free_ports(1)[0]
         directory.mkdir(parents=True)
         command = [binary, "--port", str(port), "--bind", "127.0.0.1", "--dir", str(directory), "--save", "",
-                   "--appendonly", "yes", "--appendfsync", "always", "--daemonize", "no"]
+                   "--appendonly", "yes", "--appendfsync", "always", "--daemonize", "no", *options]
         self.nodes.append(Node("redis", command, {}, directory / "redis.log"))
         self.addresses.append(f"127.0.0.1:{port}")
 
     def is_ready(self, address: str) -> bool:
         ping = ["redis-cli", "-p", address.rpartition(":")[2], "ping"]
-        return subprocess.run(ping, capture_output=True, text=True, check=False).stdout.strip() == "PONG"
+        return subprocess.run(ping, capture_output=True, text=True, check=False).stdout.startswith(("PONG", "NOAUTH"))
 
 
 def make_token(cluster: Patronus) -> str:
@@ -99,6 +99,10 @@ class RedisComparison:
             raise BenchError(f"redis-benchmark {command} at {address}: {done.stderr.strip() or done.stdout.strip()}")
         milliseconds = {name: float(rows[0][f"{name}_latency_ms"]) for name in ("p50", "p95", "p99", "max")}
         return {"requests_per_s": float(rows[0]["rps"])} | {f"{name}_us": 1e3 * ms for name, ms in milliseconds.items()}
+
+
+def find_valkey() -> str:
+    return from_harness("from_conda('valkey-server=9.1')") + "/valkey-server"
 
 
 def find_programs() -> str:

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Every route, method and command has a case in `make bench-neighbours`, which shows whether its work is counted."""
+"""Every route, method and command has a case in `make bench-neighbours`, which shows whether its work is counted, and in
+`make bench-wide`, which times it."""
 
 import importlib
 import re
@@ -16,4 +17,6 @@ measured = {name for subject in importlib.import_module("sharing.work_ratios").S
 if offered != measured:
     sys.exit(f"bench/sharing/work_of_*.py lack cases for {sorted(offered - measured)}, "
              f"and have needless ones for {sorted(measured - offered)}")
+if untimed := {name for name in offered if name.startswith("redis ")} - importlib.import_module("sweeps.redis_shapes").names():
+    sys.exit(f"bench/sweeps/redis_shapes.py lacks cases for {sorted(untimed)}")
 print(f"all {len(offered)} have a case")

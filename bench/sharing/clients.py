@@ -133,6 +133,7 @@ class SharedCluster(Patronus):
                                              "PATRONUS_PROBE_INTERVAL=60s", "PATRONUS_DRAIN_GRACE=0", *settings],
                          places=loopback_places(nodes))
         self.serving = nodes  # clients go to the first so many
+        self.first = 0  # the node of the client with the number 0
 
     def admin(self, method: str, path: str, body: Any = None) -> Any:
         self.renew_login()
@@ -144,7 +145,7 @@ class SharedCluster(Patronus):
         return str(self.admin("POST", "/tokens", wanted)["token"])
 
     def address(self, protocol: str, number: int) -> str:
-        return self.nodes[number % self.serving].environment[f"PATRONUS_{protocol}_ADDR"]
+        return self.nodes[(self.first + number) % self.serving].environment[f"PATRONUS_{protocol}_ADDR"]
 
     def redis(self, token: str, number: int = 0) -> Redis:
         return Redis(self.address("REDIS", number), token)
@@ -153,4 +154,4 @@ class SharedCluster(Patronus):
         return Grpc(self.address("ETCD", number), token)
 
     def http(self, token: str, number: int = 0) -> Http:
-        return Http(self.addresses[number % self.serving], token)
+        return Http(self.addresses[(self.first + number) % self.serving], token)

@@ -12,6 +12,7 @@ from interruption import BenchError
 from sharing.clients import LARGEST_VALUE, Message, SharedCluster, as_json, as_protobuf
 
 VALUE = LARGEST_VALUE[8192:]
+LAST_KEY = b"k~last"
 ALL_KEYS = {"1 key": b"k", "2 range_end": b"l"}
 # The function that makes the message, the method, and the paths below /v3.
 METHODS = """
@@ -50,24 +51,37 @@ class EtcdCases:
     def names() -> list[str]:
         return list(BY_NAME)
 
-    def __init__(self, cluster: SharedCluster) -> None:
+    def __init__(self, cluster: Any, scale: float = 1) -> None:
+        """`cluster` may also be etcd itself."""
         self.cluster = cluster
-        self.token = cluster.application("app")
-        cluster.admin("PUT", "/namespaces/app", {"history_bytes": 128 << 20})
-        cluster.admin("PATCH", "/cluster/config", {"etcd_max_txn_ops": "10000"})
-        self.http, self.grpc, self.redis = cluster.http(self.token), cluster.grpc(self.token), cluster.redis(self.token)
+        self.scale = scale
+        self.token = ""
+        if isinstance(cluster, SharedCluster):
+            self.token = cluster.application("app")
+            cluster.admin("PUT", "/namespaces/app", {"history_bytes": 128 << 20})
+            cluster.admin("PATCH", "/cluster/config", {"etcd_max_txn_ops": "10000"})
+        self.http, self.grpc = cluster.http(self.token), cluster.grpc(self.token)
+        self.value = VALUE[:self.share_of(len(VALUE))]
         self.numbers = itertools.count(1)
-        for _ in range(5000):
+        for _ in range(self.share_of(5000)):
             self.post("lease/grant", self.grant())
         self.past = self.write_keys()
         self.write_keys()
+
+    def share_of(self, largest: int) -> int:
+        return max(1, int(largest * self.scale))
+
+    def fill(self, prefix: bytes, count: int, lease: int = 0) -> None:
+        for first in range(0, count, 5000):
+            puts = [{"1 key": b"%b%d" % (prefix, number), "2 value": b"v", "3 lease": lease} for number in range(count)[first:first + 5000]]
+            self.grpc.do("/etcdserverpb.KV/Txn", as_protobuf({"2 success": [{"2 request_put": put} for put in puts]}))
 
     def post(self, path: str, message: Message) -> Any:
         return self.http.do("POST", "/v3/" + path, as_json(message))
 
     def write_keys(self) -> int:
-        self.redis.fill("MSET", (f"k{number} v" for number in range(99_000)))
-        return int(self.post("kv/put", {"1 key": b"last"})["header"]["revision"])
+        self.fill(b"k", self.share_of(99_000))
+        return int(self.post("kv/put", {"1 key": LAST_KEY})["header"]["revision"])
 
     def nothing(self) -> Message:
         return {}
@@ -76,17 +90,18 @@ class EtcdCases:
         return ALL_KEYS | {"4 revision": self.past, "5 sort_order": 2, "6 sort_target": 4}  # descending by value
 
     def put(self) -> Message:
-        return {"1 key": b"large", "2 value": VALUE, "4 prev_kv": True}
+        return {"1 key": b"large", "2 value": self.value, "4 prev_kv": True}
 
     def txn(self) -> Message:
-        reads = [{"1 request_range": {"1 key": b"k1", "4 revision": self.past}}] * 128
-        return {"2 success": reads + [{"2 request_put": {"1 key": b"p%d" % number}} for number in range(10_000 - len(reads))]}
+        reads = [{"1 request_range": {"1 key": b"k1", "4 revision": self.past}}] * self.share_of(128)
+        puts = [{"2 request_put": {"1 key": b"p%d" % number}} for number in range(self.share_of(10_000) - len(reads))]
+        return {"2 success": reads + puts}
 
     def watch(self) -> Message:
-        return {"1 create_request": ALL_KEYS | {"3 start_revision": self.past, "6 prev_kv": True}}
+        return {"1 create_request": ALL_KEYS | {"3 start_revision": self.past + 1, "6 prev_kv": True}}
 
     def deletion(self) -> Message:
-        self.redis.fill("MSET", (f"d{number} v" for number in range(100_000)))
+        self.fill(b"d", self.share_of(100_000))
         return {"1 key": b"d", "2 range_end": b"e", "3 prev_kv": True}
 
     def compaction(self) -> Message:
@@ -97,8 +112,7 @@ class EtcdCases:
 
     def lease(self) -> Message:
         lease = int(self.post("lease/grant", self.grant())["ID"])
-        for part in range(80):
-            self.post("kv/txn", {"2 success": [{"2 request_put": {"1 key": b"t%d.%d" % (part, i), "3 lease": lease}} for i in range(128)]})
+        self.fill(b"t", self.share_of(10_240), lease)
         return {"1 ID": lease}
 
     def keys_of_lease(self) -> Message:
@@ -114,7 +128,7 @@ class EtcdCases:
         return {"1 key": base64.b64decode(self.post("lock/lock", self.lock())["key"])}
 
     def campaign(self) -> Message:
-        return self.lock() | {"3 value": VALUE[8192:]}
+        return self.lock() | {"3 value": self.value[:len(VALUE) - 8192]}
 
     def leader(self) -> Message:
         won = self.post("election/campaign", self.campaign())["leader"]
@@ -122,7 +136,7 @@ class EtcdCases:
                              "4 lease": 1}}
 
     def proclaim(self) -> Message:
-        return self.leader() | {"2 value": VALUE[16384:]}
+        return self.leader() | {"2 value": self.value[:len(VALUE) - 16384]}
 
     def election(self) -> Message:
         return {"1 name": self.leader()["1 leader"]["1 name"]}
@@ -132,9 +146,9 @@ class EtcdCases:
         if path.startswith("/v3/"):
             client = self.cluster.http(self.token)
             client.begin("POST", path, as_json(message))
-            responses, last = client.connection.getresponse(), base64.b64encode(b"k98999")
+            responses, last = client.connection.getresponse(), base64.b64encode(LAST_KEY)
         else:
-            responses, last = self.grpc.begin(path, [as_protobuf(message)]), b"k98999"
+            responses, last = self.grpc.begin(path, [as_protobuf(message)]), LAST_KEY
         if not any((b"result" if path.endswith("observe") else last) in response for response in responses):
             raise BenchError("the stream has ended")
 

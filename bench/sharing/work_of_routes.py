@@ -9,8 +9,6 @@ from typing import Any, Callable
 from interruption import BenchError
 from sharing.clients import API, LARGEST_VALUE, SharedCluster, command
 
-SITES = 9900
-USERS = 9900
 # Method, path and query, and perhaps the function that makes the body. A path without a slash is below /api/v1. With `new` the
 # request concerns something that is made for it. Those with `refused` need another machine, a provider, an authenticator or the
 # cluster's secret; they get the largest body, and are measured as far as their refusal.
@@ -95,18 +93,19 @@ class RouteCases:
     def names() -> list[str]:
         return list(BY_NAME)
 
-    def __init__(self, cluster: SharedCluster) -> None:
+    def __init__(self, cluster: SharedCluster, scale: float = 1) -> None:
         self.cluster = cluster
+        self.scale = scale
         self.admin = cluster.admin
         self.numbers = itertools.count(1)
         self.headers: dict[str, str] = {}
         self.redis = cluster.redis(cluster.application("app"))
         self.admin("PATCH", "/cluster/config", {"public_url": "https://dashboard.example.org"})
         self.many_keys()
-        self.users = [self.admin("POST", "/users/invitations", self.invited())["user"]["id"] for _ in range(USERS)]
-        for number in range(4000):
+        self.users = [self.admin("POST", "/users/invitations", self.invited())["user"]["id"] for _ in self.share_of(9900)]
+        for number in self.share_of(4000):
             self.admin("PUT", f"/namespaces/n{number}", {"private": True})
-        for number in range(980):
+        for number in self.share_of(980):
             self.admin("PUT", f"/state/n{number}/k", b"v")
             self.admin("POST", f"/locks/app/l{number}", self.lease())
             self.admin("POST", "/tokens", self.token())
@@ -119,6 +118,9 @@ class RouteCases:
         self.ids |= {"paths": self.admin("GET", "/paths")["items"][0]["id"], "cluster": "n1", "admin": "n1", "auth": "none",
                      "applications": "app"}
 
+    def share_of(self, largest: int) -> range:
+        return range(int(largest * self.scale))
+
     def new(self, kind: str) -> str:
         body = None if kind == "snapshots" else getattr(self, "policy" if kind == "policies" else kind[:-1])()
         return str(self.admin("POST", "/" + kind, body)["name" if kind in ("groups", "applications") else "id"])
@@ -128,7 +130,7 @@ class RouteCases:
 
     def many_keys(self) -> None:
         self.admin("PUT", "/namespaces/app", {"history_bytes": 64 << 20})
-        self.redis.fill("MSET", (f"k{number:05} {'v' * (2000 if number < 1000 else 1)}" for number in range(100_000)), 500)
+        self.redis.fill("MSET", (f"k{number:05} {'v' * (2000 if number < 1000 else 1)}" for number in self.share_of(100_000)), 500)
 
     def invited_sites(self) -> Any:
         for invitation in self.admin("GET", "/site-invitations")["items"]:
@@ -136,22 +138,22 @@ class RouteCases:
         return {"all": True}
 
     def value(self) -> bytes:
-        return LARGEST_VALUE
+        return LARGEST_VALUE[:len(self.share_of(len(LARGEST_VALUE)))]
 
     def new_key(self) -> None:
-        self.admin("PUT", "/state/app/large", LARGEST_VALUE)
+        self.admin("PUT", "/state/app/large", self.value())
 
     def watches(self) -> Any:
         return {"watches": [{"namespace": "app", "prefix": f"k{number}", "from_revision": 1} for number in range(256)]}
 
     def batch(self) -> Any:
-        self.redis.fill("MSET", (f"d{number} v" for number in range(100_000)))
+        self.redis.fill("MSET", (f"d{number} v" for number in self.share_of(100_000)))
         return {"then": [{"op": "delete_prefix", "key": "d"}] + [{"op": "put", "key": f"p{i}", "value": "v" * 8000} for i in range(127)]}
 
     def members(self) -> bytes:
         self.redis.do("DEL", "set")
         self.headers = {"Content-Type": "application/x-resp"}
-        return command("SADD", "set", *range(90_000))
+        return command("SADD", "set", *self.share_of(90_000))
 
     def all_members(self) -> bytes:
         self.headers = {"Content-Type": "application/x-resp"}
@@ -188,10 +190,10 @@ class RouteCases:
     def site_file(self) -> bytes:
         cost = next(self.numbers)
         return b"name,address,interface_type,cost_per_gb\n" + b"".join(
-            b"s%d,127.1.%d.%d:9,fiber,%d\n" % (i // 2, i // 250, i % 250 + 1, cost) for i in range(2 * SITES))
+            b"s%d,127.1.%d.%d:9,fiber,%d\n" % (i // 2, i // 250, i % 250 + 1, cost) for i in self.share_of(2 * 9900))
 
     def all_sites(self) -> Any:
-        return {"sites": [f"s{i}" for i in range(SITES)], "maintenance": {"until": "2200-01-01", "reason": self.name()}}
+        return {"sites": [f"s{i}" for i in self.share_of(9900)], "maintenance": {"until": "2200-01-01", "reason": self.name()}}
 
     def policy(self) -> Any:
         return {"name": self.name(), "source_site": self.sites.pop(), "destination_site": self.sites.pop()}
@@ -199,7 +201,7 @@ class RouteCases:
     def policy_file(self) -> bytes:
         limit = next(self.numbers)
         return b"name,source_site,destination_site,max_latency_ms\n" + b"".join(
-            b"p%d,s%d,s%d,%d\n" % (i, i, i + 1, limit) for i in range(1000))
+            b"p%d,s%d,s%d,%d\n" % (i, i, i + 1, limit) for i in self.share_of(1000))
 
     def invited(self) -> Any:
         return {"email": self.name() + "@example.org", "name": "n" * 200, "role": "viewer"}
@@ -307,7 +309,8 @@ class RouteCases:
             client.begin(method, path, body, self.headers)
             response = client.connection.getresponse()
             text = b""
-            while (more := response.read1(1 << 20)) and not (name.endswith("/watch") and b"k99999" in text[-8:] + more):
+            last = b"k%05d" % self.share_of(100_000)[-1]
+            while (more := response.read1(1 << 20)) and not (name.endswith("/watch") and last in text[-8:] + more):
                 text = more
             client.connection.close()
             if (response.status >= 400) != (maker == "refused"):
