@@ -25,7 +25,7 @@ from patronus import ROOT, find_binary
 from sharing.clients import API, SharedCluster
 from sharing.etcd_floods import ETCD_FLOODS
 from sharing.floods import FLOODS as COMMON_FLOODS, MIB, Flood, Greedy
-from sharing.memory_watcher import MemoryWatcher, fill_quota, return_and_restart, take_one_down
+from sharing.memory_watcher import MemoryWatcher, fill_quota, return_and_restart, settled_status, take_one_down
 from sharing.redis_floods import REDIS_FLOODS
 from sharing.work_ratios import measure_ratios, print_ratios
 from systems import end_with_parent
@@ -153,6 +153,9 @@ class Neighbours:
         cluster, is_tight = greedy.cluster, self.arguments.memory_mib > 0
         if self.arguments.quota_mib:
             cluster.admin("PATCH", "/cluster/config", {"quota_bytes": self.arguments.quota_mib * MIB})
+        if is_tight:
+            status = settled_status(cluster, self.arguments.memory_mib * MIB)
+            greedy.scale = status["state_quota_bytes"] / status.get("configured_quota_bytes", status["state_quota_bytes"])
         self.watcher = MemoryWatcher(cluster, self.arguments.memory_mib * MIB)
         floods = self.mix(greedy) if name == "mix" else [FLOODS[name](greedy)]
         if is_tight:

@@ -30,22 +30,23 @@ def puts(first: int, lease: int = 0) -> Message:
 
 
 def etcd_lists(greedy: Greedy) -> Flood:
-    greedy.keys(MILLION)
+    greedy.keys(greedy.share_of(MILLION))
     return asking(greedy, "Txn", {"2 success": [{"1 request_range": EVERYTHING | {"5 sort_order": DESCEND}}]}, 12)
 
 
 def etcd_sorts(greedy: Greedy) -> Flood:
-    greedy.keys(MILLION)
+    greedy.keys(greedy.share_of(MILLION))
     return asking(greedy, "Range", EVERYTHING | {"3 limit": 100_000, "5 sort_order": DESCEND, "6 sort_target": BY_VALUE})
 
 
 def etcd_transactions(greedy: Greedy) -> Flood:
     permit_long_transactions(greedy)
+    post(greedy, "kv/txn", puts(0))
     return asking(greedy, "Txn", puts(0) | {"1 compare": [{"3 key": b"a%d" % number} for number in range(TXN_OPS)]})
 
 
 def etcd_deletion(greedy: Greedy) -> Flood:
-    greedy.keys(MILLION)
+    greedy.keys(greedy.share_of(MILLION))
 
     def watch(number: int) -> Any:
         client = greedy.cluster.http(greedy.token, number)
@@ -54,23 +55,23 @@ def etcd_deletion(greedy: Greedy) -> Flood:
         return iter(lambda: response.read1(MIB), b"")
 
     def flood() -> str:
-        post(greedy, "kv/deleterange", {"1 key": b"k", "2 range_end": b"k0240000", "3 prev_kv": True})
+        post(greedy, "kv/deleterange", {"1 key": b"k", "2 range_end": b"k%07d" % greedy.share_of(240_000), "3 prev_kv": True})
         post(greedy, "kv/deleterange", EVERYTHING)
         time.sleep(greedy.seconds)
-        return "a million keys, 240,000 of them with prev_kv"
+        return f"{greedy.share_of(MILLION)} keys, a quarter of them with prev_kv"
     return greedy.listen(watch, flood)
 
 
 def etcd_lease(greedy: Greedy) -> Flood:
     permit_long_transactions(greedy)
     post(greedy, "lease/grant", {"1 TTL": 3000, "2 ID": 1})
-    for first in range(0, MILLION, TXN_OPS):
+    for first in range(0, greedy.share_of(MILLION), TXN_OPS):
         post(greedy, "kv/txn", puts(first, lease=1))
 
     def flood() -> str:
         post(greedy, "lease/revoke", {"1 ID": 1})
         greedy.until_at_rest()
-        return "a lease with a million keys"
+        return f"a lease with {greedy.share_of(MILLION)} keys"
     return flood
 
 

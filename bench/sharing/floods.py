@@ -28,6 +28,10 @@ class Greedy:
     seconds: float
     restore_mib: int
     name: str = "greedy"
+    scale: float = 1  # of the largest data, which fit only the default quota
+
+    def share_of(self, largest: int) -> int:
+        return int(largest * self.scale)
 
     def repeat(self, connect: Callable[[str, int], Any], ask: Callable[[Any], object], count: int = 0) -> Flood:
         """Each connection asks again and again. It has failed if `ask` raises an error or returns a true value."""
@@ -170,10 +174,10 @@ def grpc_writes(greedy: Greedy) -> Flood:
 
 
 def grpc_reads(greedy: Greedy) -> Flood:
-    greedy.cluster.admin("PUT", "/namespaces/greedy", {"history_bytes": 128 * MIB})
+    greedy.cluster.admin("PUT", "/namespaces/greedy", {"history_bytes": greedy.share_of(128 * MIB)})
     greedy.keys(1)
     revision = greedy.cluster.admin("GET", "/state/greedy")["revision"]
-    greedy.keys(250_000)
+    greedy.keys(greedy.share_of(250_000))
     message = as_protobuf({"2 success": [{"1 request_range": {"1 key": b"a", "2 range_end": b"b", "4 revision": revision}}] * 128})
     return greedy.repeat(greedy.cluster.grpc, lambda client: client.do("/etcdserverpb.KV/Txn", message))
 
@@ -186,22 +190,23 @@ def grpc_watchers(greedy: Greedy) -> Flood:
 
 
 def deletion(greedy: Greedy) -> Flood:
-    greedy.scores(MILLION)
-    greedy.keys(MILLION)
+    count = greedy.share_of(MILLION)
+    greedy.scores(count)
+    greedy.keys(count)
 
     def flood() -> str:
         client = greedy.cluster.redis(greedy.token)
         client.do("DEL", "scores")
-        client.fill("DEL", (f"k{i:07}" for i in range(MILLION)), 10_000)
+        client.fill("DEL", (f"k{i:07}" for i in range(count)), 10_000)
         greedy.until_at_rest()
-        return "a million keys, a million members"
+        return f"{count} keys, {count} members"
     return flood
 
 
 def expiry(greedy: Greedy) -> Flood:
-    end = int(time.time()) + 30
+    end = int(time.time()) + 3 + greedy.share_of(27)
     client = greedy.cluster.redis(greedy.token)
-    for first in range(0, MILLION, 5000):
+    for first in range(0, greedy.share_of(MILLION), 5000):
         if error := client.send(b"".join(b"SET k%d v EXAT %d\r\n" % (i, end) for i in range(first, first + 5000))):
             raise BenchError(error.decode())
     count = greedy.cluster.admin("GET", "/namespaces/greedy")["usage"]["keys"]

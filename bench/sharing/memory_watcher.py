@@ -82,10 +82,15 @@ class MemoryWatcher:
         return {name: peak.row() for name, peak in self.peaks.items()}
 
 
-def fill_quota(cluster: SharedCluster, limit: int) -> None:
-    """With long values, which take as much memory as they count in the quota."""
+def settled_status(cluster: SharedCluster, limit: int) -> dict[str, Any]:
     while (status := cluster.admin("GET", "/cluster/status"))["memory_needed_bytes"] > limit and "configured_quota_bytes" not in status:
         time.sleep(0.1)  # The leader is about to lower the quota.
+    return dict(status)
+
+
+def fill_quota(cluster: SharedCluster, limit: int) -> None:
+    """With long values, which take as much memory as they count in the quota."""
+    status = settled_status(cluster, limit)
     client, value = cluster.redis(cluster.application("ballast")), b"v" * (MIB // 4)
     for number in range(int(FILLED_SHARE * status["state_quota_bytes"] - status["state_bytes"]) // len(value)):
         client.do("SET", number, value)

@@ -40,9 +40,9 @@ def mset(count: int, value: bytes = b"v") -> bytes:
     return command("MSET", *(word for number in range(count) for word in (b"k%07d" % number, value)))
 
 
-def set_largest(greedy: Greedy, *keys: str) -> None:
+def set_largest(greedy: Greedy, *keys: str, size: int = REQUEST_BYTES) -> None:
     for key in keys:
-        greedy.cluster.redis(greedy.token).do("SET", key, b"v" * REQUEST_BYTES)
+        greedy.cluster.redis(greedy.token).do("SET", key, b"v" * size)
 
 
 def long_sets(greedy: Greedy) -> Flood:
@@ -56,11 +56,11 @@ def long_gets(greedy: Greedy) -> Flood:
 
 def long_msets(greedy: Greedy) -> Flood:
     pair_bytes = len(command("k0000000", SMALL_VALUE)) - len(command())
-    return accepted(greedy, mset(REQUEST_BYTES // pair_bytes, SMALL_VALUE), SENDERS)
+    return accepted(greedy, mset(greedy.share_of(REQUEST_BYTES) // pair_bytes, SMALL_VALUE), SENDERS)
 
 
 def long_multis(greedy: Greedy) -> Flood:
-    count = REQUEST_BYTES // len(command("SET", "k0000000", SMALL_VALUE))
+    count = greedy.share_of(REQUEST_BYTES) // len(command("SET", "k0000000", SMALL_VALUE))
     return accepted(greedy, transaction(b"".join(command("SET", b"k%07d" % number, SMALL_VALUE) for number in range(count))), SENDERS)
 
 
@@ -69,7 +69,7 @@ def long_pushes(greedy: Greedy) -> Flood:
 
 
 def bitmap_writes(greedy: Greedy) -> Flood:
-    set_largest(greedy, "a", "b")
+    set_largest(greedy, "a", "b", size=greedy.share_of(REQUEST_BYTES))
     return accepted(greedy, command("BITOP", "AND", "c", "a", "b"))
 
 

@@ -1,4 +1,4 @@
-"""Whatever clients leave in their connections is counted: the pools explain what the process really gains."""
+"""Whatever clients leave in their connections or in system namespaces is counted: the pools explain what the process really gains."""
 
 from __future__ import annotations
 
@@ -21,6 +21,7 @@ MIB = 1 << 20
 COUNTED_SHARE = 0.8
 NOISE_BYTES = 2 * MIB  # the allocator's caches, and code that runs for the first time
 LONG = "n" * 400
+PIPELINE = 100
 
 
 def command(*words: object) -> bytes:
@@ -51,8 +52,10 @@ class Flooded:
         listeners = {"PATRONUS_REDIS_ADDR": f"127.0.0.1:{self.redis_port}", "PATRONUS_ETCD_ADDR": f"127.0.0.1:{self.etcd_port}"}
         self.cluster = stack.enter_context(Cluster(size=1, tls=tls, settings={**listeners, **settings}).start())
         self.node: Node = self.cluster.nodes[0]
-        self.token = self.add_application("flood")
+        self.application = "flood"
+        self.token = self.add_application(self.application)
         self._stack = stack
+        self._pipelines: list[socket.socket] = []
 
     def add_application(self, name: str) -> str:
         wanted = {"name": name, "role": "operator", "redis_namespace": name, "etcd_namespace": name + ".etcd"}
@@ -83,6 +86,27 @@ class Flooded:
         if is_answered:
             assert re.match(rb"HTTP/1.1 [12]", heard := connection.recv(MIB)), heard
 
+    def repeat(self, line: str, body: object, first: int, headers: str = "") -> None:
+        """Sends a pipeline of requests with the application's token. Their {} is a number."""
+        connection, text = self.connect(self.node.port), json.dumps(body)
+        head = f"{line} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {self.token}\r\n{headers}"
+        requests = "".join(f"{head.format(number)}Content-Type: application/json\r\nContent-Length: {len(text)}\r\n\r\n{text}"
+                           for number in range(first * PIPELINE, (first + 1) * PIPELINE))
+        connection.sendall(requests.encode())
+        self._pipelines.append(connection)
+
+    def await_pipelines(self) -> list[int]:
+        """Returns the statuses."""
+        statuses: list[int] = []
+        while self._pipelines:
+            with self._pipelines.pop() as connection:
+                heard = b""
+                while heard.count(b"HTTP/1.1 ") < PIPELINE or not heard.endswith((b"}", b"\n")):
+                    heard += (piece := connection.recv(MIB))
+                    assert piece, heard[-200:]
+                statuses += map(int, re.findall(rb"HTTP/1.1 (\d+)", heard))
+        return statuses
+
     def grpc(self, watches: int) -> None:
         head = {":method": "POST", ":path": "/etcdserverpb.Watch/Watch", "content-type": "application/grpc", "token": self.token}
         block = b"".join(b"\0" + bytes([len(name)]) + name.encode() + bytes([len(value)]) + value.encode() for name, value in head.items())
@@ -95,6 +119,9 @@ class Flooded:
     def measured(self) -> int:
         assert self.node.process is not None
         return int(re.findall(r"RssAnon:\s*(\d+)", Path(f"/proc/{self.node.process.pid}/status").read_text())[0]) * 1024
+
+    def stored(self) -> int:
+        return int(self.node.ask("GET", "/api/v1/cluster/status").json()["state_bytes"])
 
     def counted(self) -> float:
         pools = metrics_of(self.node).labelled("patronus_memory_pool_bytes")
@@ -115,6 +142,8 @@ USES: dict[str, tuple[int, Callable[[Flooded, int], object]]] = {
     "watched keys": (80, lambda at, n: at.redis(command("WATCH", *names(500, n)) + PING, PONG)),
     "an open transaction": (200, lambda at, n: at.redis(command("MULTI") + command("SET", "k", "v" * 60_000), b"QUEUED")),
     "blocked pops": (150, lambda at, n: at.redis(command("BRPOP", *names(100, n), 0))),
+    "blocked readers of streams": (150, lambda at, n: at.redis(command("XREAD", "BLOCK", 0, "STREAMS", *names(100, n), *"$" * 100))),
+    "named clients": (500, lambda at, n: at.redis(command("CLIENT", "SETNAME", LONG * 2) + PING, PONG)),
     "tracked keys": (60, lambda at, n: at.redis(command("HELLO", 3) + command("CLIENT", "TRACKING", "ON")
                                                 + command("MGET", *names(2_000, n)) + PING, PONG)),
     "tracked prefixes": (60, lambda at, n: at.redis(command("HELLO", 3) + command(
@@ -128,6 +157,15 @@ USES: dict[str, tuple[int, Callable[[Flooded, int], object]]] = {
     "gRPC connections": (400, lambda at, n: at.grpc(1)),
     "TLS connections": (400, lambda at, n: at.http("GET /health/live")),
 }
+LEASE = {"ttl_seconds": 3_000}
+# These stay in the replicated state, and count for the application's quota.
+STORED: dict[str, tuple[int, Callable[[Flooded, int], object]]] = {
+    "leases": (80, lambda at, n: at.repeat("POST /api/v1/leases", LEASE, n)),
+    "etcd's leases": (80, lambda at, n: at.repeat("POST /v3/lease/grant", {"TTL": 3_000}, n)),
+    "locks": (60, lambda at, n: at.repeat(f"POST /api/v1/locks/{at.application}/{{}}{LONG[:100]}", LEASE, n)),
+    "loaded scripts": (100, lambda at, n: at.redis(command("SCRIPT", "LOAD", f"--{n}{LONG * 150}") + PING, PONG)),
+}
+USES |= STORED | {"stored responses": (80, lambda at, n: at.repeat("PUT /api/v1/state/flood/k", 1, n, "Idempotency-Key: {}\r\n"))}
 
 
 class CountedMemory(Case):
@@ -141,9 +179,11 @@ class CountedMemory(Case):
 
     def compare(self, at: Flooded, connections: int, use: Callable[[Flooded, int], object]) -> str:
         use(at, connections)
+        at.await_pipelines()
         counted, measured = at.counted(), at.measured()
         for number in range(connections):
             use(at, number)
+        self.assertLessEqual(set(at.await_pipelines()), {200, 201})
         growth = [0.0, 0.0]
 
         def is_explained() -> bool:
@@ -162,6 +202,19 @@ class CountedMemory(Case):
             # Without a delay, freed memory is returned at once, and none is left for the connections to reuse.
             with self.subTest(name), self.flooded(name.startswith("TLS"), MALLOC_CONF="dirty_decay_ms:0") as at:
                 print(f"  {name}: {self.compare(at, connections, use)}", flush=True)
+
+    def test_what_is_stored_counts_for_its_application(self) -> None:
+        quota = MIB // 4
+        for name, (connections, use) in STORED.items():
+            with self.subTest(name), self.flooded() as at:
+                made = at.node.post("/api/v1/applications", {"name": "small", "redis": True, "etcd": True, "quota_bytes": quota})
+                at.token = made.json()["token"]
+                at.application = "small"
+                before = at.stored()
+                for number in range(connections // 2):
+                    use(at, number)
+                at.await_pipelines()
+                self.assertTrue(quota / 2 < at.stored() - before < 2 * quota, at.stored() - before)
 
     def test_subscribers_leave_memory_to_other_applications(self) -> None:
         with self.flooded(PATRONUS_MEMORY_LIMIT="512MiB") as at:
