@@ -100,12 +100,29 @@ std::optional<redis::Context> Lane::context_of(const Command& command) const {
   return context.who ? std::optional(context) : std::nullopt;
 }
 
-// The overlay begins again whenever entries were applied, so a wrong guess about one, such as that it fits
-// the quota, doesn't last.
+// An entry that has done what the overlay foresaw needn't be taken out of it, which would mean running all
+// later ones again.
+void Lane::follow_applied(const WriteResult& result) {
+  const Index index = node_.store.applied();
+  for (; !proposed_.empty() && proposed_.front().index <= index; proposed_.pop_front()) {
+    const Proposal& own = proposed_.front();
+    const auto is_refused = [](const redis::UnitResult& unit) { return unit.reply.starts_with("-OOM"); };
+    const bool was_foreseen = own.index == index && index <= seen_ && result.units.size() == own.units &&
+                              std::ranges::none_of(result.units, is_refused);
+    kept_work_ += own.work;
+    if (was_foreseen && !is_behind_ && applied_ && applied_->next() == index &&
+        kept_work_ <= limits::kScriptKeptWork)
+      applied_ = index;
+  }
+}
+
+// After any other entry the overlay begins again, so a wrong guess, such as that a write fits the quota,
+// doesn't last.
 void Lane::catch_up() {
   if (applied_ != node_.store.applied()) {
     applied_ = seen_ = node_.store.applied();
     keys_->roll_back({});
+    kept_work_ = 0;
     is_behind_ = false;
   }
   const Log& log = node_.raft.log();
@@ -184,6 +201,7 @@ void Lane::note_slow(Now now) {
 }
 
 void Lane::on_result(const Origin& origin, const WriteResult& result) {
+  follow_applied(result);
   if (slow_ && slow_->write == WriteName(origin.incarnation, origin.sequence) && !result.units.empty())
     slow_.reset();
 }
@@ -200,6 +218,7 @@ Job Lane::begin_job(Now now) {
   const uint8_t database = requests_.front().units.front().database;
   Job job{first.authority ? first.authority->user : "", application_, now_};
   job.version = node_.store.version();
+  job.forgets = ahead > Duration{};  // an outdated attempt hasn't loaded its script
   const std::optional<Principal> who = context_of(first).value().who;
   if (std::string ns = redis_database(application_, database);
       !namespace_fault(ns) && (!who || node_.store.registry().permits(*who, Action::kWrite, ns)))
@@ -256,9 +275,14 @@ bool Lane::end_staging(Now now, Effects& out) {
 void Lane::propose(Now now, const Request& request, Effects& out) {
   const Charge charge{request.charge.application,
                       std::min(request.charge.work + request.work, limits::kRedisWorkMax)};
-  const Proposed proposed = node_.intake.propose(now, Blob(encode_command(request.command)), charge, out);
-  if (proposed != Proposed::kAccepted) applied_.reset();
-  if (request.in_job > 0) seen_ = node_.raft.log().last_index();
+  const Blob command(encode_command(request.command));
+  const Log& log = node_.raft.log();
+  const Index index = log.last_index().next();
+  if (node_.intake.propose(now, command, charge, out) != Proposed::kAccepted) applied_.reset();
+  if (request.in_job > 0) seen_ = log.last_index();
+  if (request.in_job > 0 && log.last_index() == index && log.at(index).payload == command)
+    proposed_.push_back({index, std::get<RedisOp>(request.command.op).units.size(),
+                         request.work + work_of_bytes(command.size())});
   forget(request);
 }
 

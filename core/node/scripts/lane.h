@@ -19,6 +19,7 @@
 #include "core/node/scripts/messages.h"
 #include "core/node/scripts/staged_result.h"
 #include "core/state/redis/call.h"
+#include "core/state/redis/run.h"
 #include "core/state/redis/scans.h"
 
 namespace patronus::scripts {
@@ -58,7 +59,9 @@ class Lane {
   }
   [[nodiscard]] size_t bytes() const { return bytes_; }
   [[nodiscard]] bool is_running() const { return !requests_.empty() && requests_.front().in_job > 0; }
-  [[nodiscard]] bool is_idle() const { return requests_.empty() && held_.empty() && !staging_ && !slow_; }
+  [[nodiscard]] bool is_idle() const {
+    return requests_.empty() && held_.empty() && proposed_.empty() && !staging_ && !slow_;
+  }
   // When a staged result is due.
   [[nodiscard]] Instant deadline() const { return staging_ ? due_ : Instant::never(); }
 
@@ -105,6 +108,12 @@ class Lane {
     Request request;
     StagedResult result;
   };
+  // An entry of this lane that isn't applied yet.
+  struct Proposal {
+    Index index;
+    size_t units = 0;
+    Work work = 0;
+  };
   // The latest unit that took long, until it is known to have taken effect.
   struct Slow {
     WriteName write;
@@ -119,11 +128,13 @@ class Lane {
   void forget(const Request& request);
   void propose_held(Now now, Effects& out);
   void catch_up();
+  void follow_applied(const WriteResult& result);
   // How far in the future the next job runs. Mostly that is 0.
   [[nodiscard]] Duration time_ahead(Now now) const;
   void note_slow(Now now);
   // Makes the current unit ready for its first question.
   void begin_unit(Now now);
+  void run_call(redis::Words words);
   // Undoes the calls of the current unit, which are little work, and tells the process to run it again.
   [[nodiscard]] Answer restart_unit();
   // ScriptRun::took_us of the current unit.
@@ -136,6 +147,8 @@ class Lane {
   // Takes the current unit's changes out of the overlay. False if they were so many that the overlay was
   // given up instead, with the changes of earlier units.
   [[nodiscard]] bool undo_unit();
+  // Like redis::run_unit(), but it doesn't repeat the calls that the process has asked for.
+  [[nodiscard]] redis::Ran complete(const redis::Unit& unit, const redis::Context& context);
   // Puts the unit into its request's entry and the overlay. nullopt if it is too much for an entry.
   [[nodiscard]] std::optional<Next> add_to_entry(const redis::Unit& unit, const redis::Context& context);
   // Ends the job with the current unit, which is staged if it is given.
@@ -160,7 +173,9 @@ class Lane {
   bool waits_for_intake_ = false;  // writes that would outdate the next job are not in the log yet
   uint64_t awaited_ = 0;           // the Intake::last_number() of those
   std::unique_ptr<redis::Overlay> keys_;
-  std::optional<Index> applied_;  // when the overlay was begun
+  std::deque<Proposal> proposed_;
+  std::optional<Index> applied_;  // the overlay suits the state at this entry
+  Work kept_work_ = 0;            // of its entries that are applied
   Index seen_;                    // it has the entries up to here
   bool is_behind_ =
       false;  // the others are too much work or staged, so the lane waits until more are applied
@@ -174,6 +189,8 @@ class Lane {
   redis::Overlay::Mark mark_;
   redis::Overlay::Mark tidy_;  // for drop_replaced()
   std::string calls_;
+  size_t asked_bytes_ = 0;  // of the calls, once the last ones have come
+  uint64_t replies_hash_ = 0;
   size_t looks_ = 0;  // for cursors
   std::string reply_;
   std::optional<redis::Call> call_;  // from its first question on

@@ -39,7 +39,7 @@ void Lane::begin_unit(Now now) {
   seed_ = redis::seed_of(node_.raft.log().last_index(), requests_.front().finished);
   mark_ = tidy_ = keys_->mark();
   calls_.clear();
-  looks_ = 0;
+  replies_hash_ = looks_ = 0;
 }
 
 Answer Lane::restart_unit() {
@@ -47,13 +47,19 @@ Answer Lane::restart_unit() {
   keys_->roll_back(mark_);
   tidy_ = mark_;
   calls_.clear();
-  looks_ = 0;
+  replies_hash_ = looks_ = 0;
   return {.reply = {}, .is_undone = true};
 }
 
 // A reader's script can't be a long write, since that would make writers wait.
 Work Lane::work_max() const {
   return requests_.front().is_readers ? limits::kRedisWorkMax : limits::kLongWorkMax;
+}
+
+void Lane::run_call(redis::Words words) {
+  reply_.clear();
+  call_->execute(words);
+  replies_hash_ = redis::with_reply(replies_hash_, reply_);
 }
 
 std::optional<Answer> Lane::answer(const Question& question, std::string& why) {
@@ -78,8 +84,7 @@ std::optional<Answer> Lane::answer(const Question& question, std::string& why) {
       redis::pack_with_place(calls_, words, commons_.cursors,
                              redis_database(application_, call_->context.database), node_.store.kv(),
                              node_.store.change_log(), looks_);
-      reply_.clear();
-      call_->execute(redis::Unpacker(std::string_view(calls_).substr(at)).next());
+      run_call(redis::Unpacker(std::string_view(calls_).substr(at)).next());
       if (call_->scanned) commons_.cursors.remember(*std::exchange(call_->scanned, std::nullopt));
       if (has_unread && !copy_unread_reply(question, position++, reply_, answer)) return restart_unit();
     }
@@ -128,12 +133,34 @@ bool Lane::undo_unit() {
   return false;
 }
 
+redis::Ran Lane::complete(const redis::Unit& unit, const redis::Context& context) {
+  // Watched keys are compared before the first call.
+  if (!call_ || unit.commands.size() == 0 || !unit.watched.empty()) {
+    (void)undo_unit();
+    return redis::run_unit(*keys_, context, unit);
+  }
+  redis::Ran ran;
+  call_->context.who = context.who;
+  call_->context.work_max = limits::kRedisWorkMax;
+  try {
+    redis::Unpacker calls(unit.commands.view().substr(asked_bytes_));
+    for (redis::Words words = calls.next(); !words.empty(); words = calls.next()) run_call(words);
+    ran.is_outdated = replies_hash_ != unit.ran->replies_hash;
+  } catch (const redis::TooMuchWork&) {
+    ran.is_too_much = true;
+  }
+  ran.work = call_->work();
+  call_.reset();
+  if (ran.is_outdated || ran.is_too_much) keys_->roll_back(mark_);
+  return ran;
+}
+
 std::optional<Lane::Next> Lane::add_to_entry(const redis::Unit& unit, const redis::Context& context) {
   Request& request = requests_.front();
   bool is_predicted = true;
   request.entry_bytes += unit.bytes();
   if (request.entry_bytes <= kUnitsBytesMax) {
-    const redis::Ran ran = redis::run_unit(*keys_, context, unit);
+    const redis::Ran ran = complete(unit, context);
     if (ran.is_too_much && work_max() > limits::kRedisWorkMax) return std::nullopt;
     is_predicted = !ran.is_outdated;
     request.work += ran.work;
@@ -149,7 +176,8 @@ std::optional<Lane::Next> Lane::add_to_entry(const redis::Unit& unit, const redi
 
 Lane::Next Lane::finish(Now now, Done&& done, Effects& out) {
   Request& request = requests_.front();
-  const bool is_short = undo_unit();
+  const bool is_short = !call_ || call_->work() <= limits::kRedisWorkMax;
+  asked_bytes_ = calls_.size();
   std::optional<Next> next = Next::kGoOn;
   if (const std::optional<redis::Context> context = context_of(request.command);
       context && !request.is_closed) {
@@ -169,9 +197,11 @@ Lane::Next Lane::finish(Now now, Done&& done, Effects& out) {
     if (request.finished == 0 && (needs_pieces || now.mono - began_ >= limits::kSlowScriptTime))
       note_slow(now);
     next = needs_pieces ? std::nullopt : add_to_entry(unit, *context);
+    (void)undo_unit();
     if (!next && request.is_readers && !is_aside_) return Next::kSetAside;
     if (!next) return cut_job(now, &unit, out);
   }
+  (void)undo_unit();
   if (!is_short) return cut_job(now, nullptr, out);
   if (++request.finished == request.in_job) propose_first(now, out);
   if (is_running()) begin_unit(now);

@@ -10,6 +10,7 @@
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
 #include "core/base/time.h"
+#include "core/base/work.h"
 #include "core/node/limits.h"
 #include "core/state/rights/registry.h"
 
@@ -22,6 +23,8 @@ inline constexpr size_t kScriptBytesAhead = 256 * kKiB;
 inline constexpr size_t kScriptChildrenMax = 4;
 // A process tells the leader of its calls once they have so many bytes, or the work of a turn.
 inline constexpr size_t kScriptUntoldBytes = 256 * kKiB;
+// A lane's overlay keeps entries that are applied already, until they are so much work.
+inline constexpr Work kScriptKeptWork = kRedisEntryWork;
 // A script that took so long, and was outdated, runs ahead of time at its next attempt (Lane::time_ahead()).
 inline constexpr Duration kSlowScriptTime = std::chrono::milliseconds(50);
 inline constexpr Duration kSlowScriptKept = std::chrono::seconds(20);

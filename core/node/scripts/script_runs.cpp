@@ -77,7 +77,7 @@ void ScriptRuns::begin_job(Now now, const std::string& application, scripts::Lan
   process->patience_ends = now.mono + limits::kReaderScriptPatience;
   scripts::Job job = lane.begin_job(now);
   process->deadline = now.mono + lane.time_limit();
-  job.forgets = std::exchange(process->forgets, false);
+  job.forgets = std::exchange(process->forgets, false) || job.forgets;
   out.emplace_back(TellScripts{process->number, serialized(scripts::ToProcess{std::move(job)})});
 }
 

@@ -75,27 +75,39 @@ const Keys& Overlay::state() const {
   return *state_;
 }
 
-const Overlay::Latest& Overlay::index() const {
+const Overlay::Latest& Overlay::index(std::string_view ns) const {
+  const auto of_space = [&](std::string_view name) -> Latest& {
+    const auto at = latest_.find(name);
+    return at != latest_.end() ? at->second : latest_[std::string(name)];
+  };
   while (indexed_.size() < steps_.size()) {
     const Change next = change(indexed_.size());
-    auto at = latest_.lower_bound(Name(next.ns, next.key));
-    if (at == latest_.end() || Name(at->first) != Name(next.ns, next.key))
-      at = latest_.emplace_hint(at, std::pair<std::string, std::string>(next.ns, next.key), 0);
-    indexed_.push_back({at, at->second});
+    Latest& space = of_space(next.ns);
+    auto at = space.lower_bound(next.key);
+    if (at == space.end() || at->first != next.key) at = space.emplace_hint(at, next.key, 0);
+    indexed_.push_back({&space, at, at->second});
     at->second = indexed_.size();
   }
-  return latest_;
+  return of_space(ns);
 }
 
-size_t Overlay::latest(std::string_view ns, std::string_view key) const {
-  if (steps_.empty()) return 0;
-  const Latest& all = index();
-  const auto at = all.find(Name(ns, key));
-  return at == all.end() ? 0 : at->second;
+size_t Overlay::latest(std::string_view ns, std::string_view key, bool or_clearing) const {
+  constexpr size_t kStepsWithoutIndex = 24;
+  if (steps_.size() <= kStepsWithoutIndex) {
+    for (size_t step = steps_.size(); step > 0; --step) {
+      const Change one = change(step - 1);
+      if ((one.key == key || (or_clearing && one.key.empty())) && one.ns == ns) return step;
+    }
+    return 0;
+  }
+  const Latest& all = index(ns);
+  const auto at = all.find(key);
+  const size_t cleared = or_clearing && !all.empty() && all.begin()->first.empty() ? all.begin()->second : 0;
+  return std::max(cleared, at == all.end() ? 0 : at->second);
 }
 
 Value Overlay::find(std::string_view ns, std::string_view key) const {
-  if (const size_t step = std::max(latest(ns, key), latest(ns, {})); step > 0) {
+  if (const size_t step = latest(ns, key, true); step > 0) {
     const Value& value = steps_[step - 1].value;
     return value && !is_over(value.item) ? value : Value();
   }
@@ -111,15 +123,15 @@ void Overlay::for_each(std::string_view ns, std::string_view first, const Visito
   const Space& space = state().space(ns);
   const size_t cleared = latest(ns, {});
   auto stored = cleared > 0 && !passes_cleared_ ? space.items.end() : space.items.lower_bound(first);
-  const Latest& all = index();
-  auto changed = all.lower_bound(Name(ns, first));
+  const Latest& all = index(ns);
+  auto changed = all.lower_bound(first);
   for (bool goes_on = true; goes_on;) {
-    const bool has_changed = changed != all.end() && changed->first.first == ns;
-    if (has_changed && (stored == space.items.end() || changed->first.second <= stored->key())) {
-      if (stored != space.items.end() && changed->first.second == stored->key()) ++stored;
+    const bool has_changed = changed != all.end();
+    if (has_changed && (stored == space.items.end() || changed->first <= stored->key())) {
+      if (stored != space.items.end() && changed->first == stored->key()) ++stored;
       const auto& [name, step] = *changed++;
       const Item& item = steps_[step - 1].value.item;
-      if (step > cleared) goes_on = visit(item ? item.view() : KeyView{name.second}, item && !is_over(item));
+      if (step > cleared) goes_on = visit(item ? item.view() : KeyView{name}, item && !is_over(item));
     } else if (stored != space.items.end()) {
       const KeyView one = stored->view();
       goes_on = visit(one, cleared == 0 && !is_over(*stored) && state_->is_visible(space, one));
@@ -134,10 +146,10 @@ size_t Overlay::count(std::string_view ns) const {
   const Space& space = state().space(ns);
   const size_t cleared = latest(ns, {});
   size_t count = cleared > 0 ? 0 : space.count();
-  const Latest& all = index();
-  for (auto at = all.upper_bound(Name(ns, {})); at != all.end() && at->first.first == ns; ++at) {
+  const Latest& all = index(ns);
+  for (auto at = all.upper_bound(std::string_view()); at != all.end(); ++at) {
     if (at->second > cleared && steps_[at->second - 1].value) ++count;
-    const Item* stored = cleared > 0 ? nullptr : state_->find_item(space, at->first.second);
+    const Item* stored = cleared > 0 ? nullptr : state_->find_item(space, at->first);
     if (stored != nullptr && !space.is_cleared(stored->view())) --count;
   }
   return count;
@@ -148,9 +160,9 @@ void Overlay::put(std::string_view ns, std::string_view key, Value value) {
 }
 
 std::optional<Value> Overlay::take_replaced(size_t number) {
-  const size_t cleared = latest(steps_[number].ns, {});
+  const bool is_cleared = index(steps_[number].ns).contains(std::string_view());
   const size_t previous = indexed_[number].previous;
-  if (previous == 0) return cleared > 0 ? std::optional(Value()) : std::nullopt;
+  if (previous == 0) return is_cleared ? std::optional(Value()) : std::nullopt;
   Step& earlier = steps_[previous - 1];
   if (earlier.value) earlier.erased = earlier.value.item.key();
   return std::exchange(earlier.value, {});
@@ -162,9 +174,9 @@ uint64_t Overlay::new_collection_id() {
 
 void Overlay::roll_back(Mark to) {
   for (; indexed_.size() > to.steps; indexed_.pop_back()) {
-    const auto [name, previous] = indexed_.back();
+    const auto [space, name, previous] = indexed_.back();
     name->second = previous;
-    if (previous == 0) latest_.erase(name);
+    if (previous == 0) space->erase(name);
   }
   while (steps_.size() > to.steps) steps_.pop_back();
   news_.resize(to.news);

@@ -111,13 +111,8 @@ class Overlay {
   [[nodiscard]] std::optional<Value> take_replaced(size_t number);
 
  private:
-  using Name = std::pair<std::string_view, std::string_view>;
-  struct ByName {
-    using is_transparent = void;  // NOLINT(readability-identifier-naming): the standard library's name
-    bool operator()(const Name& a, const Name& b) const { return a < b; }
-  };
-  // By namespace and key, the latest step, counted from 1.
-  using Latest = std::map<std::pair<std::string, std::string>, size_t, ByName>;
+  // By key, the latest step, counted from 1.
+  using Latest = std::map<std::string, size_t, std::less<>>;
   struct Step {
     Step(std::string_view its_ns, std::string_view key, Value&& its_value)
         : ns(its_ns), value(std::move(its_value)) {
@@ -130,14 +125,16 @@ class Overlay {
   };
   // What a step has changed in Latest.
   struct Indexed {
+    Latest* space = nullptr;
     Latest::iterator name;
     size_t previous = 0;  // step of this key
   };
 
-  // Adds the steps that it lacks. Most units look nothing up after their change, and so never pay for that.
-  [[nodiscard]] const Latest& index() const;
-  // 0 if there is none.
-  [[nodiscard]] size_t latest(std::string_view ns, std::string_view key) const;
+  // Of the namespace, after it has added the steps that it lacks. Most units are so short that they never pay
+  // for that.
+  [[nodiscard]] const Latest& index(std::string_view ns) const;
+  // The latest step of the key, or with `or_clearing` also one that clears the namespace. 0 if there is none.
+  [[nodiscard]] size_t latest(std::string_view ns, std::string_view key, bool or_clearing = false) const;
   [[nodiscard]] bool is_over(const Item& item) const {
     return item.expires_lease_ms() != 0 && item.expires_lease_ms() <= horizon_ms_;
   }
@@ -146,8 +143,8 @@ class Overlay {
   int64_t horizon_ms_ = 0;
   bool passes_cleared_ = false;
   std::vector<Step> steps_;
-  mutable Latest latest_;
-  mutable std::vector<Indexed> indexed_;  // for the first steps
+  mutable std::map<std::string, Latest, std::less<>> latest_;  // by namespace
+  mutable std::vector<Indexed> indexed_;                       // for the first steps
   std::vector<News> news_;
   uint64_t last_id_ = 0;
 };

@@ -10,21 +10,21 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstdint>
 #include <cstdio>
 #include <fstream>
+#include <memory>
 #include <new>
 #include <optional>
 #include <vector>
 
-#include "core/base/bytes.h"
 #include "io/base/exit_codes.h"
 #include "io/node/scripts/digest.h"
 #include "io/node/scripts/engine.h"
 #include "io/node/scripts/limits.h"
+#include "io/programs/uv/script_link.h"
 
 // It exists only in a build with a sanitizer.
 // NOLINTNEXTLINE(bugprone-reserved-identifier, readability-identifier-naming): the sanitizer's name
@@ -35,40 +35,29 @@ namespace {
 
 class ParentChannel final : public scripts::Channel {
  public:
+  explicit ParentChannel(ScriptLink& link) : link_(link) {}
+
+  // The node sends nothing meanwhile.
   void say(std::string&& message) override {
-    std::string frame;
-    append_script_frame(frame, message);
-    for (std::string_view rest = frame; !rest.empty();) {
-      const ssize_t sent = ::write(STDIN_FILENO, rest.data(), rest.size());
-      if (sent < 0 && errno != EINTR) ::_exit(kExitError);
-      rest.remove_prefix(static_cast<size_t>(std::max<ssize_t>(sent, 0)));
-    }
+    has_asked_ = message.starts_with(static_cast<char>(scripts::Question::kTag));
+    for (link_.post(message); link_.has_output(); link_.flush()) wait();
   }
 
   std::optional<std::string> hear() override {
-    if (!fill(kScriptHeaderBytes)) return std::nullopt;
-    const size_t size = script_message_size(input_);
-    if (size > scripts::kMessageBytesMax || !fill(kScriptHeaderBytes + size)) return std::nullopt;
-    std::string message = std::move(input_);
-    input_ = message.substr(kScriptHeaderBytes + size);
-    message.resize(kScriptHeaderBytes + size);
-    message.erase(0, kScriptHeaderBytes);
+    std::optional<std::string> message = link_.take();
+    for (; !message; message = link_.take()) wait();
     return message;
   }
 
  private:
-  bool fill(size_t bytes) {
-    input_.reserve(bytes);
-    while (input_.size() < bytes) {
-      const ssize_t got = ::read(STDIN_FILENO, buffer_.data(), buffer_.size());
-      if (got == 0 || (got < 0 && errno != EINTR)) return false;
-      input_.append(buffer_.data(), static_cast<size_t>(std::max<ssize_t>(got, 0)));
-    }
-    return true;
+  void wait() {
+    if (link_.is_broken()) ::_exit(kExitError);
+    if (has_asked_ && link_.spin()) return;
+    if (link_.doze() && !link_.wake_up()) ::_exit(0);
   }
 
-  std::string input_;
-  std::array<char, 64 * limits::kKiB> buffer_{};
+  ScriptLink& link_;
+  bool has_asked_ = false;
 };
 
 // False if no node has started this process, or if that has died already.
@@ -89,7 +78,7 @@ void limit_address_space() {
   ::setrlimit(RLIMIT_AS, &limit);
 }
 
-// Ends the process if that fails. Leaves the socket, memory and the exit. Allocators also read the clock, and
+// Ends the process if that fails. Leaves the link, memory and the exit. Allocators also read the clock, and
 // exceptions take a lock.
 void forbid_system_calls() {
 #if defined(__x86_64__) || defined(__aarch64__)
@@ -99,9 +88,9 @@ void forbid_system_calls() {
   constexpr uint32_t kArchitecture = AUDIT_ARCH_AARCH64;
 #endif
   std::vector<uint32_t> allowed{
-      SYS_read,       SYS_write,         SYS_mmap,         SYS_munmap,          SYS_mremap,
-      SYS_brk,        SYS_madvise,       SYS_mprotect,     SYS_futex,           SYS_exit,
-      SYS_exit_group, SYS_clock_gettime, SYS_rt_sigreturn, SYS_restart_syscall, SYS_sigaltstack};
+      SYS_read,         SYS_write,           SYS_mmap,        SYS_munmap, SYS_mremap,     SYS_brk,
+      SYS_madvise,      SYS_mprotect,        SYS_futex,       SYS_exit,   SYS_exit_group, SYS_clock_gettime,
+      SYS_rt_sigreturn, SYS_restart_syscall, SYS_sigaltstack, SYS_sendto, SYS_getcpu};
   // A sanitizer tests whether memory is readable by writing it to a pipe.
   if (__sanitizer_set_report_path != nullptr)
     allowed.insert(allowed.end(), {SYS_pipe2, SYS_fcntl, SYS_close});
@@ -124,13 +113,6 @@ void forbid_system_calls() {
 
 }  // namespace
 
-void append_script_frame(std::string& out, std::string_view message) {
-  Writer(out).u32(static_cast<uint32_t>(message.size()));
-  out += message;
-}
-
-size_t script_message_size(std::string_view bytes) { return Reader(bytes).u32(); }
-
 bool can_confine_scripts() {
 #if defined(__x86_64__) || defined(__aarch64__)
   // A kernel that would install the filter tries to read it.
@@ -152,9 +134,13 @@ void run_script_child() {
   ::prctl(PR_SET_DUMPABLE, 0);
   std::set_new_handler([] { ::_exit(kExitError); });
   (void)scripts::digest_of("");
+  const std::unique_ptr<ScriptLink> link =
+      ScriptLink::open(ScriptLink::End::kProcess, STDIN_FILENO, STDOUT_FILENO);
+  if (!link) ::_exit(kExitError);
+  ::close(STDOUT_FILENO);
   limit_address_space();
   if (can_confine_scripts()) forbid_system_calls();
-  ParentChannel channel;
+  ParentChannel channel(*link);
   scripts::Engine(channel).serve();
   ::_exit(0);
 }

@@ -1,5 +1,6 @@
 #include "io/programs/uv/script_processes.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <spawn.h>
 #include <sys/socket.h>
@@ -13,6 +14,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
+#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -23,7 +25,6 @@
 namespace patronus::uv {
 namespace {
 
-constexpr size_t kScriptReadBytes = 256 * limits::kKiB;
 // A script that has got an answer mostly asks again at once. To wait for that is cheaper than a turn of the
 // loop.
 constexpr timespec kNextQuestionWait{0, 100'000};
@@ -41,8 +42,8 @@ std::vector<std::string> script_environment() {
   return all;
 }
 
-// Returns an error number, or 0. The socket is the only descriptor of the process.
-int spawn_script_child(int socket, pid_t& pid) {
+// Returns an error number, or 0. The process gets no other descriptors.
+int spawn_script_child(int socket, int memory, pid_t& pid) {
   std::vector<std::string> variables = script_environment();
   std::vector<char*> environment;
   environment.reserve(variables.size() + 1);
@@ -62,7 +63,8 @@ int spawn_script_child(int socket, pid_t& pid) {
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
   int error = posix_spawn_file_actions_adddup2(&actions, socket, STDIN_FILENO);
-  if (error == 0) error = posix_spawn_file_actions_addclosefrom_np(&actions, STDOUT_FILENO);
+  if (error == 0) error = posix_spawn_file_actions_adddup2(&actions, memory, STDOUT_FILENO);
+  if (error == 0) error = posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO);
   if (error == 0)
     error = posix_spawn(&pid, "/proc/self/exe", &actions, &attributes, arguments.data(), environment.data());
   posix_spawn_file_actions_destroy(&actions);
@@ -82,7 +84,7 @@ std::string how_script_child_ended(pid_t pid) {
 }  // namespace
 
 ScriptProcesses::ScriptProcesses(uv_loop_t* loop, Listener said, Listener ended)
-    : loop_(loop), said_(std::move(said)), ended_(std::move(ended)), buffer_(kScriptReadBytes) {
+    : loop_(loop), said_(std::move(said)), ended_(std::move(ended)) {
   uv_timer_init(loop_, timer_.get());
   timer_.on([this] { tidy(); });
 }
@@ -100,9 +102,9 @@ void ScriptProcesses::tell(uint64_t process, std::string_view message) {
   Child& child = at->second;
   if (is_new) start(process, child);
   if (!child.failure.empty()) return tidy_soon();
-  child.is_answered = message.starts_with(static_cast<char>(scripts::Answer::kTag));
-  append_script_frame(child.output, message);
-  send(child);
+  child.is_answered = child.asks = message.starts_with(static_cast<char>(scripts::Answer::kTag));
+  child.link->post(message);
+  if (!child.is_served) watch(child);
 }
 
 void ScriptProcesses::end(uint64_t process) {
@@ -130,7 +132,10 @@ void ScriptProcesses::start(uint64_t process, Child& child) {
   int error = ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0 ? 0 : errno;
   if (error == 0) {
     child.socket = ends[0];
-    error = spawn_script_child(ends[1], child.pid);
+    const int memory = ::fcntl(child.socket, F_SETFL, O_NONBLOCK) == 0 ? ScriptLink::make_memory() : -1;
+    if (memory >= 0) child.link = ScriptLink::open(ScriptLink::End::kNode, child.socket, memory);
+    error = child.link ? spawn_script_child(ends[1], memory, child.pid) : errno;
+    if (memory >= 0) ::close(memory);
     ::close(ends[1]);
   }
   if (error != 0) {
@@ -143,19 +148,9 @@ void ScriptProcesses::start(uint64_t process, Child& child) {
   child.poll->on([this, process] { on_ready(process); });
 }
 
-// If the process has gone, reading tells.
-void ScriptProcesses::send(Child& child) {
-  if (!child.output.empty()) {
-    const ssize_t sent = ::send(child.socket, child.output.data() + child.sent,
-                                child.output.size() - child.sent, MSG_DONTWAIT | MSG_NOSIGNAL);
-    child.sent += static_cast<size_t>(std::max<ssize_t>(sent, 0));
-    if (child.sent == child.output.size()) {
-      child.sent = 0;
-      child.output.clear();
-      if (child.output.capacity() > kScriptReadBytes) child.output.shrink_to_fit();
-    }
-  }
-  const int events = child.output.empty() ? UV_READABLE : UV_READABLE | UV_WRITABLE;
+// The socket is always writable, so news that has come already gets the loop's next turn.
+void ScriptProcesses::watch(Child& child) {
+  const int events = child.link->doze() ? UV_READABLE : UV_READABLE | UV_WRITABLE;
   // libuv stops the handle when the socket has an error.
   if (std::exchange(child.polled, events) == events &&
       uv_is_active(reinterpret_cast<uv_handle_t*>(child.poll->get())) != 0)
@@ -165,39 +160,31 @@ void ScriptProcesses::send(Child& child) {
 }
 
 void ScriptProcesses::on_ready(uint64_t process) {
-  send(children_.at(process));
+  Child& child = children_.at(process);
+  const bool has_gone = !child.link->wake_up();
   const uint64_t until = uv_hrtime() + kScriptTurnNs;
-  while (receive(process) && uv_hrtime() < until) {
-    const Child& child = children_.at(process);
-    pollfd wanted{child.socket, POLLIN, 0};
-    if (!child.is_answered || ::ppoll(&wanted, 1, &kNextQuestionWait, nullptr) <= 0) return;
-  }
+  child.is_served = true;
+  do {
+    child.link->flush();
+    if (std::optional<std::string> message = child.link->take()) {
+      child.is_answered = false;
+      said_(process, std::move(*message));
+    }
+    if (!children_.contains(process)) return;
+    if (child.link->is_broken()) return lose(process, "sent a malformed message");
+  } while (uv_hrtime() < until && await_news(child));
+  child.is_served = false;
+  // Its last messages tell which script it was running.
+  if (has_gone && !child.link->has_news()) return lose(process, how_script_child_ended(child.pid));
+  watch(child);
 }
 
-bool ScriptProcesses::receive(uint64_t process) {
-  Child& child = children_.at(process);
-  const ssize_t got = ::recv(child.socket, buffer_.data(), buffer_.size(), MSG_DONTWAIT);
-  if (got <= 0) {
-    if (got == 0 || (errno != EAGAIN && errno != EINTR)) lose(process, how_script_child_ended(child.pid));
-    return false;
-  }
-  child.is_answered = false;
-  child.input.append(buffer_.data(), static_cast<size_t>(got));
-  std::string_view rest = child.input;
-  while (rest.size() >= kScriptHeaderBytes) {
-    const size_t size = script_message_size(rest);
-    if (size > scripts::kMessageBytesMax) {
-      lose(process, "sent an oversized message");
-      return false;
-    }
-    if (rest.size() < kScriptHeaderBytes + size) break;
-    said_(process, std::string(rest.substr(kScriptHeaderBytes, size)));
-    if (!children_.contains(process)) return false;
-    rest.remove_prefix(kScriptHeaderBytes + size);
-  }
-  child.input.erase(0, child.input.size() - rest.size());
-  if (child.input.empty() && child.input.capacity() > kScriptReadBytes) child.input.shrink_to_fit();
-  return true;
+bool ScriptProcesses::await_news(Child& child) {
+  ScriptLink& link = *child.link;
+  if (child.asks ? link.spin() : link.has_news()) return true;
+  if (!child.is_answered) return false;
+  pollfd wanted{child.socket, POLLIN, 0};
+  return !link.doze() || (::ppoll(&wanted, 1, &kNextQuestionWait, nullptr) > 0 && link.wake_up());
 }
 
 void ScriptProcesses::lose(uint64_t process, std::string why) {

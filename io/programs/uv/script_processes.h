@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "io/programs/uv/loop.h"
+#include "io/programs/uv/script_link.h"
 
 namespace patronus::uv {
 
@@ -38,18 +39,18 @@ class ScriptProcesses {
     int socket = -1;
     std::unique_ptr<Handle<uv_poll_t>> poll;
     int polled = 0;  // events
-    std::string input;
-    std::string output;
-    size_t sent = 0;           // of the output
+    std::unique_ptr<ScriptLink> link;
     bool is_answered = false;  // its next message is probably on the way
+    bool asks = false;         // it has done so in this job, so the node stays close
+    bool is_served = false;    // by on_ready()
     std::string failure;       // why it didn't start
   };
 
   void start(uint64_t process, Child& child);
-  static void send(Child& child);
+  // Has the loop call on_ready() once the link has news.
+  static void watch(Child& child);
   void on_ready(uint64_t process);
-  // Reads once, and passes whole messages on. False if nothing came, or if the process has ended.
-  bool receive(uint64_t process);
+  [[nodiscard]] static bool await_news(Child& child);
   void lose(uint64_t process, std::string why);
   // Reaps processes, and reports those that didn't start.
   void tidy();
@@ -60,7 +61,6 @@ class ScriptProcesses {
   Listener ended_;
   std::map<uint64_t, Child> children_;
   std::vector<pid_t> killed_;
-  std::vector<char> buffer_;
   Handle<uv_timer_t> timer_;
 };
 

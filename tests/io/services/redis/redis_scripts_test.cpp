@@ -50,6 +50,21 @@ TEST_F(RedisScripts, AScriptSeesEntriesThatAreNotCommitted) {
   EXPECT_EQ(script_messages_ - messages, 2U) << "the process had all that it needed";
 }
 
+TEST_F(RedisScripts, TheLeaderRunsACallOnceBeforeItAppliesIt) {
+  const auto work_of = [&](const std::string& command) {
+    const Work before = gateway_.meter().done();
+    EXPECT_EQ(say(command), number(0));
+    return gateway_.meter().done() - before;
+  };
+  EXPECT_EQ(say("SET a " + std::string(2'000, 'a') + "\r\nSET b " + std::string(1'000, 'b')), kOk + kOk);
+  const Work once = work_of("LCS a b LEN");
+  // The second database's keys are never copied to the process.
+  EXPECT_EQ(say("MOVE a 1\r\nMOVE b 1"), number(1) + number(1));
+  const Work in_script =
+      work_of(R"lua(EVAL "redis.call('select', 1) return redis.call('lcs', 'a', 'b', 'len')" 0)lua");
+  EXPECT_EQ((in_script + once / 2) / once, 2U);
+}
+
 TEST_F(RedisScripts, AScriptThatTakesTooLongDoesNothingAndHoldsUpOnlyItsApplication) {
   log_in(2);
   log_in(3, make_token("shop", UserRole::kOperator, {}, "shop"));
