@@ -30,16 +30,16 @@ SCRIPTS = {
     # As Sidekiq's scheduler takes the next job that is due.
     "due": "local jobs = redis.call('ZRANGE', KEYS[1], '-inf', ARGV[1], 'BYSCORE', 'LIMIT', 0, 1) "
            "if jobs[1] then redis.call('ZREM', KEYS[1], jobs[1]) return jobs[1] end"}
-# h, s, z, y (equal scores), l, x and g (a stream with groups) are collections, and e is a hash whose fields expire. v is a string,
-# p a HyperLogLog, and k0 and so on are small strings. In a word, # is a number that differs between repetitions.
+# h, s, s2, z, y (equal scores), l, x and g (a stream with groups) are collections, and e is a hash whose fields expire. v is a string,
+# p and p2 are HyperLogLogs, k0 and so on small strings. In a word, # is a number that differs between repetitions.
 # A command that changes part of a key gets a copy of it with $, and one that uses up the whole key gets a new one each time with %.
 # What stands before an & belongs to the same repetition. A ! marks commands that may be refused.
 CASES = """
 append $v x; decr n; decrby n 2; get v; getdel %v; getex $v EX 1000; getrange v 10 50; getset t# @value; incr n; incrby n 2
 incrbyfloat f 1.5; lcs a b; mget @keys; mset @pairs; msetnx t#a v t#b v; psetex t# 1000000 @value; set t# @value; setex t# 1000 @value
 setnx t# @value; setrange $v 10 m#; strlen v; substr v 10 50
-bitcount v; bitfield $v INCRBY u8 # 1; bitfield_ro v GET u8 #; bitop XOR t v v; bitpos v 1; getbit v #; setbit $v # 1
-pfadd $p new#; pfcount p; pfcount p p; pfdebug ENCODING p; pfmerge t p p; pfselftest
+bitcount v; bitfield $v INCRBY u8 # 1; bitfield_ro v GET u8 #; bitop OR t v v; bitpos v 0; getbit v #; setbit $v # 1
+pfadd $p new#; pfcount p; pfcount p p2; pfdebug ENCODING p; pfmerge t p p2; pfselftest
 copy z t REPLACE; dbsize; del %h; unlink %h; exists @keys; touch @keys; expire $v 1000; expireat $v 2000000000; expiretime v
 pexpire $v 1000000; pexpireat $v 2000000000000; pexpiretime v; expire $v 1000 & persist $v; pttl v; ttl v; type z; keys k1*; randomkey
 move %h 1; rename %h u; del u & renamenx %h u; scan 0 COUNT 100; sort s ALPHA LIMIT 0 10 STORE t; sort_ro l ALPHA LIMIT 0 10
@@ -49,14 +49,14 @@ hdel $h m#; hexists h m#; hget h m#; hgetall h; hincrby $h m# 1; hincrbyfloat $h
 hmset $h m# @value; hrandfield h 5; hscan h 0 COUNT 100; hset $h m# @value; hsetnx $h new# v; hstrlen h m#; hvals h
 hexpire $h 1000 FIELDS 1 m#; hexpireat $h 2000000000 FIELDS 1 m#; hpexpire $h 1000000 FIELDS 1 m#; hpersist $e FIELDS 1 m#
 hpexpireat $h 2000000000000 FIELDS 1 m#; httl e FIELDS 1 m#; hpttl e FIELDS 1 m#; hexpiretime e FIELDS 1 m#; hpexpiretime e FIELDS 1 m#
-sadd $s new#; scard s; sdiff few s; sdiff s few; sdiffstore t s few; sinter s few; sinter s s; sintercard 2 s s; sinterstore t s few
+sadd $s new#; scard s; sdiff few s; sdiff s few; sdiffstore t s few; sinter s few; sinter s s2; sintercard 2 s s2; sinterstore t s few
 sismember s m#; smembers s; smismember s @members; smove $s u m#; spop $s; srandmember s; srem $s m#; sscan s 0 COUNT 100
 sunion s few; sunionstore t s few
 blmove $l u LEFT RIGHT 1; blmpop 1 1 $l LEFT; blpop $l 1; brpop $l 1; brpoplpush $l u 1; lindex l #; linsert $l BEFORE m# e; llen l
 lmove $l u LEFT RIGHT; lmpop 1 $l LEFT; lpop $l; lpos l none; lpush $l @value; lpushx $l v; lrange l 0 -1; lrem $l 1 m#; lrem $l 0 m#
 lset $l # v; ltrim $l 1 -1; rpop $l; rpoplpush $l u; rpush $l @value; rpushx $l v
 bzmpop 1 1 $z MIN; bzpopmax $z 1; bzpopmin $z 1; zadd $z # new#; zcard z; zcount z 1 inf; zdiff 2 z few; zdiffstore t 2 z few
-zincrby $z 1 m#; zinter 2 z few; zintercard 2 z z; zinterstore t 2 z few; zlexcount y - +; zmpop 1 $z MIN; zmscore z @members
+zincrby $z 1 m#; zinter 2 z few; zintercard 2 z y; zinterstore t 2 z few; zlexcount y - +; zmpop 1 $z MIN; zmscore z @members
 zpopmax $z; zpopmin $z; zrandmember z; zrange z 0 -1 WITHSCORES; zrangebylex y - + LIMIT 0 100; zrangebyscore z # inf LIMIT 0 100
 zrangestore t z 0 -1; zrank z m#; zrem $z m#; zremrangebylex $y [m# [m#; zremrangebyrank $z 0 0; zremrangebyscore $z 0 #
 zrevrange z 0 99 WITHSCORES; zrevrangebylex y + - LIMIT 0 100; zrevrangebyscore z inf 0 LIMIT 0 100; zrevrank z m#
@@ -94,6 +94,7 @@ def data_of(size: Size) -> Iterator[bytes]:
     """The commands that write the keys."""
     count = size.elements
     for head, pattern in (("HSET h", "m{} 1"), ("HSET e", "m{} 1"), ("HEXPIRE e 100000 FIELDS", "m{}"), ("SADD s", "m{}"),
+                          ("SADD s2", "m{}0"), ("PFADD p2", "m{}0"),
                           ("ZADD z", "{0}.5 m{0}"), ("ZADD y", "0 m{}"), ("RPUSH l", "m{}"), ("MSET", "k{} v"), ("PFADD p", "m{}")):
         yield from in_parts(head, pattern, count)
     yield from in_parts("SADD few", "m{}", 5)
@@ -101,7 +102,7 @@ def data_of(size: Size) -> Iterator[bytes]:
     yield command("COPY", "x", "g")
     yield from (command("XGROUP", "CREATE", "g", group, 0) for group in ("all", "fresh"))
     yield command("XREADGROUP", "GROUP", "all", "c", "COUNT", 10_000, "STREAMS", "g", ">")
-    yield command("MSET", "v", b"\0" * (size.string_bytes - 1) + b"v", "a", "ab" * size.words, "b", "ba" * size.words)
+    yield command("MSET", "v", b"\xff" * (size.string_bytes - 1) + b"v", "a", "ab" * size.words, "b", "ba" * size.words)
     yield from (command("SCRIPT", "LOAD", text) for text in SCRIPTS.values())
 
 

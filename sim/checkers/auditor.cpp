@@ -81,6 +81,7 @@ model::Rules rules_of(const Profile& profile) {
           .users_per_page = limit(Ceiling::kUsersPage, 100),
           .history_bytes = static_cast<int64_t>(limit(Ceiling::kChangeLogBytes, model::kSharedHistoryBytes)),
           .plain_string_bytes = limit(Ceiling::kLongStringBytes, size_t{1'536} << 10U),
+          .plain_edited_bytes = limit(Ceiling::kLongStringBytes, size_t{32} << 10U),
           .plain_bitmap_bytes = limit(Ceiling::kLongStringBytes, 4'096),
           .deleted_at_once = static_cast<int64_t>(
               std::min(limit(Ceiling::kDeletedAtOnce, 256),

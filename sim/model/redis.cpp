@@ -34,7 +34,7 @@ Json redis_mset(const Redis& r) {
 }
 
 Json redis_append(const Redis& r) {
-  r.edit(r.value() + r.words[2], r.run.rules.plain_string_bytes);
+  r.edit(r.value() + r.words[2], r.plain_edited_bytes());
   return to_json(r.value().size());
 }
 

@@ -44,6 +44,9 @@ struct Redis {
   void edit(const std::string& value, size_t plain_max) const {
     change(value, key() != nullptr && key()->is_long() ? 0 : plain_max);
   }
+  [[nodiscard]] size_t plain_edited_bytes() const {
+    return run.state.is_closed ? run.rules.plain_edited_bytes : run.rules.plain_string_bytes;
+  }
   void end_at(int64_t end_ms) const;
   // Runs another command.
   Json as(const Words& other) const;

@@ -29,7 +29,7 @@ Json redis_setrange(const Redis& r) {
   const std::string& written = r.words[3];
   if (written.empty()) return to_json(bytes.size());
   bytes.resize(std::max(bytes.size(), offset + written.size()));
-  r.edit(bytes.replace(offset, written.size(), written), r.run.rules.plain_string_bytes);
+  r.edit(bytes.replace(offset, written.size(), written), r.plain_edited_bytes());
   return to_json(bytes.size());
 }
 

@@ -205,8 +205,9 @@ struct Rules {
   int64_t quota_bytes = 0;
   size_t users_per_page = 0;
   int64_t history_bytes = kSharedHistoryBytes;  // that namespaces share
-  // Beyond these sizes, a write of bytes or of bits makes a long string.
+  // Beyond these sizes, a write of all bytes, of some bytes or of bits makes a long string.
   size_t plain_string_bytes = SIZE_MAX;
+  size_t plain_edited_bytes = SIZE_MAX;
   size_t plain_bitmap_bytes = SIZE_MAX;
   int64_t deleted_at_once = 256;  // a lease with more keys and locks may end late
   int64_t step_work = 200'000;    // of one step of a long write

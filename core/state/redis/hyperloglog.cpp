@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <functional>
 #include <utility>
 
 #include "core/base/bytes.h"
@@ -26,6 +27,30 @@ constexpr size_t kHllValueRunMax = 4;
 // The bits of a hash that don't choose the register.
 constexpr size_t kHllRankBits = 50;
 constexpr uint64_t kHllSeed = 0xadc83b19;
+
+// Passes over all registers take them in groups that fill a word with one byte each.
+constexpr size_t kHllGroup = 8;
+constexpr size_t kHllGroupBytes = kHllGroup * kHllRegisterBits / 8;
+
+// From six bits for each register to eight.
+uint64_t spread(uint64_t group) {
+  group = (group & 0xff'ffffU) | (group << 8U & 0x00ff'ffff'0000'0000U);
+  group = (group & 0x0000'0fff'0000'0fffU) | (group << 4U & 0x0fff'0000'0fff'0000U);
+  return (group & 0x003f'003f'003f'003fU) | (group << 2U & 0x3f00'3f00'3f00'3f00U);
+}
+
+uint64_t squeezed(uint64_t group) {
+  group = (group & 0x003f'003f'003f'003fU) | (group >> 2U & 0x0fc0'0fc0'0fc0'0fc0U);
+  group = (group & 0x0000'0fff'0000'0fffU) | (group >> 4U & 0x00ff'f000'00ff'f000U);
+  return (group & 0xff'ffffU) | (group >> 8U & 0xffff'ff00'0000U);
+}
+
+// The maximum of each pair of bytes, which are all below 128.
+uint64_t greater_bytes(uint64_t a, uint64_t b) {
+  constexpr uint64_t kHighest = 0x8080'8080'8080'8080U;
+  const uint64_t takes_a = ((((a | kHighest) - b) & kHighest) >> 7U) * 0xffU;
+  return (a & takes_a) | (b & ~takes_a);
+}
 
 // MurmurHash64A by Austin Appleby.
 uint64_t murmur_hash(std::string_view bytes, uint64_t seed) {
@@ -100,7 +125,18 @@ HyperLogLog::Observation HyperLogLog::observe(std::string_view element) {
 
 int64_t HyperLogLog::estimate(const Registers& registers) {
   std::array<uint32_t, size_t{1} << kHllRegisterBits> having{};  // each value
-  for (const uint8_t value : registers) ++having[value];
+  // Most registers have one of a few values, and each count waits for the last change of itself.
+  std::array<decltype(having), kHllGroup> by_place{};
+  for (size_t first = 0; first < kRegisters; first += kHllGroup) {
+    const auto group = load_little_endian<uint64_t>(reinterpret_cast<const char*>(&registers[first]));
+    if (group == 0) {
+      having[0] += kHllGroup;
+      continue;
+    }
+#pragma GCC unroll 8
+    for (size_t i = 0; i < kHllGroup; ++i) ++by_place[i][group >> (8 * i) & 0x3fU];
+  }
+  for (const auto& counts : by_place) std::ranges::transform(having, counts, having.begin(), std::plus<>());
   if (having[0] == kRegisters) return 0;
   constexpr double kAll = kRegisters;
   constexpr double kAlpha = 0.721347520444481703680;  // 1 / (2 ln 2)
@@ -148,7 +184,13 @@ void HyperLogLog::set_dense_register(size_t index, uint8_t value) {
 
 bool HyperLogLog::merge_into(Registers& registers) const {
   if (is_dense()) {
-    for (size_t i = 0; i < kRegisters; ++i) registers[i] = std::max(registers[i], dense_register(i));
+    // A group is read together with the two bytes before it, since there are none after the last one.
+    const char* from = bytes_.data() + kHllHeaderBytes - 2;
+    char* to = reinterpret_cast<char*>(registers.data());
+    for (size_t first = 0; first < kRegisters; first += kHllGroup, from += kHllGroupBytes) {
+      const uint64_t group = spread(load_little_endian<uint64_t>(from) >> 16U);
+      store_little_endian(to + first, greater_bytes(group, load_little_endian<uint64_t>(to + first)));
+    }
     return true;
   }
   size_t index = 0;
@@ -179,13 +221,18 @@ bool HyperLogLog::make_dense() {
   if (is_dense()) return true;
   Registers registers{};
   if (!merge_into(registers)) return false;
-  bytes_.resize(kHllHeaderBytes);
-  bytes_.resize(kHllDenseBytes);
-  bytes_[kHllEncodingAt] = kHllDense;
-  for (size_t i = 0; i < kRegisters; ++i) {
-    if (registers[i] > 0) set_dense_register(i, registers[i]);
-  }
+  assign(registers);
   return true;
+}
+
+void HyperLogLog::assign(const Registers& registers) {
+  bytes_.resize(kHllDenseBytes + 2);
+  bytes_[kHllEncodingAt] = kHllDense;
+  char* to = bytes_.data() + kHllHeaderBytes;
+  for (size_t first = 0; first < kRegisters; first += kHllGroup, to += kHllGroupBytes)
+    store_little_endian(
+        to, squeezed(load_little_endian<uint64_t>(reinterpret_cast<const char*>(&registers[first]))));
+  bytes_.resize(kHllDenseBytes);
 }
 
 HyperLogLog::Change HyperLogLog::raise(Observation seen) {

@@ -57,6 +57,8 @@ class HyperLogLog {
   [[nodiscard]] Change raise(Observation seen);
   // False if it is corrupt.
   [[nodiscard]] bool make_dense();
+  // Replaces all registers. It is dense afterwards.
+  void assign(const Registers& registers);
   void outdate_cached_count();
 
  private:

@@ -12,9 +12,19 @@
 namespace patronus::redis {
 namespace {
 
+// To copy and hash so much for a change takes about as long as the rest of a write.
+constexpr size_t kPlainEditedBytesMax = 32 * limits::kKiB;
 constexpr size_t kPlainBitmapBytesMax = 4 * limits::kKiB;
 // To count or combine the bits of a byte takes a quarter of the time of storing or sending it.
 constexpr size_t kScannedBytesPerWork = 4 * limits::kRedisBytesPerWork;
+
+// A value that is written whole stays plain as long as it can, because watches, lists and old revisions have
+// the bytes of plain values only.
+size_t plain_string_max(const Call& c) {
+  // In version 2, Call::put() refuses what is too large.
+  if (c.context.version < protocol::kLongStrings) return SIZE_MAX;
+  return CEILING(kLongStringBytes, limits::kWideValueBytesMax);
+}
 
 void write_parts(Call& c, Tree& parts, size_t offset, std::string_view bytes) {
   while (!bytes.empty()) {
@@ -123,10 +133,9 @@ void StoredString::save() {
   put_parts(c_, value_ ? value_.item.view() : KeyView{key_}, size_, value_.elements);
 }
 
-size_t plain_string_max(const Call& c) {
-  // In version 2, Call::put() refuses what is too large.
-  if (c.context.version < protocol::kLongStrings) return SIZE_MAX;
-  return CEILING(kLongStringBytes, limits::kWideValueBytesMax);
+size_t plain_edited_max(const Call& c) {
+  if (c.context.version < protocol::kEditedStrings) return plain_string_max(c);
+  return CEILING(kLongStringBytes, kPlainEditedBytesMax);
 }
 
 size_t plain_bitmap_max() { return CEILING(kLongStringBytes, kPlainBitmapBytesMax); }

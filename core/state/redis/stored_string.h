@@ -7,8 +7,14 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/protocol.h"
 #include "core/state/kv/collections/long_string.h"
 #include "core/state/redis/call.h"
+
+namespace patronus::protocol {
+// APPEND and SETRANGE store a large value in parts.
+inline constexpr Version kEditedStrings = 5;
+}  // namespace patronus::protocol
 
 namespace patronus::redis {
 
@@ -55,9 +61,8 @@ class StoredString {
   std::optional<std::string> copy_;  // of a plain value that changes, or for text()
 };
 
-// The `plain_max` of commands that write bytes. It is the largest plain value, because watches, lists and old
-// revisions have the bytes of plain values only.
-[[nodiscard]] size_t plain_string_max(const Call& c);
+// The `plain_max` of commands that write some of the bytes.
+[[nodiscard]] size_t plain_edited_max(const Call& c);
 // The `plain_max` of commands that write bits.
 [[nodiscard]] size_t plain_bitmap_max();
 // Fails if a string can't be given so many bytes.

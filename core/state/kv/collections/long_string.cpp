@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/bytes.h"
 #include "core/base/work.h"
 #include "core/state/kv/collections/collection.h"
 #include "core/state/kv/keys.h"
@@ -15,6 +16,13 @@ std::string name_of_part(size_t offset) {
   for (size_t i = name.size(), number = offset / kStringPartBytes; i > 0; number >>= 8U)
     name[--i] = static_cast<char>(number);
   return name;
+}
+
+size_t size_without_zeros(std::string_view bytes) {
+  constexpr size_t kWord = sizeof(uint64_t);
+  while (bytes.size() >= kWord && load_little_endian<uint64_t>(&bytes[bytes.size() - kWord]) == 0)
+    bytes.remove_suffix(kWord);
+  return bytes.find_last_not_of('\0') + 1;
 }
 
 StoredRun first_part_from(const Tree& parts, size_t offset) {
@@ -57,7 +65,7 @@ size_t write_part(Tree& parts, size_t offset, std::string_view bytes) {
   const size_t copied = std::max(part.size(), within + bytes.size());
   part.resize(copied);
   bytes.copy(part.data() + within, bytes.size());
-  part.erase(part.find_last_not_of('\0') + 1);
+  part.resize(size_without_zeros(part));
   if (part.empty()) {
     parts.erase(name);
   } else {

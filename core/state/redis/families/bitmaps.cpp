@@ -2,12 +2,12 @@
 #include <algorithm>
 #include <bit>
 #include <cstdint>
-#include <cstring>
 #include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "core/base/bytes.h"
 #include "core/base/number_text.h"
 #include "core/base/protocol.h"
 #include "core/state/redis/call.h"
@@ -15,6 +15,8 @@
 
 namespace patronus::redis {
 namespace {
+
+constexpr size_t kWordBytes = sizeof(uint64_t);
 
 // Up to 64 bits that follow each other, the highest first.
 struct BitSpan {
@@ -90,15 +92,36 @@ Ranks bits_between(int64_t first, int64_t last, size_t position_bits, const Stor
   return {range.first * position_bits, range.end * position_bits};
 }
 
-size_t count_ones(std::string_view bytes) {
+[[gnu::always_inline]] inline size_t add_up_ones(std::string_view bytes) {
+  const size_t whole = bytes.size() / kWordBytes * kWordBytes;
   size_t ones = 0;
-  uint64_t word = 0;
-  for (; bytes.size() >= sizeof word; bytes.remove_prefix(sizeof word)) {
-    std::memcpy(&word, bytes.data(), sizeof word);
-    ones += static_cast<size_t>(std::popcount(word));
-  }
-  for (const char byte : bytes) ones += static_cast<size_t>(std::popcount(static_cast<uint8_t>(byte)));
+  for (size_t at = 0; at < whole; at += kWordBytes)
+    ones += static_cast<size_t>(std::popcount(load_little_endian<uint64_t>(&bytes[at])));
+  for (const char byte : bytes.substr(whole))
+    ones += static_cast<size_t>(std::popcount(static_cast<uint8_t>(byte)));
   return ones;
+}
+
+#ifdef __x86_64__
+// The first of these processors had no instruction for it, so compilers don't use it by default.
+[[gnu::target("popcnt")]] size_t add_up_ones_by_instruction(std::string_view bytes) {
+  return add_up_ones(bytes);
+}
+#endif
+
+size_t count_ones(std::string_view bytes) {
+#ifdef __x86_64__
+  if (__builtin_cpu_supports("popcnt")) return add_up_ones_by_instruction(bytes);
+#endif
+  return add_up_ones(bytes);
+}
+
+// How many bytes at the start have no such bit.
+size_t bytes_without(uint64_t bit, std::string_view bytes) {
+  size_t at = 0;
+  while (at + kWordBytes <= bytes.size() && load_little_endian<uint64_t>(&bytes[at]) == bit - 1)
+    at += kWordBytes;
+  return std::min(bytes.find_first_not_of(static_cast<char>(bit - 1), at), bytes.size());
 }
 
 void bitcount(Call& c) {
@@ -135,8 +158,8 @@ size_t first_byte_with(const StoredString& bitmap, uint64_t bit, size_t at, size
     const StoredRun run = bitmap.next_run(at);
     if (run.offset > at && bit == 0) return at;
     if (run.bytes.empty()) return end;
-    const size_t found = run.bytes.find_first_not_of(bit == 0 ? '\xff' : '\0');
-    if (found != std::string_view::npos) return run.offset + found;
+    const size_t found = bytes_without(bit, run.bytes);
+    if (found < run.bytes.size()) return run.offset + found;
     at = run.offset + run.bytes.size();
   }
   return at;
@@ -187,8 +210,14 @@ BitOperation read_bit_operation(const Call& c) {
 void combine_part(BitOperation operation, std::string& part, std::string_view other) {
   const auto apply = [&](size_t size, auto function) {
     part.resize(size);
-    for (size_t i = 0; i < std::min(size, other.size()); ++i)
-      part[i] = static_cast<char>(function(part[i], other[i]));
+    char* const to = part.data();
+    const char* const from = other.data();
+    const size_t count = std::min(size, other.size());
+    size_t at = 0;
+    for (; at + kWordBytes <= count; at += kWordBytes)
+      store_little_endian(
+          to + at, function(load_little_endian<uint64_t>(to + at), load_little_endian<uint64_t>(from + at)));
+    for (; at < count; ++at) to[at] = static_cast<char>(function(to[at], from[at]));
   };
   if (operation == BitOperation::kAnd) return apply(std::min(part.size(), other.size()), std::bit_and<>());
   const size_t size = std::max(part.size(), other.size());

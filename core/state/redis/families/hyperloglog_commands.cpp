@@ -1,4 +1,5 @@
 // Commands that estimate how many different elements were added to a string (hyperloglog.h).
+#include <algorithm>
 #include <cstdint>
 #include <cstdlib>
 #include <optional>
@@ -102,8 +103,13 @@ void pfmerge(Call& c) {
     if (source.hll.is_dense()) convert_to_dense(c, destination.hll);
   }
   c.spend(kHllPassWork);
-  for (size_t i = 0; i < registers.size(); ++i) {
-    if (registers[i] > 0) raise_register(c, destination.hll, {i, registers[i]});
+  if (destination.hll.is_dense()) {
+    c.spend(registers.size() - static_cast<size_t>(std::ranges::count(registers, 0)));
+    destination.hll.assign(registers);
+  } else {
+    for (size_t i = 0; i < registers.size(); ++i) {
+      if (registers[i] > 0) raise_register(c, destination.hll, {i, registers[i]});
+    }
   }
   destination.hll.outdate_cached_count();
   destination.save(c);

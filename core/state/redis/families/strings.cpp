@@ -157,7 +157,7 @@ void incrbyfloat(Call& c) {
 
 // The command's name is also that of its event.
 void write_bytes_at(Call& c, StoredString& stored, size_t offset, std::string_view bytes) {
-  stored.grow(offset + bytes.size(), plain_string_max(c));
+  stored.grow(offset + bytes.size(), plain_edited_max(c));
   stored.write(offset, bytes);
   stored.save();
   c.notify('$', c.name(), c[1]);

@@ -2,13 +2,16 @@
 // mean; these tests have the sizes, costs and versions that it can't see.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/random.h"
 #include "core/state/kv/collections/long_string.h"
 #include "core/state/redis/hyperloglog.h"
 #include "core/state/redis/run.h"
+#include "core/state/redis/stored_string.h"
 #include "core/state/restore/staged_rows.h"
 #include "tests/core/state/redis_units.h"
 #include "tests/core/state/tenants.h"
@@ -137,6 +140,46 @@ TEST(LargestString, IsWithinTheWorkOfOneCommand) {
   EXPECT_EQ(run({"BITOP", "AND", "d", "k", "r"}), ":33554432\r\n");
   EXPECT_EQ(run({"BITCOUNT", "d"}), ":33554432\r\n");
   EXPECT_TRUE(run({"APPEND", "k", "x"}).starts_with("-ERR string exceeds maximum allowed size (33554432 "));
+}
+
+TEST(EditedString, IsStoredInPartsOnceItIsLarge) {
+  const RestartedState state;
+  for (const protocol::Version version : {protocol::kPrevious, protocol::kEditedStrings}) {
+    redis::Overlay keys(&state.store.kv());
+    redis::Context context;
+    context.application = "r";
+    context.version = version;
+    const auto work_of = [&](const std::vector<std::string>& words) {
+      return redis::run_unit(keys, context, unit_with(words)).work;
+    };
+    work_of({"SETRANGE", "small", "32767", "x"});
+    work_of({"SET", "large", std::string(limits::kMiB, 'v')});
+    EXPECT_FALSE(keys.find("r", "small").item.view().is_collection());
+    EXPECT_FALSE(keys.find("r", "large").item.view().is_collection());
+    work_of({"APPEND", "large", "x"});
+    EXPECT_EQ(work_of({"APPEND", "large", "y"}) < 1'000, version == protocol::kEditedStrings);
+    EXPECT_EQ(redis::run_unit(keys, context, unit_of("GETRANGE large -3 -1")).result.reply, "$3\r\nvxy\r\n");
+  }
+}
+
+TEST(HyperLogLog, GroupsOfRegistersAreTreatedLikeSingleOnes) {
+  using Hll = redis::HyperLogLog;
+  Random random(1);
+  Hll::Registers own{};
+  Hll::Registers merged{};
+  Hll::Registers greater{};
+  Hll one_by_one;
+  for (size_t i = 0; i < Hll::kRegisters; ++i) {
+    own[i] = static_cast<uint8_t>(random.next() % 64);
+    merged[i] = static_cast<uint8_t>(random.next() % 64);
+    greater[i] = std::max(own[i], merged[i]);
+    if (own[i] > 0) (void)one_by_one.raise({i, own[i]});
+  }
+  Hll at_once;
+  at_once.assign(own);
+  EXPECT_TRUE(at_once.bytes() == one_by_one.bytes());
+  EXPECT_TRUE(at_once.merge_into(merged));
+  EXPECT_TRUE(merged == greater);
 }
 
 TEST(HyperLogLog, ForgedRegistersGiveTheSameCountOnAllProcessors) {

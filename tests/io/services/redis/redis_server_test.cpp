@@ -292,12 +292,12 @@ TEST_F(RedisServer, PipelinesStoreLittleAtATime) {
   const size_t before = core_requests_;
   std::string all;
   std::string replies;
-  for (size_t i = 1; i <= 20; ++i) {
-    all += "APPEND k x\r\n";
-    replies += number(static_cast<int64_t>(size + i));
+  for (size_t i = 0; i < 20; ++i) {
+    all += "BITOP NOT other k\r\n";
+    replies += number(static_cast<int64_t>(size));
   }
   EXPECT_EQ(send(all), replies);
-  EXPECT_EQ(core_requests_ - before, 5U) << "two with an allowance, and three of the full size";
+  EXPECT_EQ(core_requests_ - before, 6U) << "two with an allowance, and four of the full size";
 }
 
 TEST_F(RedisServer, ClientsAuthenticate) {
