@@ -140,6 +140,18 @@ class Limiting(PlayedCase):
             self.assert_status(self.front.client(keeps_cookies=False, headers=headers).ask("GET", "/x"), 200)
         self.saw("the 21st request within ten seconds got 429, other clients of that address did not")
 
+    def test_a_token_is_not_limited_while_the_nodes_accept_it(self) -> None:
+        self.play({"FRONT_CLIENT_LIMIT": "20", "FRONT_ADDRESS_LIMIT": "30"})
+        client = self.front.client(keeps_cookies=False, headers={"Authorization": "Bearer valid"})
+        for _ in range(50):
+            self.assert_status(client.ask("GET", "/api/v1/state/shop/k"), 200)
+        self.assert_status(self.front.client(keeps_cookies=False).ask("GET", "/x"), 200)
+        for node in self.nodes:
+            node.status = 401
+        statuses = [client.ask("GET", "/api/v1/state/shop/k").status for _ in range(25)]
+        self.assertEqual(statuses, [401] * 20 + [429] * 5)
+        self.saw("50 requests with a valid token passed, and it was limited once it had been revoked")
+
     def test_made_up_tokens_do_not_help(self) -> None:
         self.play({"FRONT_ADDRESS_LIMIT": "20"})
         client = self.front.client(keeps_cookies=False)

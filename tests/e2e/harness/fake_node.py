@@ -22,6 +22,7 @@ class FakeNode:
         self.address = f"{host}:{port}"
         self.dies = False  # breaks the connection off once it has read the request
         self.refuses = False  # answers 503
+        self.status = 200  # otherwise
         self.bodies: dict[str, Any] = {}  # by path, in place of the echo
         self.seen: list[str] = []  # method and path of each request that is no health check
         self._connections: set[socket.socket] = set()
@@ -72,7 +73,7 @@ class FakeNode:
                     self.close_connection = True
                     return
                 told = {"node": node.name, "body": body.decode(), "headers": list(self.headers.items())}
-                self._answer(503 if node.refuses else 200, json.dumps(node.bodies.get(self.path, told)).encode())
+                self._answer(503 if node.refuses else node.status, json.dumps(node.bodies.get(self.path, told)).encode())
 
             def _answer(self, status: int, body: bytes) -> None:
                 self.send_response(status)
