@@ -243,8 +243,8 @@ bench: build-release ## benchmark against etcd and Redis in the same run; BENCH=
 	@$(RELEASE)/core-bench --benchmark_min_time=0.2
 	@bench/cluster.py $(BENCH)
 
-# Patronus, etcd, Redis, ZooKeeper and NATS in one run; options in PEERS, such as PEERS='--systems patronus,nats'.
-bench-peers: build-release ## compare reads and writes with etcd, Redis, ZooKeeper and NATS; PEERS=--help
+# Patronus, etcd, Valkey, Redis, ZooKeeper and NATS in one run; options in PEERS, such as PEERS='--systems patronus,nats'.
+bench-peers: build-release ## compare reads and writes with etcd, Valkey, Redis, ZooKeeper and NATS; PEERS=--help
 	@deploy/deps.sh bench peers
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-load patronus-disk
 	@bench/peers.py $(PEERS)
@@ -352,6 +352,10 @@ bench-image: deps ## measure memory, checkpoints, startup, expiry and restore wi
 bench-redis: build-release ## compare collections, a script and memory usage with Redis; COMMANDS=--help
 	@deploy/deps.sh bench
 	@bench/redis_commands.py $(COMMANDS)
+
+bench-balancer: build-nodes ## measure requests through HAProxy and TLS, beside Valkey; BALANCER=--help
+	@deploy/deps.sh run tokens wide
+	@bench/balancer.py $(BALANCER)
 
 bench-wide: build-nodes ## time every command, method and route, beside Valkey and etcd where they have it; WIDE=--help
 	@deploy/deps.sh wide

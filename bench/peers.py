@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Durable writes and reads of 256 bytes: Patronus beside etcd, Redis, ZooKeeper and NATS, on the same machine in the same run.
+"""Durable writes and reads of 256 bytes: Patronus beside etcd, Valkey, Redis, ZooKeeper and NATS, on one machine in one run.
 Exit code: 0 if all results can be trusted, 1 if not."""
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from load_generator import fill, run_load
 from machine import describe_machine, disk_line, measure_disk
 from nats import Nats
 from patronus import ROOT, Patronus, find_binary
-from redis_clients import Redis, find_programs
+from redis_clients import Redis, ReplicatedValkey, find_programs, find_valkey
 from report import text_table
 from systems import Cluster, Etcd
 from zookeeper import ZooKeeper
@@ -45,6 +45,7 @@ class Row:
 
 WRITES = [Row("patronus", "patronus-write", "Patronus, 3 nodes", MAJORITY),
           Row("etcd", "etcd-grpc-write", "etcd, 3 nodes, gRPC", MAJORITY),
+          Row("valkey", "valkey-write", "Valkey, 2 replicas, WAITAOF", MAJORITY),
           Row("zookeeper", "zookeeper-write", "ZooKeeper, 3 nodes", MAJORITY),
           Row("nats", "nats-write", "NATS JetStream, 3 replicas", ""),
           Row("redis", "redis-write", "Redis, ONE node", "on the disk of the only node (appendfsync always)")]
@@ -96,6 +97,7 @@ class Peers:
         make: dict[str, Callable[[Path], Cluster]] = {
             "patronus": lambda path: Patronus(find_binary("patronusd", "PATRONUSD"), path),
             "etcd": lambda path: Etcd(find("etcd"), path),
+            "valkey": lambda path: ReplicatedValkey(find_valkey(), path),
             "zookeeper": lambda path: ZooKeeper(find("java"), path),
             "nats": lambda path: Nats(find(arguments.nats), path),
             "redis": lambda path: Redis(find_programs(), path)}

@@ -39,6 +39,21 @@ class Redis(Cluster):
         return subprocess.run(ping, capture_output=True, text=True, check=False).stdout.startswith(("PONG", "NOAUTH"))
 
 
+class ReplicatedValkey(Redis):
+    """A primary with two replicas. With WAITAOF 1 1, a write is on the disks of a majority."""
+
+    name = "valkey"
+
+    def __init__(self, binary: str, directory: Path, *options: str) -> None:
+        super().__init__(binary, directory / "primary", "--repl-diskless-sync-delay", "0", *options)
+        for name in ("first", "second"):
+            self.nodes += Redis(binary, directory / name, "--replicaof", *self.addresses[0].split(":")).nodes
+
+    def is_ready(self, address: str) -> bool:
+        question = ["redis-cli", "-p", address.rpartition(":")[2], "info", "replication"]
+        return subprocess.run(question, capture_output=True, text=True, check=False).stdout.count("state=online") == 2
+
+
 def make_token(cluster: Patronus) -> str:
     """The password of Redis clients."""
     body = {"name": "bench", "role": "operator", "namespaces": ["redis"]}

@@ -26,6 +26,7 @@ constexpr Named kWorkloads[] = {
     {"etcd-grpc-read", Wire::kEtcdGrpc, Kind::kRead},
     {"redis-write", Wire::kRedis, Kind::kWrite},
     {"redis-read", Wire::kRedis, Kind::kRead},
+    {"valkey-write", Wire::kValkey, Kind::kWrite},
     {"zookeeper-write", Wire::kZooKeeper, Kind::kWrite},
     {"zookeeper-read", Wire::kZooKeeper, Kind::kRead},
     {"zookeeper-local-read", Wire::kZooKeeperLocal, Kind::kRead},
@@ -144,7 +145,7 @@ ParsedOptions parse_options(int argc, const char* const* argv) {
 const char* usage() {
   return "usage: patronus-load --workload W --targets HOST:PORT[,HOST:PORT...] [options]\n"
          "  --workload W     patronus-write, patronus-read, etcd-json-write, etcd-json-read,\n"
-         "                   etcd-grpc-write, etcd-grpc-read, redis-write, redis-read,\n"
+         "                   etcd-grpc-write, etcd-grpc-read, redis-write, redis-read, valkey-write,\n"
          "                   zookeeper-write, zookeeper-read, nats-write, nats-read; and reads that may\n"
          "                   return an old value: zookeeper-local-read, nats-direct-read\n"
          "  --targets LIST   clients are spread over these evenly\n"

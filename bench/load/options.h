@@ -14,6 +14,7 @@ enum class Wire : std::uint8_t {
   kEtcdJson,
   kEtcdGrpc,
   kRedis,
+  kValkey,  // each write waits until it is on the disks of the primary and of a replica
   kZooKeeper,
   kZooKeeperLocal,  // reads without `sync`, which may return an old value
   kNats,

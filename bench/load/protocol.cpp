@@ -12,7 +12,8 @@ std::unique_ptr<Protocol> make_protocol(const Options& options, const Target& ta
     case Wire::kEtcdGrpc:
       return make_etcd_grpc(options, target, values);
     case Wire::kRedis:
-      return make_redis(values);
+    case Wire::kValkey:
+      return make_redis(values, options.wire == Wire::kValkey);
     case Wire::kZooKeeper:
     case Wire::kZooKeeperLocal:
       return make_zookeeper(values, options.wire == Wire::kZooKeeper);

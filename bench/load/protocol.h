@@ -53,7 +53,7 @@ std::unique_ptr<Protocol> make_protocol(const Options& options, const Target& ta
 
 std::unique_ptr<Protocol> make_patronus(const Options& options, const Target& target, const Values& values);
 std::unique_ptr<Protocol> make_etcd_json(const Options& options, const Target& target, const Values& values);
-std::unique_ptr<Protocol> make_redis(const Values& values);
+std::unique_ptr<Protocol> make_redis(const Values& values, bool waits_for_replica);
 // Without `syncs`, and with `direct`, reads may return an old value.
 std::unique_ptr<Protocol> make_zookeeper(const Values& values, bool syncs);
 std::unique_ptr<Protocol> make_nats(const Values& values, bool direct);

@@ -18,7 +18,8 @@ void append_bulk(std::string_view bytes, std::string& out) {
 // The two commands of RESP that are measured.
 class RedisProtocol final : public Protocol {
  public:
-  explicit RedisProtocol(const Values& values) : values_(values) {}
+  RedisProtocol(const Values& values, bool waits_for_replica)
+      : values_(values), waits_for_replica_(waits_for_replica) {}
 
   void connected(std::string&) override { in_.clear(); }
 
@@ -35,6 +36,7 @@ class RedisProtocol final : public Protocol {
     text_.clear();
     values_.append(operation.write, text_);
     append_bulk(text_, out);
+    if (waits_for_replica_) out += "WAITAOF 1 1 0\r\n";
   }
 
   Progress consume(std::string_view bytes, std::string&, Reply& reply) override {
@@ -49,7 +51,11 @@ class RedisProtocol final : public Protocol {
       return Progress::kDone;
     }
     if (kind_ == Kind::kWrite) {
-      if (line != "+OK" || !rest.empty()) return broken(reply);
+      constexpr std::string_view kByOne = "*2\r\n:1\r\n:1\r\n";
+      if (waits_for_replica_ && rest.size() < kByOne.size()) return Progress::kMore;
+      const bool is_complete =
+          waits_for_replica_ ? rest == kByOne || rest == "*2\r\n:1\r\n:2\r\n" : rest.empty();
+      if (line != "+OK" || !is_complete) return broken(reply);
       reply = {true, {}, {}};
       return Progress::kDone;
     }
@@ -81,6 +87,7 @@ class RedisProtocol final : public Protocol {
   }
 
   const Values& values_;
+  bool waits_for_replica_;
   Kind kind_ = Kind::kWrite;
   std::string text_;
   std::string in_;
@@ -88,6 +95,8 @@ class RedisProtocol final : public Protocol {
 
 }  // namespace
 
-std::unique_ptr<Protocol> make_redis(const Values& values) { return std::make_unique<RedisProtocol>(values); }
+std::unique_ptr<Protocol> make_redis(const Values& values, bool waits_for_replica) {
+  return std::make_unique<RedisProtocol>(values, waits_for_replica);
+}
 
 }  // namespace patronus::bench
