@@ -221,7 +221,10 @@ Json etcd_compact(Execution& run, const Json& request) {
   const int64_t oldest = run.state.usage.at(etcd_space(run)).oldest;
   if (wanted > run.revision - (run.is_entry ? 1 : 0))
     refuse_like_etcd(400, 11, "mvcc: required revision is a future revision");
-  if (wanted < oldest || (wanted == oldest && run.chosen_number == 1))
+  // An entry begins with expiries, whose changes can push the revision out of a full history.
+  const bool was_pushed_out =
+      run.chosen_number == 1 && run.usage_afterwards->at(etcd_space(run)).oldest > wanted;
+  if (wanted < oldest || (wanted == oldest && run.chosen_number == 1) || was_pushed_out)
     refuse_like_etcd(400, 11, "mvcc: required revision has been compacted");
   if (!run.is_entry) refuse(500, "a compaction needs an entry");
   run.done.compactions[{etcd_space(run), run.revision}] = wanted;

@@ -246,6 +246,7 @@ void Model::execute(Call& call, const LogEntry& entry, Execution& run, int64_t n
     run.is_entry = true;
     run.chosen_id = entry.chosen_id;
     run.chosen_number = entry.chosen_number;
+    run.usage_afterwards = &entry.usage;
     run.script_ms = entry.script_ms;
     run.creator = entry.creator;
     run.planned = entry.planned;

@@ -242,9 +242,10 @@ struct Execution {
   History done = {};
   int64_t script_ms = 0;  // the lease time at which the leader ran the request's scripts
   std::function<const State&(int64_t revision)> state_at = nullptr;
-  int64_t latest = 0;               // of a read: the revision when its response arrived
-  std::string creator = {};         // of the entry's new token, as its node saw it
-  Json planned = {};                // the fields of plan() that the entry tells
+  const Usages* usage_afterwards = nullptr;  // of an entry
+  int64_t latest = 0;                        // of a read: the revision when its response arrived
+  std::string creator = {};                  // of the entry's new token, as its node saw it
+  Json planned = {};                         // the fields of plan() that the entry tells
   std::set<std::string> held = {};  // namespaces in which nothing ends, since a large request is under way
   bool is_long_write = false;       // the Redis request is large, and runs in steps
 
