@@ -14,7 +14,7 @@ from statistics import median
 from interruption import BenchError, run_to_end, say
 from patronus import ROOT, Authority, Patronus, find_binary
 from redis_clients import CLIENTS, Redis, find_valkey, make_token
-from redis_commands import COMMANDS, Target
+from redis_commands import COMMANDS, VALUE, Target
 from report import text_table
 from systems import Cluster, Node, end_with_parent, free_ports
 
@@ -82,6 +82,7 @@ class Balancer:
         targets = {"Valkey": TlsTarget([f":{ports['valkey itself']}"]), "Valkey, HAProxy": TlsTarget([f":{ports['valkey']}"]),
                    "nodes": TlsTarget([f":{redis_port(node)}" for node in ours.nodes], token),
                    "nodes, HAProxy": TlsTarget([f":{ports['redis']}"], token), "leader, HAProxy": TlsTarget([f":{ports['leader']}"], token)}
+        targets["nodes"].ask("SET", "page", VALUE)
         for _ in range(self.arguments.rounds):
             for name in ("SET", "GET"):
                 for column, target in targets.items():
@@ -92,7 +93,7 @@ class Balancer:
 
     def http_rate(self, address: str, token: str) -> float:
         line = ["wrk", "-t1", f"-c{CLIENTS}", f"-d{self.arguments.seconds}s", "-H", f"Authorization: Bearer {token}",
-                f"https://{address}/api/v1/state/redis/key:000000000001"]
+                f"https://{address}/api/v1/state/redis/page"]
         output = subprocess.run(line, capture_output=True, text=True, check=False, preexec_fn=end_with_parent).stdout
         found = re.search(r"Requests/sec:\s*(\S+)", output)
         if not found or "Non-2xx" in output:

@@ -21,6 +21,7 @@ SAMPLES = 3
 # A sample takes about so much CPU time, and has at most so many pipelines of each client.
 SAMPLE_MICROSECONDS = 4_000
 WAVES_MAX = 4
+LONE_WRITE_NANOSECONDS_MAX = 700_000
 
 
 class Client:
@@ -62,6 +63,7 @@ class Server:
 
     def fill(self, size: Size) -> None:
         self.clients[0].do([command("FLUSHALL"), *data_of(size)])
+        self.settle()
 
     def sample(self, shape: Shape, clients: int = 1, pipeline: int = 1, waves: int = 1) -> float:
         """Microseconds of CPU time for one repetition."""
@@ -79,8 +81,20 @@ class Server:
                 client.receive(pipeline * len(shape.parts), shape.may_fail)
         return (cpu_nanoseconds(self.node) - before) / 1e3 / len(repetitions)
 
+    def settle(self) -> None:
+        """What was deleted is freed by later writes, which must not be those of another shape."""
+        while True:
+            before = cpu_nanoseconds(self.node)
+            for _ in range(PIPELINE):
+                self.clients[0].do([command("DEL", "t")])
+            if cpu_nanoseconds(self.node) - before < PIPELINE * LONE_WRITE_NANOSECONDS_MAX:
+                return
+
     def measure(self, text: str, size: Size) -> float:
         shape = Shape(text, size, self.token)
+        if "flushall" in text:
+            self.clients[0].do([command("FLUSHALL")])
+            self.settle()
         first = self.repeated[shape.source]
         samples = [self.sample(shape)]
         # A slow command gains nothing from company, and copies of a large collection take long.
@@ -90,6 +104,7 @@ class Server:
             waves = int(SAMPLE_MICROSECONDS / (CLIENTS * PIPELINE * self.sample(shape, CLIENTS, PIPELINE)))
             samples = [self.sample(shape, CLIENTS, PIPELINE, max(1, min(WAVES_MAX, waves))) for _ in range(SAMPLES)]
         self.clients[0].do(shape.cleaning(range(first, self.repeated[shape.source])))
+        self.settle()
         return median(samples)
 
 
