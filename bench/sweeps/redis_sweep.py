@@ -92,15 +92,10 @@ class Server:
 
     def measure(self, text: str, size: Size) -> float:
         shape = Shape(text, size, self.token)
-        if "flushall" in text:
-            self.clients[0].do([command("FLUSHALL")])
-            self.settle()
         first = self.repeated[shape.source]
-        samples = [self.sample(shape)]
+        samples = [min(self.sample(shape), self.sample(shape))]
         # A slow command gains nothing from company, and copies of a large collection take long.
-        if samples[0] > SAMPLE_MICROSECONDS or (shape.needs_copies and size.elements > 1_000 and shape.source[1] in "hg"):
-            samples = [min(samples[0], self.sample(shape))]
-        else:
+        if samples[0] < SAMPLE_MICROSECONDS and not (shape.needs_copies and size.elements > 1_000 and shape.source[1] in "hg"):
             waves = int(SAMPLE_MICROSECONDS / (CLIENTS * PIPELINE * self.sample(shape, CLIENTS, PIPELINE)))
             samples = [self.sample(shape, CLIENTS, PIPELINE, max(1, min(WAVES_MAX, waves))) for _ in range(SAMPLES)]
         self.clients[0].do(shape.cleaning(range(first, self.repeated[shape.source])))
@@ -109,8 +104,14 @@ class Server:
 
 
 def sweep(ours: Server, valkey: Server, size: Size, shapes: list[str]) -> Iterator[Row]:
+    # FLUSHALL would delete the data of the others.
+    yield from compare(ours, valkey, size, [text for text in shapes if "flushall" in text])
     for server in (ours, valkey):
         server.fill(size)
+    yield from compare(ours, valkey, size, [text for text in shapes if "flushall" not in text])
+
+
+def compare(ours: Server, valkey: Server, size: Size, shapes: list[str]) -> Iterator[Row]:
     for text in shapes:
         try:
             yield Row(f"{text} ({size.name})", ours.measure(text, size), valkey.measure(text, size))
