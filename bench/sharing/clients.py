@@ -114,7 +114,7 @@ class Grpc:
         self.error = grpc.RpcError
         self.channel = grpc.insecure_channel(address, [("grpc.enable_http_proxy", 0), ("grpc.max_receive_message_length", -1),
                                                        ("grpc.use_local_subchannel_pool", 1)])
-        self.metadata = [("token", token)]
+        self.metadata = [("token", token)] if token else []
 
     def begin(self, method: str, messages: list[bytes]) -> Any:
         """Returns an iterator over the responses."""

@@ -222,7 +222,7 @@ class RouteCases:
         return {"name": self.name(), "role": "viewer", "namespaces": [f"n{number}" for number in range(32)]}
 
     def login_rules(self) -> Any:
-        rules = [{"path": f"/{number:0200}", "groups": [self.ids["groups"]]} for number in range(64)]
+        rules = [{"path": f"/{number:0120}", "groups": [self.ids["groups"]]} for number in range(64)]
         return {"hosts": [{"host": self.name() + ".example.org", "rules": rules} for _ in range(4)]}
 
     def application(self) -> Any:
