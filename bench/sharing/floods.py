@@ -174,7 +174,8 @@ def grpc_writes(greedy: Greedy) -> Flood:
 
 
 def grpc_reads(greedy: Greedy) -> Flood:
-    greedy.cluster.admin("PUT", "/namespaces/greedy", {"history_bytes": greedy.share_of(128 * MIB)})
+    if greedy.scale == 1:  # Fewer keys fit the shared history.
+        greedy.cluster.admin("PUT", "/namespaces/greedy", {"history_bytes": 128 * MIB})
     greedy.keys(1)
     revision = greedy.cluster.admin("GET", "/state/greedy")["revision"]
     greedy.keys(greedy.share_of(250_000))
