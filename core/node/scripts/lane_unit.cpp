@@ -135,7 +135,7 @@ bool Lane::undo_unit() {
 
 redis::Ran Lane::complete(const redis::Unit& unit, const redis::Context& context) {
   // Watched keys are compared before the first call.
-  if (!call_ || unit.commands.size() == 0 || !unit.watched.empty()) {
+  if (!call_ || unit.commands.empty() || !unit.watched.empty()) {
     (void)undo_unit();
     return redis::run_unit(*keys_, context, unit);
   }

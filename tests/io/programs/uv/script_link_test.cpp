@@ -25,7 +25,7 @@ class ScriptLinkTest : public ::testing::Test {
     node_ = ScriptLink::open(ScriptLink::End::kNode, sockets_[0], memory_);
     process_ = ScriptLink::open(ScriptLink::End::kProcess, sockets_[1], memory_);
   }
-  ~ScriptLinkTest() override {
+  void TearDown() override {
     for (const int descriptor : {memory_, sockets_[0], sockets_[1]}) ::close(descriptor);
   }
   [[nodiscard]] bool is_rung(size_t end) const {
