@@ -70,7 +70,7 @@ Target target_in(const std::string& path, const Authorities& authorities) {
   const tls::CertificateInfo info = tls::describe(certificate);
   if (info.is_authority) {
     throw Stop{kError, "'" + path + "' is a CA certificate and cannot be revoked; replace it with " +
-                           "patronusctl tls replace"};
+                           "patronusctl tls replace --dir DIR"};
   }
   return Target{info.serial, (info.node.empty() ? info.subject : tls::owner_of(info.node)) + ", valid from " +
                                  rfc3339_seconds(info.not_before) + " to " + rfc3339_seconds(info.not_after)};
