@@ -22,7 +22,7 @@ from typing import Any, Callable, Optional
 
 from interruption import BenchError, run_to_end, say
 from patronus import ROOT, find_binary
-from sharing.clients import API, SharedCluster
+from sharing.clients import API, SharedCluster, command
 from sharing.etcd_floods import ETCD_FLOODS
 from sharing.floods import FLOODS as COMMON_FLOODS, MIB, Flood, Greedy
 from sharing.memory_watcher import MemoryWatcher, fill_quota, return_and_restart, settled_status, take_one_down
@@ -137,7 +137,9 @@ class Neighbours:
         greedy.scores(400_000)
         client = greedy.cluster.redis(greedy.token)
         began = time.monotonic()
-        client.do("ZREMRANGEBYRANK", "scores", 0, 99_999)
+        # In a transaction it takes one entry. By itself it would run in steps, between which others are served.
+        if error := client.send(command("MULTI") + command("ZREMRANGEBYRANK", "scores", 0, 99_999) + command("EXEC")):
+            raise BenchError(error.decode())
         return time.monotonic() - began
 
     def mix(self, like: Greedy) -> list[Flood]:
