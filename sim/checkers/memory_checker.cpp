@@ -85,9 +85,13 @@ std::string MemoryChecker::kept_without_need(const Host& host) const {
       profile_.probes ? 4 * static_cast<size_t>(profile_.checkpoint_pace.interval / std::chrono::seconds(1))
                       : size_t{0};
   const size_t entries = log.last_index().value - log.stored_base().value;
+  // What is only on disk is removed in stretches, and an archive keeps the one with its last entry.
+  const bool is_one_stretch =
+      profile_.archive.is_on && entries > 0 && log.first_compacted() == log.last_index();
   const bool is_too_long =
-      entries > retention.tail_entries + kEntriesMeanwhile + verdicts ||
-      log.stored_bytes() > retention.tail_bytes + profile_.checkpoint_pace.bytes + kBytesMeanwhile;
+      !is_one_stretch &&
+      (entries > retention.tail_entries + kEntriesMeanwhile + verdicts ||
+       log.stored_bytes() > retention.tail_bytes + profile_.checkpoint_pace.bytes + kBytesMeanwhile);
   // If disk epochs follow each other within milliseconds, they fill segments by themselves, behind the
   // retained entries. At production's pace, they fill one in three weeks.
   // What a node didn't get to remove, because it was struck while it started with a fetched state, stays
