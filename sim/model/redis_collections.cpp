@@ -215,7 +215,7 @@ Json redis_eval(const Redis& r) {
 }
 
 int64_t bytes_for(int64_t number, int bits_in_byte) {
-  const auto bits = static_cast<int>(std::bit_width(static_cast<uint64_t>(number < 0 ? ~number : number)));
+  const int bits = std::bit_width(static_cast<uint64_t>(number < 0 ? ~number : number));
   return (bits + bits_in_byte - 1) / bits_in_byte;
 }
 

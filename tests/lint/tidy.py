@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import functools
 import hashlib
+import json
+import math
 import os
 import re
 import subprocess
@@ -12,10 +14,10 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 CLANG_TIDY = "clang-tidy-22"
-BATCH_FILES = 40
-FINDING = re.compile(r"^(.+?):(\d+):\d+: error: ", re.MULTILINE)
-# Only some targets define these macros, and a batch is compiled with the flags of just one of its files.
-TARGET_MACRO = re.compile(r"\bPATRONUS_(FIXTURES|DEPLOY)\b")
+BATCH_FILES = 120
+# With huge pages for its heap, clang is faster.
+HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
+FINDING = re.compile(r"^(.+?):(\d+):\d+: error: (.*)", re.MULTILINE)
 PROJECT_INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 
 
@@ -49,21 +51,30 @@ def gcc_directory() -> Path:
 def run_tidy(root: Path, compile_commands: Path, name: str, headers: list[str]) -> subprocess.CompletedProcess[str]:
     """Findings in other headers than these don't count."""
     header_filter = "|".join(f"/{re.escape(header)}$" for header in headers) or "^$"
-    return subprocess.run([CLANG_TIDY, "-p", str(compile_commands), "--quiet", "--config-file=.clang-tidy",
+    return subprocess.run([CLANG_TIDY, "-p", str(compile_commands), "--quiet", "--config-file=.clang-tidy", "--extra-arg=-ferror-limit=0",
                            f"--extra-arg=--gcc-install-dir={gcc_directory()}", f"--header-filter={header_filter}", name],
-                          cwd=root, capture_output=True, text=True, check=False)
+                          cwd=root, capture_output=True, text=True, check=False, env=HUGE_PAGES | os.environ)
 
 
-def batches_of(names: list[str]) -> list[list[str]]:
-    """Files of one part, such as io/services/keys or tests/io/services. The largest batch comes first."""
-    parts: dict[tuple[str, ...], list[str]] = {}
+def batches_of(root: Path, names: list[str], compile_commands: Path) -> list[list[str]]:
+    """Files that are compiled with the same flags. A header counts as the source with the most similar name. Large batches come first."""
+    flags = {os.path.relpath(root / entry["file"], root): entry["command"].partition(" -c ")[0].partition(" -o ")[0]
+             for entry in json.loads((compile_commands / "compile_commands.json").read_text())}
+    alike: dict[str, list[str]] = {}
     for name in sorted(names):
-        parts.setdefault(Path(name).parent.parts[:3 if name.startswith(("tests/", "io/")) else 2], []).append(name)
-    return sorted((part[at:at + BATCH_FILES] for part in parts.values() for at in range(0, len(part), BATCH_FILES)), key=len, reverse=True)
+        source = name if name in flags else max(flags, key=lambda other: len(os.path.commonprefix([name, other])))
+        alike.setdefault(flags[source], []).append(name)
+    batches = []
+    for files in alike.values():
+        size = math.ceil(len(files) / math.ceil(len(files) / BATCH_FILES))
+        batches += [files[at:at + size] for at in range(0, len(files), size)]
+    return sorted(batches, key=len, reverse=True)
 
 
 def suspects_in(root: Path, compile_commands: Path, batch: list[str]) -> list[str]:
     """Checks the files as one, since most of a file's time goes into its headers. Returns those that may have findings."""
+    if len(batch) == 1:
+        return batch
     headers = [name for name in batch if name.endswith(".h")]
     lines: list[tuple[str, str]] = []
     for name in batch:
@@ -78,32 +89,38 @@ def suspects_in(root: Path, compile_commands: Path, batch: list[str]) -> list[st
         done = run_tidy(root, compile_commands, str(joined), headers)
     if done.returncode == 0:
         return []
-    found = {lines[int(line) - 1][0] if path == str(joined) else os.path.relpath(root / path, root)
-             for path, line in FINDING.findall(done.stdout)}
-    is_conclusive = found and found <= set(batch) and "clang-diagnostic-error" not in done.stdout
-    return sorted(found) if is_conclusive else batch
+    findings = [(lines[int(line) - 1][0] if path == str(joined) else os.path.relpath(root / path, root), message)
+                for path, line, message in FINDING.findall(done.stdout)]
+    found = {name for name, _ in findings}
+    clashing = {name for name, message in findings if "[clang-diagnostic-error]" in message}
+    if not clashing:
+        return sorted(found) if found and found <= set(batch) else batch
+    # Two files use one name for different things, or a file has an error. Some checks are silent then, so all files are checked again.
+    print(f"  {', '.join(sorted(clashing))} can't be compiled together with {batch[0]} and the files after it", flush=True)
+    parts = [[name for name in batch if name not in clashing], [name for name in batch if name in clashing]]
+    if not all(parts):
+        parts = [batch[:len(batch) // 2], batch[len(batch) // 2:]]
+    return [name for part in parts for name in suspects_in(root, compile_commands, part)]
 
 
 def check_with_tidy(root: Path, names: list[str], compile_commands: Path) -> bool:
     """True if it finds nothing. It checks the files that aren't known to be clean."""
-    version = subprocess.run([CLANG_TIDY, "--version"], capture_output=True, check=True).stdout
+    version = subprocess.run([CLANG_TIDY, "--version"], capture_output=True, check=True).stdout + bytes(gcc_directory())
     marks = {name: mark_of(root, name, version) for name in names}
     unknown = [name for name in names if not marks[name].exists()]
     print(f"clang-tidy: {len(unknown)} to check, {len(names) - len(unknown)} known to be clean", flush=True)
 
     def is_clean(batch: list[str]) -> bool:
         faulty = []
-        for name in suspects_in(root, compile_commands, batch) if len(batch) > 1 else batch:
+        for name in suspects_in(root, compile_commands, batch):
             if (done := run_tidy(root, compile_commands, name, [])).returncode != 0:
                 faulty.append(name)
                 print(done.stdout or done.stderr, flush=True)
         for name in set(batch) - set(faulty):
             marks[name].touch()
-        print(f"  {os.path.commonpath(batch)}: {len(batch) - len(faulty)} of {len(batch)} clean", flush=True)
+        print(f"  {batch[0]} to {batch[-1]}: {len(batch) - len(faulty)} of {len(batch)} clean", flush=True)
         return not faulty
 
     cache_directory().mkdir(parents=True, exist_ok=True)
-    alone = {name for name in unknown if TARGET_MACRO.search((root / name).read_text())}
-    batches = batches_of([name for name in unknown if name not in alone]) + [[name] for name in sorted(alone)]
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        return all(list(pool.map(is_clean, batches)))
+        return all(list(pool.map(is_clean, batches_of(root, unknown, compile_commands))))
