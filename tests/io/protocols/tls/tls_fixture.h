@@ -20,8 +20,9 @@ namespace patronus::tls {
 
 constexpr int64_t kDay = int64_t{24} * 60 * 60;
 
+// Equal arguments give equal times, also if a second ends between the calls.
 inline Validity days(int64_t from, int64_t to) {
-  const int64_t now = std::time(nullptr);
+  static const int64_t now = std::time(nullptr);
   return {now + from * kDay, now + to * kDay};
 }
 
