@@ -107,7 +107,10 @@ class Lint(unittest.TestCase):
         self.write("core/a.cpp", "int twice = 0;\n")
         self.write("core/b.cpp", "namespace other {\nint unused();\n}\nusing other::unused;\n")
         self.write("core/c.h", "inline int* pointer = 0;\n")
-        self.assertRegex(self.lint()[1], r"(?s)core/b.cpp:4:.*unused-using.*core/c.h:1:.*nullptr.*core: 1 of 3 clean")
+        self.assertRegex(self.lint()[1], r"(?s)core/b.cpp:4:.*unused-using.*core/c.h:1:.*nullptr.*: 1 of 3 clean")
+        self.write("core/c.h", "const int twice = 0;\n")
+        self.write("core/d.cpp", "int twice = 0;\n")
+        self.assertRegex(self.lint()[1], r"(?s)core/b.cpp:4:.*unused-using.*: 2 of 3 clean", "although names clash")
         for name in ("core/b.cpp", "core/c.h"):
             self.write(name, "const int twice = 0;\n")
         self.assert_clean()

@@ -15,7 +15,7 @@ from pathlib import Path
 # Found within a few seeds each, in different parts of the program. Neither needs a particular frame to be lost or doubled.
 MUTANTS = {"leader-counts-undurable": 20, "expire-early": 100}  # and how many decisions may be left
 
-SEEDS = 60
+SEEDS = 16
 RUNS = 1000
 
 

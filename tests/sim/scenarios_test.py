@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Each shipped scenario holds for many seeds, and fails without the protection that it shows. The manual lists the statements
-that the program knows, its example holds, and the options for single runs work with a scenario."""
+that the program knows, its example holds, and the options for single runs work with a scenario.
+The arguments are the simulator, and the number of seeds for which each scenario must hold."""
 
 import re
 import subprocess
@@ -9,7 +10,7 @@ import tempfile
 from pathlib import Path
 
 FOLDER = Path(__file__).resolve().parents[2] / "sim" / "scenarios"
-SEEDS = "1..200"
+MUTANT_SEEDS = "1..200"
 
 # For each file, a mutant and a part of the violation that it causes.
 MUTANTS = {
@@ -37,13 +38,13 @@ def run(status: int, *arguments: object) -> str:
     return said
 
 
-def shipped_files() -> None:
+def shipped_files(count: int) -> None:
     assert sorted(one.stem for one in FOLDER.glob("*.scenario")) == sorted(MUTANTS)
     for name, mutant in MUTANTS.items():
-        seeds = ("--scenario", FOLDER / f"{name}.scenario", "--seeds", SEEDS)
-        assert "200 seeds, 0 violations" in run(0, *seeds, "--jobs", 2)
+        scenario = ("--scenario", FOLDER / f"{name}.scenario")
+        assert f"{count} seeds, 0 violations" in run(0, *scenario, "--seeds", f"1..{count}", "--jobs", 2)
         if mutant:
-            said = run(1, *seeds, "--mutant", mutant[0], "--stop-at-first")
+            said = run(1, *scenario, "--seeds", MUTANT_SEEDS, "--mutant", mutant[0], "--stop-at-first")
             assert mutant[1] in said, said
         print(f"{name} holds" + (f", and fails with {mutant[0]}" if mutant else ""), flush=True)
 
@@ -81,4 +82,4 @@ if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as scratch:
         manual(Path(scratch))
         single_runs(Path(scratch))
-    shipped_files()
+    shipped_files(int(sys.argv[2]))

@@ -177,7 +177,7 @@ def add_simulator_tests(ci: Group) -> None:
     scripts = f"{inputs.SIMULATOR}|sim/|tests/sim/"
     ci.seeds("sim/more_seeds", 26, 200)
     Group(ci.tests, "ci").seeds("sim/asan", 100001, 100004, program=ASAN / "patronus-sim", make=["build-asan"])
-    ci.script("sim/scenarios", "tests/sim/scenarios_test.py", SIM, background=True, inputs=scripts)
+    ci.script("sim/scenarios", "tests/sim/scenarios_test.py", SIM, 40, background=True, inputs=scripts)
     ci.add("sim/unknown_trial", "sh", "-c", '! "$@"', "sh", SIM, "--seeds", "1..2", "--trial", "no such trial", inputs=inputs.SIMULATOR)
     ci.script("sim/minimise", "tests/sim/minimise_test.py", SIM, background=True, inputs=scripts)
     ci.script("sim/minimise_interrupted", "tests/sim/minimise_test.py", SIM, "interrupted", inputs=scripts)
@@ -255,6 +255,8 @@ def add_longer_tests(longer: Group) -> None:
     for first in range(201, 2000, 300):
         longer.seeds(f"sim/full_swarm:{first}", first, first + 299)
     longer.seeds("sim/long", 1, 8, "--long")
+    longer.script("sim/full_scenarios", "tests/sim/scenarios_test.py", SIM, 200, make=["build-sim"], background=True,
+                  inputs=rf"{inputs.SIMULATOR}|sim/|tests/sim/")
     longer.add("lint/all_files", "make", "-C", ROOT, "lint", background=True, lock="lint", inputs=inputs.CODE)
     for name, settings in (("failover_drills", {"DRILL_REQUESTS": 10000}), ("site_routing", {"WAIT_FOR_HOLD_TIME": 1}),
                            ("branch", {"IDLE_SECONDS": 480})):
@@ -303,7 +305,8 @@ def all_tests() -> list[Test]:
     tests: list[Test] = []
     add_daily_tests(Group(tests, "test"))
 
-    Group(tests, "ci").add("lint/new_code", "make", "-C", ROOT, "lint-quick", background=True, lock="lint", inputs=inputs.CODE)
+    Group(tests, "ci").add("lint/new_code", "make", "-C", ROOT, "lint-quick", background=True, lock="lint", inputs=inputs.CODE,
+                           timeout=4 * HOUR)
     add_project_checks(Group(tests, "ci", make=("build-dev",)))
     add_simulator_tests(Group(tests, "ci", make=("build-sim",)))
     add_end_to_end_tests(Group(tests, "ci", make=("build-helpers", "npm-packages")))

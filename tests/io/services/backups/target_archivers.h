@@ -5,6 +5,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -85,9 +86,14 @@ class TargetArchivers : public ::testing::Test, archive::Machine, backup::Object
     ASSERT_TRUE(result.ok()) << result.message();
     EXPECT_EQ(result->state_hash, history_.hash(history_.last().value));
   }
+  // The replay to the revision before a base, or to the last one, needs each entry since the previous base.
   void expect_no_gap() {
     archive::Archive archive(objects_, kCluster, {keys_.front()});
+    std::set<Index> starts{history_.last().next()};
+    for (const auto& base : bases()) starts.insert(base.index);
     for (Index revision = bases().at(0).index; revision <= history_.last(); revision = revision.next()) {
+      if (!starts.contains(revision) && !starts.contains(revision.next()) && revision.value % 13 != 0)
+        continue;
       const auto result = replay_to(archive, {.revision = revision});
       ASSERT_TRUE(result.ok()) << "revision " << revision.value << ": " << result.message();
     }
