@@ -122,10 +122,6 @@ endif()
 if(PATRONUS_HOT_CODE_ONLY)
   # Most of the optimiser's time goes into inlined copies. Inlining only small functions saves about a third of it.
   add_compile_options("$<$<COMPILE_LANG_AND_ID:CXX,Clang>:SHELL:-mllvm -inline-threshold=30 -mllvm -inlinehint-threshold=60>")
-  if(PATRONUS_SANITIZE)
-    # The sanitizers' checks multiply the work of the code generator. With its quick mode, hot code compiles in less than half the time.
-    add_compile_options("$<$<COMPILE_LANG_AND_ID:CXX,Clang>:SHELL:-mllvm -fast-isel -mllvm -optimize-regalloc=0 -mllvm -regalloc=fast>")
-  endif()
 endif()
 
 # patronus_prefer(libraries...): of the copies of a template, mold keeps the first on its command line. So a hot library is named before
