@@ -200,6 +200,9 @@ void Auditor::describe_long_writes(const Store& stepwise, model::LogEntry& to) {
       usage->second.bytes = held_key_bytes_.at(space) + usage->second.held_bytes;
     }
   }
+  for (const auto& [space, usage] : to.usage)
+    to.ended_lock_bytes[space] =
+        static_cast<int64_t>(stepwise.kv().space(space).lease_bytes) - usage.held_bytes;
 }
 
 void Auditor::after_commit(const Entry& entry, const Applied& applied, const Store& state,

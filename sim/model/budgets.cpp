@@ -49,7 +49,10 @@ int64_t count_held(const State& state, const Budget& budget) {
 }
 
 int64_t held_bytes(const LogEntry& entry, const Budget& budget) {
-  return sum_over(budget, [&](const std::string& space) { return entry.usage.at(space).held_bytes; });
+  return sum_over(budget, [&](const std::string& space) {
+    const auto ended = entry.ended_lock_bytes.find(space);
+    return entry.usage.at(space).held_bytes + (ended == entry.ended_lock_bytes.end() ? 0 : ended->second);
+  });
 }
 
 int64_t count_evicted(const LogEntry& entry, const Budget& budget) {

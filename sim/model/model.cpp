@@ -141,7 +141,8 @@ int64_t past_revision_of(const Request& request) {
 // Such figures don't wait for a large request, so they may count a part of it.
 bool reports_usage(const Request& request) {
   return std::set<std::string_view>{"GET /api/v1/namespaces", "GET /api/v1/namespaces/{namespace}",
-                                    "GET /api/v1/applications", "GET /api/v1/applications/{name}"}
+                                    "GET /api/v1/applications", "GET /api/v1/applications/{name}",
+                                    "POST /api/v1/applications/{name}/adopt"}
       .contains(request.action);
 }
 

@@ -42,6 +42,8 @@ struct LogEntry {
   int64_t wanted_history_bytes = 0;
   // At most so many keys were evicted from each namespace.
   std::map<std::string, int64_t> evicted = {};
+  // The locks of a lease that ends in a long write take room until a step has removed them.
+  std::map<std::string, int64_t> ended_lock_bytes = {};
   int64_t script_ms = 0;  // see Execution, also for the next two
   std::string creator = {};
   Json planned = {};
