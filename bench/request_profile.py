@@ -56,8 +56,8 @@ PARTS = [
     ("messages between nodes", r"patronus::(peer::|PeerLinks|(de|en)code_message|.*Message)"),
     ("the log's format", r"patronus::(wal::|SegmentIndex)"),
     ("consensus", r"patronus::(Raft|Log\b|Log::|Progress|Replication|Quorum|Election|ReadRounds|Invariants|LeaderClock)"),
-    ("the state", r"patronus::(Store|Keys|KeyedWrites|Accounts|Members|Deduplication|Tables|Change|History|RowFeed|Checkpointer"
-                  r"|Projector|Leases|Component|RowTable|Audit|by_instruction|decode_command|Command|InputArchive)"),
+    ("the state", r"patronus::(Store|Keys|KeyedWrites|Accounts|Members|Deduplication|Tables|Change|Histor|RowFeed|Checkpointer"
+                  r"|Transaction|Projector|Leases|Component|RowTable|Audit|by_instruction|decode_command|Command|InputArchive)"),
     ("the driver", r"patronus::(Driver|Gate|uv::)"),
     ("the node's duties", r"patronus::"),
 ]
