@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 #include "io/services/sdwan/table_files.h"
 #include "tests/io/services/sdwan/workbook_bytes.h"
 

@@ -42,7 +42,7 @@ patronus_library(xlsx protocols/sheets/xlsx/* PRIVATE lib::expat lib::minizip li
 patronus_library(tls protocols/tls/* PRIVATE patronus_json PUBLIC OpenSSL::SSL OpenSSL::Crypto patronus_core patronus_io_base)
 
 # The first is shared with the simulator. The second has what only production uses: system randomness, and threads that hash passwords.
-patronus_library(auth protocols/auth/* protocols/auth/*/* protocols/oidc/*
+patronus_library(auth protocols/auth/* protocols/auth/*/* protocols/oidc/* protocols/sdwan/*
   WITHOUT "openssl_crypto|password|password_queue|password_workers"
   PRIVATE OpenSSL::Crypto PUBLIC patronus_core patronus_json patronus_http)
 patronus_library(secrets protocols/auth/openssl_crypto protocols/auth/passwords/password protocols/auth/passwords/password_queue
@@ -52,7 +52,7 @@ patronus_library(secrets protocols/auth/openssl_crypto protocols/auth/passwords/
 patronus_library(history storage/history/* WITHOUT "history_file|history_worker" PUBLIC patronus_core)
 patronus_library(snapshot storage/snapshot/* PUBLIC patronus_core)
 patronus_library(storage storage/* storage/checkpoint/* storage/database/* storage/directory/* storage/history/history_* storage/log/*
-  storage/transfer/* PUBLIC patronus_snapshot patronus_history patronus_io_base lib::lmdb lib::sqlite)
+  storage/sdwan/* storage/transfer/* PUBLIC patronus_snapshot patronus_history patronus_io_base lib::lmdb lib::sqlite)
 # The names of off-site targets, which nodes know too; then the objects there.
 patronus_library(targets storage/archive/target PUBLIC patronus_io_base)
 # The archive's format and its tasks do no I/O, so the simulator has them too.
@@ -64,7 +64,9 @@ patronus_library(objects storage/archive/* WITHOUT "target|${ARCHIVE_FILES}"
   PRIVATE lib::expat OpenSSL::Crypto PUBLIC patronus_archive patronus_curl patronus_storage)
 
 # ---- contract
-patronus_library(contract contract/* contract/*/* PUBLIC patronus_auth patronus_json patronus_io_base patronus_sheets patronus_time_zones)
+# With the SD-WAN's probes, which nodes and agents share too.
+patronus_library(contract contract/* contract/*/* services/sdwan/probes/*
+  PUBLIC patronus_auth patronus_json patronus_io_base patronus_sheets patronus_time_zones)
 
 # ---- node
 patronus_library(scripts node/scripts/* PRIVATE lib::lua-cjson lib::lua-bitop lib::lua OpenSSL::Crypto patronus_redis PUBLIC patronus_core)
@@ -77,8 +79,6 @@ patronus_library(io_node node/*/* WITHOUT "scripts/[a-z_]+|peers/session"
   PRIVATE lib::prometheus-cpp PUBLIC patronus_contract patronus_grpc patronus_history patronus_peer patronus_snapshot patronus_websocket)
 
 # ---- services
-patronus_library(sdwan services/sdwan/probes/* PUBLIC patronus_contract)
-
 # The dashboard's files and the manual, built into the program.
 set(WEB ${CMAKE_CURRENT_SOURCE_DIR}/services/web)
 set(MANUAL ${PROJECT_SOURCE_DIR}/deploy/docs)
@@ -103,7 +103,7 @@ list(TRANSFORM RECORDS PREPEND services/)
 patronus_library(records ${RECORDS} PUBLIC patronus_contract patronus_targets)
 patronus_library(services services/* services/*/* WITHOUT "(etcd|keys|recovery|redis)/[a-z_]+|${EACH_TURN_FILES}|${RECORD_FILES}"
   PRIVATE lib::prometheus-cpp lib::qrencode
-  PUBLIC patronus_hot_services patronus_archive patronus_io_node patronus_records patronus_offsite patronus_redis patronus_sdwan patronus_xlsx)
+  PUBLIC patronus_hot_services patronus_archive patronus_io_node patronus_records patronus_offsite patronus_redis patronus_xlsx)
 # The two libraries call each other.
 set_target_properties(patronus_services PROPERTIES LINK_INTERFACE_MULTIPLICITY 4)
 target_sources(patronus_services PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded_pages.inc)
@@ -124,17 +124,17 @@ patronus_library(driver programs/driver/* PUBLIC patronus_redis_server patronus_
 
 # patronusctl uses the event loop too, and checks the settings and certificates of a node.
 patronus_library(loop programs/uv/line_writer programs/uv/loop programs/uv/net/name_look_up programs/uv/net/own_addresses
-  programs/uv/net/udp programs/uv/watchdog PUBLIC lib::libuv patronus_sdwan)
+  programs/sdwan/udp programs/uv/watchdog PUBLIC lib::libuv patronus_contract)
 patronus_library(node_settings programs/uv/certificates programs/uv/memory_limit programs/uv/node_settings
   programs/uv/tls_node_issuer programs/uv/trust_files PRIVATE patronus_storage PUBLIC patronus_loop patronus_tls)
-patronus_library(uv programs/uv/* programs/uv/*/*
-  WITHOUT "certificates|line_writer|loop|memory_limit|name_look_up|node_settings|own_addresses|tls_node_issuer|trust_files|udp|watchdog"
+patronus_library(uv programs/uv/* programs/uv/*/* programs/sdwan/prober
+  WITHOUT "certificates|line_writer|loop|memory_limit|name_look_up|node_settings|own_addresses|tls_node_issuer|trust_files|watchdog"
   PRIVATE patronus_process patronus_scripts patronus_curl patronus_objects PUBLIC patronus_node_settings patronus_secrets patronus_driver patronus_storage)
 patronus_library(dev programs/dev/*
   PRIVATE patronus_curl patronus_node_settings patronus_offsite patronus_secrets PUBLIC patronus_contract patronus_storage)
 
 # patronusctl without its main(), so that tests can use it.
-patronus_library(ctl programs/patronusctl/* programs/patronusctl/*/* programs/agents/*/* WITHOUT main
+patronus_library(ctl programs/patronusctl/* programs/patronusctl/*/* programs/agents/*/* programs/sdwan/*/* WITHOUT main
   PRIVATE patronus_process patronus_curl patronus_redis lib::libpq ${CMAKE_DL_LIBS}
   PUBLIC lib::cli11 patronus_backup patronus_dev patronus_grpc patronus_node_settings patronus_recovery patronus_sheets)
 
@@ -163,10 +163,10 @@ patronus_header_set(cold_ctl_headers ${STANDARD_HEADERS} <CLI/CLI.hpp> io/progra
 
 patronus_precompile(standard_headers patronus_scripts patronus_io_base patronus_http patronus_redis patronus_grpc patronus_websocket patronus_json patronus_sheets
   patronus_auth patronus_secrets patronus_loop patronus_tls patronus_curl patronus_targets patronus_xlsx)
-patronus_precompile(node_headers patronus_archive patronus_contract patronus_history patronus_peer patronus_sdwan patronus_snapshot patronus_storage)
+patronus_precompile(node_headers patronus_archive patronus_contract patronus_history patronus_peer patronus_snapshot patronus_storage)
 patronus_precompile(service_headers patronus_io_node patronus_hot_services patronus_redis_server patronus_driver patronus_uv)
 patronus_prefer(patronus_io_base patronus_json patronus_http patronus_auth patronus_storage patronus_archive patronus_contract patronus_scripts
-  patronus_peer patronus_io_node patronus_sdwan patronus_hot_services patronus_redis_server patronus_driver patronus_uv)
+  patronus_peer patronus_io_node patronus_hot_services patronus_redis_server patronus_driver patronus_uv)
 
 patronus_precompile(cold_service_headers patronus_services patronus_backup patronus_dev patronus_node_settings patronus_objects patronus_offsite
   patronus_records patronus_recovery patronusd_main)

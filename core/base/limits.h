@@ -195,6 +195,8 @@ inline constexpr Duration kRestoreIdle = 10s;  // lease time without progress; t
 // The audit log.
 inline constexpr size_t kAuditKept = 20'000;        // if necessary, a third for each kind of record
 inline constexpr size_t kAuditLoginsKept = 10'000;  // to applications, besides those
+inline constexpr size_t kKeptKeyInputsMax = 16'384;  // KeptKey::only_for
+inline constexpr size_t kAuditActionBytesMax = 128;
 inline constexpr size_t kAuditObjectBytesMax = 384;
 inline constexpr size_t kAuditDetailBytesMax = 512;
 

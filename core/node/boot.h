@@ -29,9 +29,9 @@ struct Boot : RaftOptions {
   size_t founding_nodes = 1;  // all of them must be present and empty to bootstrap; 0: this node only joins
   bool founding_by_name = false;  // nodes find each other by a DNS name, not from a list
   Duration leave_grace{};         // how long a node that is removed still serves, unready, before it leaves
-  bool probes = false;            // the process runs an SD-WAN engine, which reports its health every second
-  bool auto_join = true;          // admit empty nodes that connect, without asking an operator
-  bool is_replica = false;        // it follows the log and serves clients, but never becomes a member
+  std::string worker = {};  // the name of the bundled application's, which reports its health every second
+  bool auto_join = true;    // admit empty nodes that connect, without asking an operator
+  bool is_replica = false;  // it follows the log and serves clients, but never becomes a member
   // This node's disk was damaged, and its data directory was quarantined. The node is empty, doesn't
   // bootstrap, and joins only `lost_cluster`, if that is known.
   bool rebuilds = false;

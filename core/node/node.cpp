@@ -85,7 +85,7 @@ Node::Node(Boot boot, std::string version, Now now)
       timing_(context_) {
   context_.store.set_response_limits(context_.boot.responses);
   for (const char* component : {"wal", "keys", "clients"}) health_.add(component, now);
-  if (context_.boot.probes) health_.add("sdwan", now, limits::kEngineSilenceMax);
+  if (!context_.boot.worker.empty()) health_.add(context_.boot.worker, now, limits::kEngineSilenceMax);
   if (context_.boot.has_database) health_.add("database", now, limits::kDatabaseSilenceMax);
 }
 

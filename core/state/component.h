@@ -17,8 +17,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <tuple>
 
 #include "core/base/archive.h"
@@ -49,6 +51,16 @@ struct NextExpiry {
 
   friend bool operator==(const NextExpiry&, const NextExpiry&) = default;
 };
+
+// A row that users know by its name.
+struct NamedRow {
+  RowKind kind;
+  std::string_view noun;  // such as "site"
+  std::string_view id;
+  std::string_view name;
+  Index mod_revision;
+};
+using NamedRowVisitor = std::function<void(const NamedRow&)>;
 
 template <typename T>
 [[nodiscard]] RowValue row_value(const T& content) {

@@ -1,33 +1,18 @@
-// A row for each operation of the log: its role, its name among an archive's changes, its audit record and
-// its need of quota. The table is slow to compile, so only source files include it.
+// A row for each operation of the log: its role, its name among an archive's changes, and its audit record.
+// The table is slow to compile, so only source files include it.
 #pragma once
 
-#include <cstddef>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <tuple>
-#include <utility>
 #include <variant>
 
-#include "core/base/limits.h"
+#include "core/state/operation_row.h"
 #include "core/state/operations.h"
 #include "core/state/result.h"
 
 namespace patronus {
 
-// What the audit log says about an operation. nullopt: nothing.
-struct AuditedAction {
-  std::string action;  // such as site.create
-  std::string object;
-  std::string detail;
-  std::string user;  // who did it, if Command::authority is empty
-};
-using Audited = std::optional<AuditedAction>;
-inline Audited audited(std::string action, std::string object, std::string detail = {},
-                       std::string user = {}) {
-  return AuditedAction{std::move(action), std::move(object), std::move(detail), std::move(user)};
-}
 Audited audit_creation(const CreateUserOp& op, const WriteResult& result);
 Audited audit_update(const UpdateUserOp& op, const WriteResult& result);
 Audited audit_factors(const ChangeFactorsOp& op, const WriteResult& result);
@@ -40,31 +25,10 @@ Audited audit_correction(const CorrectTimeOp& op, const WriteResult& result);
 Audited audit_restore(const FinishRestoreOp& op, const WriteResult& result);
 Audited audit_batch(const BatchOp& op, const WriteResult& result);
 Audited audit_application(const PutApplicationOp& op, const WriteResult& result);
-Audited audit_import(std::string action, const WriteResult& result);
-
-// An import needs this much of the quota for each row, besides its own size.
-inline constexpr size_t kImportedRowOverhead = 320;
-
-// What changes no data that a restore could bring back, such as the renewal of a lease.
-inline constexpr std::string_view kNotListed;
-inline constexpr std::nullptr_t kNeverAudited = nullptr;
-
-template <typename Op>
-struct Operation {
-  using Audit = Audited (*)(const Op&, const WriteResult&);
-  // Only the last parameter has a default, so that a new row decides the others.
-  constexpr Operation(UserRole needed, std::string_view name, Audit record, size_t bytes = 0)
-      : role(needed), listed_as(name), audit(record), room(bytes) {}
-
-  UserRole role;  // that a user needs; the system needs none
-  std::string_view listed_as;
-  Audit audit;
-  size_t room;  // it is refused if fewer bytes are left of the state's quota
-};
 
 inline constexpr std::tuple kOperations = [] {
   using enum UserRole;
-  return std::tuple{
+  return std::tuple_cat(bundled_operations(), std::tuple{
       // Too frequent to audit each of them; see audit_of_keys().
       Operation<PutOp>{kOperator, "put", kNeverAudited},
       Operation<DeleteOp>{kOperator, "delete", kNeverAudited},
@@ -139,57 +103,6 @@ inline constexpr std::tuple kOperations = [] {
       Operation<FinishRestoreOp>{kAdmin, "restore", audit_restore},
       Operation<DropStagedOp>{kAdmin, kNotListed, kNeverAudited},
 
-      Operation<PutSiteOp>{kOperator, "sites and policies",
-                           [](const auto& op, auto& result) {
-                             return audited(result.created ? "site.create" : "site.update", op.id,
-                                            op.fields.name);
-                           },
-                           limits::kTableRowBytesMax},
-      Operation<DeleteSiteOp>{kOperator, "sites and policies",
-                              [](const auto& op, auto&) { return audited("site.delete", op.id); }},
-      Operation<PutPolicyOp>{kOperator, "sites and policies",
-                             [](const auto& op, auto& result) {
-                               return audited(result.created ? "policy.create" : "policy.update", op.id,
-                                              op.fields.name);
-                             },
-                             limits::kTableRowBytesMax},
-      Operation<DeletePolicyOp>{kOperator, "sites and policies",
-                                [](const auto& op, auto&) { return audited("policy.delete", op.id); }},
-      Operation<VerdictsOp>{kAdmin, "sites and policies", kNeverAudited},
-      Operation<ImportSitesOp>{kOperator, "sites and policies",
-                               [](const auto&, auto& result) { return audit_import("sites.import", result); },
-                               kImportedRowOverhead},
-      Operation<ImportPoliciesOp>{
-          kOperator, "sites and policies",
-          [](const auto&, auto& result) { return audit_import("policies.import", result); },
-          kImportedRowOverhead},
-      Operation<ChangeSitesOp>{kOperator, "sites and policies",
-                               [](const auto&, auto& result) {
-                                 return result.number == 0
-                                            ? Audited()
-                                            : audited("sites.change", "",
-                                                      std::to_string(result.number) + " changed");
-                               }},
-
-      Operation<InviteSitesOp>{kAdmin, "site agents",
-                               [](const auto& op, auto&) {
-                                 return audited("site.invite", op.id,
-                                                "sites: " + std::to_string(op.sites.size()));
-                               },
-                               limits::kTableRowBytesMax},
-      Operation<WithdrawInvitationOp>{kAdmin, "site agents",
-                                      [](const auto& op, auto&) { return audited("site.uninvite", op.id); }},
-      Operation<ClaimSiteOp>{kAdmin, "site agents",
-                             [](const auto& op, auto& result) {
-                               if (!result.created) return Audited();
-                               const std::string host =
-                                   op.status.host.empty() ? "" : ", on " + op.status.host;
-                               return audited("site.join", op.site, "invitation " + op.invitation + host);
-                             }},
-      Operation<RevokeAgentOp>{kOperator, "site agents",
-                               [](const auto& op, auto&) { return audited("site.revoke", op.site); }},
-      Operation<AgentReportsOp>{kAdmin, kNotListed, kNeverAudited},
-
       // Too frequent to audit.
       Operation<GrantLeaseOp>{kOperator, kNotListed, kNeverAudited},
       Operation<RenewLeaseOp>{kOperator, kNotListed, kNeverAudited},
@@ -214,7 +127,7 @@ inline constexpr std::tuple kOperations = [] {
       // Replicas come and go with the load, so they would push other records out of the audit log.
       Operation<AdmitReplicaOp>{kAdmin, kNotListed, kNeverAudited},
       Operation<ForgetReplicaOp>{kAdmin, kNotListed, kNeverAudited},
-  };
+  });
 }();
 
 // Calls `visit` with the operation and its row.

@@ -16,6 +16,10 @@ std::string_view listed_name(const WriteOp& op) {
   return visit_operation(op, [](const auto&, const auto& row) { return row.listed_as; });
 }
 
+bool edits_named_rows(const WriteOp& op) {
+  return std::visit([]<typename Op>(const Op&) { return kEditsNamedRows<Op>; }, op);
+}
+
 const std::string* namespace_of(const WriteOp& op) {
   return std::visit(
       [](const auto& one) -> const std::string* {

@@ -11,6 +11,7 @@
 #include "core/base/archive.h"
 #include "core/state/accounts/account_ops.h"
 #include "core/state/applications/application_ops.h"
+#include "core/state/bundled.h"
 #include "core/state/etcd/import_op.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/kv/leases/lease_ops.h"
@@ -21,17 +22,15 @@
 #include "core/state/redis/redis_ops.h"
 #include "core/state/restore/restore_ops.h"
 #include "core/state/result.h"
-#include "core/state/tables/site_agent_ops.h"
-#include "core/state/tables/table_ops.h"
 #include "core/state/version_one/edit_ops.h"
 
 namespace patronus {
 
 // In the log, an operation begins with its tag. For a variant such as AccountOp, the tag within that variant
 // follows.
-using WriteOp = std::variant<PutOp, DeleteOp, BatchOp, AccountOp, MemberOp, RestoreOp, TableOp, LeaseOp,
-                             EditOp, RaiseVersionOp, ClearOp, ReplicaOp, RedisOp, RedisHolderOp, CompactOp,
-                             ApplicationOp, StagePieceOp, LongStepOp, SiteAgentOp, ImportEtcdOp>;
+using WriteOp = WithBundledOps<PutOp, DeleteOp, BatchOp, AccountOp, MemberOp, RestoreOp, LeaseOp, EditOp,
+                               RaiseVersionOp, ClearOp, ReplicaOp, RedisOp, RedisHolderOp, CompactOp,
+                               ApplicationOp, StagePieceOp, LongStepOp, ImportEtcdOp>;
 template <>
 inline constexpr uint8_t kTagOf<AccountOp> = 3;
 template <>
@@ -39,21 +38,19 @@ inline constexpr uint8_t kTagOf<MemberOp> = 4;
 template <>
 inline constexpr uint8_t kTagOf<RestoreOp> = 5;
 template <>
-inline constexpr uint8_t kTagOf<TableOp> = 6;
-template <>
 inline constexpr uint8_t kTagOf<LeaseOp> = 7;
 template <>
 inline constexpr uint8_t kTagOf<ReplicaOp> = 12;
 template <>
 inline constexpr uint8_t kTagOf<ApplicationOp> = 16;
-template <>
-inline constexpr uint8_t kTagOf<SiteAgentOp> = 19;
 static_assert(has_own_tags(std::type_identity<WriteOp>{}, 9), "9 is retired");
 
 // The role that a user needs for it. Only administrators may write the system's own keys.
 [[nodiscard]] UserRole role_for(const WriteOp& op);
 // Its name in `patronusctl backup log`; empty if it isn't listed there.
 [[nodiscard]] std::string_view listed_name(const WriteOp& op);
+// True if it changes rows of the bundled application that a restore replaces.
+[[nodiscard]] bool edits_named_rows(const WriteOp& op);
 // The namespace whose keys it changes. Null for other operations, also those on leases and locks.
 [[nodiscard]] const std::string* namespace_of(const WriteOp& op);
 

@@ -86,7 +86,7 @@ enum class Outcome : uint8_t {
   kRestoreOver = 22,
   kOutOfOrder = 23,
   kMismatch = 24,
-  // For the dashboard's tables (core/state/tables/tables.h).
+  // For the dashboard's tables (core/state/sdwan/tables.h).
   kExists = 25,
   kNameTaken = 26,
   kInUse = 27,

@@ -34,7 +34,6 @@ enum class RowKind : uint8_t {
   kProtocol = 14,  // the cluster's version
   kRestore = 15,
   kStagedPiece = 16,  // by its number
-  // The dashboard's tables.
   kSite = 17,
   kPolicy = 18,
   kEndpointState = 19,   // by its site and address

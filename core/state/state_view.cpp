@@ -32,7 +32,26 @@ ListPage StateView::list(const ListQuery& query) const {
 size_t StateView::bytes() const {
   size_t bytes = kv().namespace_bytes(version());
   each_component(*this, [&](const auto& component) { bytes += component.quota_bytes(); });
-  return bytes;
+  return bytes + (version() < protocol::kReservedQuota ? of<AuditLog>().bytes() : 0);
+}
+
+void StateView::for_each_named_row(const NamedRowVisitor& visit) const {
+  each_bundled(components_, [&](const auto& component) { component.for_each_named_row(visit); });
+}
+
+size_t StateView::bundled_rows(RowKind kind) const {
+  size_t rows = 0;
+  each_bundled(components_, [&](const auto& component) {
+    std::apply([&](const auto&... table) { ((rows += table.kRows.has(kind) ? table.size() : 0), ...); },
+               component.tables(component));
+  });
+  return rows;
+}
+
+std::vector<std::string> StateView::derived_key_inputs() const {
+  std::vector<std::string> inputs;
+  each_bundled(components_, [&](const auto& component) { component.add_derived_key_inputs(inputs); });
+  return inputs;
 }
 
 std::optional<NextExpiry> StateView::next_expiry() const {

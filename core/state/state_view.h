@@ -3,13 +3,17 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <tuple>
+#include <vector>
 
 #include "core/raft/base.h"
 #include "core/raft/entry.h"
 #include "core/state/accounts/accounts.h"
 #include "core/state/accounts/api_token.h"
+#include "core/state/audit/audit_log.h"
+#include "core/state/bundled.h"
 #include "core/state/command.h"
 #include "core/state/history/change_log.h"
 #include "core/state/history/keys_at.h"
@@ -24,11 +28,10 @@
 #include "core/state/members/replicas.h"
 #include "core/state/quota.h"
 #include "core/state/restore/staging.h"
-#include "core/state/tables/tables.h"
 
 namespace patronus {
 
-class StateView {
+class StateView : public BundledAccessors {
  public:
   Index applied() const { return base_.index; }
   // The last applied entry, and the latest configuration up to it.
@@ -82,8 +85,11 @@ class StateView {
   // The rows staged for a restore. They have no effect before the restore is finished.
   const Staging& staging() const { return of<Staging>(); }
   const StagedRequests& staged_requests() const { return of<StagedRequests>(); }
-  // The dashboard's tables.
-  const Tables& tables() const { return of<Tables>(); }
+  const AuditLog::Records& audit() const { return of<AuditLog>().records(); }
+  // These three are about the bundled application (bundled.h).
+  void for_each_named_row(const NamedRowVisitor& visit) const;
+  size_t bundled_rows(RowKind kind) const;
+  std::vector<std::string> derived_key_inputs() const;
   // What the latest entries changed.
   const ChangeLog& change_log() const { return of<ChangeLog>(); }
   uint64_t leader_changes() const { return of<LeaderHistory>().total(); }
@@ -91,12 +97,13 @@ class StateView {
   History history() const { return of<LeaderHistory>().history(); }
 
  private:
+  friend struct BundledAccessors;
   friend class Store;
   friend class StoreLoader;
 
   // Everything that concerns all components loops over them.
-  using Components = std::tuple<KeyedWrites, Accounts, Deduplication, LeaderHistory, Keys, Members, Staging,
-                                Tables, ChangeLog, Replicas, StagedRequests>;
+  using Components = WithBundledComponents<KeyedWrites, Accounts, Deduplication, LeaderHistory, Keys, Members,
+                                           Staging, AuditLog, ChangeLog, Replicas, StagedRequests>;
 
   template <typename Component>
   Component& of() {

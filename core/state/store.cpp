@@ -4,6 +4,7 @@
 #include <type_traits>
 
 #include "core/base/assert.h"
+#include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/raft/configuration.h"
@@ -12,12 +13,9 @@
 #include "core/state/audit/access_changes.h"
 #include "core/state/audit/audit.h"
 #include "core/state/kv/writes.h"
-#include "core/state/operation_table.h"
 #include "core/state/redis/writes.h"
 #include "core/state/rights/consequences.h"
 #include "core/state/rights/write_rights.h"
-#include "core/state/tables/probe_keys.h"
-#include "core/state/tables/table_changes.h"
 
 namespace patronus {
 namespace {
@@ -39,12 +37,41 @@ WriteResult apply_operation(std::tuple<Components...>& components, const Op& op,
   return result;
 }
 
+// Visits the component of the bundled application that applies the operation, if there is one.
+void with_bundled_owner(const auto& components, const WriteOp& op, const auto& visit) {
+  each_bundled(components, [&]<typename Component>(const Component& component) {
+    std::visit(
+        [&]<typename Op>(const Op& own) {
+          if constexpr (Applies<Component, Op>) visit(component, own);
+        },
+        op);
+  });
+}
+
+// True if the write switches to another secret without keeping every derived key, because one was made after
+// the write.
+bool changes_derived_key(const BatchOp& op, const StateView& state) {
+  if (op.ns != kConfigNamespace || op.then.empty() || op.then.front().key != kSecretKey) return false;
+  const auto record_in = [](std::string_view value) {
+    return deserialized<SecretRecord>(value).value_or(SecretRecord{});
+  };
+  const SecretRecord wanted = record_in(op.then.front().value.view());
+  if (wanted.active == record_in(state.get(op.ns, kSecretKey).value_or(KeyView{}).value).active) return false;
+  const std::vector<std::string> inputs = state.derived_key_inputs();
+  state.meter().add(inputs.size() * (1 + wanted.kept.size()) * limits::kLookedKeyWork);
+  return std::ranges::any_of(inputs, [&](const std::string& input) {
+    return std::ranges::none_of(wanted.kept, [hash = hash64(input)](const KeptKey& kept) {
+      return std::ranges::binary_search(kept.only_for, hash);
+    });
+  });
+}
+
 }  // namespace
 
 Applied Store::apply(const Entry& entry) {
   PATRONUS_ASSERT(entry.index == applied().next(), "entries are applied in order, each once");
   advance(base_, entry);
-  of<Tables>().follow(version());
+  follow_version();
   meter().add(limits::kRequestWork + work_of_bytes(entry.payload.size()));
   each_component(*this, [&](auto& component) {
     if constexpr (requires { component.expire(entry.stamp); }) component.expire(entry.stamp);
@@ -79,16 +106,13 @@ Applied Store::apply(const Entry& entry) {
         applied.result = refused(Outcome::kHeldBack);
         break;
       }
-      const auto* of_tables = std::get_if<TableOp>(&command->op);
-      const std::string changes = of_tables != nullptr && version() >= protocol::kAuditedValues
-                                      ? describe_changes(tables(), *of_tables)
-                                      : std::string();
+      const std::string changes = bundled_changes(command->op);
       const std::string access = version() >= protocol::kAuditedAccess
                                      ? describe_access_change(command->op, accounts(), kv(), version())
                                      : "";
       applied.result = execute(*command, entry.stamp, applied);
       of<ChangeLog>().follow(version());
-      of<Tables>().follow(version());
+      follow_version();
       if (std::holds_alternative<ReplicaOp>(command->op)) keep_windows();
       // A stored response belongs to an earlier entry: this one did nothing.
       if (applied.result.revision == entry.index) {
@@ -96,7 +120,7 @@ Applied Store::apply(const Entry& entry) {
           applied.audit_record = audit_of(*command, applied.result, entry.stamp, version());
         if (applied.audit_record && !changes.empty()) applied.audit_record->add_changes(changes);
         if (applied.audit_record && !access.empty()) applied.audit_record->detail = access;
-        if (applied.audit_record) of<Tables>().note(AuditRecord(*applied.audit_record));
+        if (applied.audit_record) of<AuditLog>().add(*applied.audit_record);
         applied.x_request_id = std::move(command->x_request_id);
       }
       break;
@@ -104,6 +128,19 @@ Applied Store::apply(const Entry& entry) {
   }
   if (next_.keys) next_.keys->follow(of<Keys>());
   return applied;
+}
+
+void Store::follow_version() {
+  each_bundled(components_, [&](auto& component) { component.follow(version()); });
+}
+
+std::string Store::bundled_changes(const WriteOp& op) const {
+  std::string changes;
+  if (version() < protocol::kAuditedValues) return changes;
+  with_bundled_owner(components_, op, [&](const auto& component, const auto& own) {
+    if constexpr (requires { component.describe_changes(own); }) changes = component.describe_changes(own);
+  });
+  return changes;
 }
 
 void Store::keep_windows() {
@@ -191,17 +228,12 @@ WriteResult Store::execute_keyed(const Command& command, const Stamp& stamp, Ter
 WriteResult Store::execute_once(const Command& command, const Stamp& stamp, const Terms& terms,
                                 Applied& applied) {
   Transaction keys(of<Keys>(), of<ChangeLog>(), terms);
-  const bool fits = visit_operation(command.op, [&](const auto& op, const auto& row) {
-    // To change a site or policy adds little, and their number is limited.
-    if constexpr (requires { op.create; }) {
-      if (!op.create) return row.room <= keys.room().leased;
-    }
-    if constexpr (requires { op.rows.front().name(); }) {
-      std::string encoded;
-      OutputArchive{Writer(encoded), terms.version}(op);
-      return encoded.size() + op.rows.size() * row.room <= keys.room().ordinary;
-    }
-    return row.room == 0 || row.room <= keys.room().ordinary;
+  bool fits = true;
+  bool settles =
+      std::holds_alternative<RestoreOp>(command.op) || std::holds_alternative<RaiseVersionOp>(command.op);
+  with_bundled_owner(components_, command.op, [&](const auto& component, const auto& own) {
+    fits = component.fits(own, keys.room());
+    settles = true;
   });
   if (!fits) return refused(Outcome::kQuotaExceeded);
   if (corrects_time(command.op)) {
@@ -218,10 +250,10 @@ WriteResult Store::execute_once(const Command& command, const Stamp& stamp, cons
       name != Outcome::kOk)
     return refused(name);
   const auto* batch = std::get_if<BatchOp>(&command.op);
-  if (batch != nullptr && terms.version >= protocol::kClosedAccess && changes_probe_key(*batch, *this))
+  if (batch != nullptr && terms.version >= protocol::kClosedAccess && changes_derived_key(*batch, *this))
     return refused(Outcome::kRefused);
   const std::optional<UserRole> role = account != nullptr ? role_before(*account, accounts()) : std::nullopt;
-  of<Tables>().count_work_in(&meter());
+  each_bundled(components_, [&](auto& component) { component.count_work_in(&meter()); });
   WriteResult result = std::visit(
       [&](const auto& op) {
         if constexpr (std::is_same_v<decltype(op), const RestoreOp&>) {
@@ -254,18 +286,15 @@ WriteResult Store::execute_once(const Command& command, const Stamp& stamp, cons
         close_access(members().configuration(), of<Accounts>(), keys);
     }
   }
-  const bool concerns_tables =
-      std::holds_alternative<TableOp>(command.op) || std::holds_alternative<SiteAgentOp>(command.op) ||
-      std::holds_alternative<RestoreOp>(command.op) || std::holds_alternative<RaiseVersionOp>(command.op);
-  if (concerns_tables && version() >= protocol::kPathSelection) {
+  if (settles) {
     const uint64_t touched = rows_touched();
-    of<Tables>().select_paths(terms.at, stamp);
+    each_bundled(components_, [&](auto& component) { component.settle(version(), terms.at, stamp); });
     meter().add((rows_touched() - touched) * limits::kChangedRowWork);
   }
-  of<Tables>().count_work_in(nullptr);
+  each_bundled(components_, [](auto& component) { component.count_work_in(nullptr); });
   const std::string* ns = namespace_of(command.op);
   if (keys.has_changed_keys() && ns != nullptr && terms.caller && terms.caller->token == nullptr)
-    applied.audit_record = audit_of_keys(terms.caller->id, *ns, terms.at, stamp, tables().audit_log());
+    applied.audit_record = audit_of_keys(terms.caller->id, *ns, terms.at, stamp, of<AuditLog>());
   return result;
 }
 

@@ -115,6 +115,9 @@ class Store : public StateView {
 
   // nullopt if the bytes are no command that may be in the log at the cluster's version.
   std::optional<Command> command_in(std::string_view bytes) const;
+  // These two are for the bundled application (bundled.h).
+  void follow_version();
+  std::string bundled_changes(const WriteOp& op) const;
   // Gives each member and replica a deduplication window, and nobody else.
   void keep_windows();
   // For a transaction of the last entry.
@@ -143,7 +146,8 @@ class Store : public StateView {
   Outcome switch_selection(const Stamp& stamp, RestoreCounts& counts);
   void take_next_keys(const SavedSettings& settings, const Stamp& stamp, RestoreCounts& counts);
   Outcome rewrite_keys(const Stamp& stamp, RestoreCounts& counts);
-  bool fits_quota(size_t keys_bytes, const Tables& restored) const;
+  bool fits_quota(size_t keys_bytes, const RestoredTables& restored) const;
+  void take_tables(const RestoredTables& restored, RestoreCounts& counts);
   WriteResult execute_restore(const RestoreOp& op, const std::optional<Authority>& authority,
                               const Stamp& stamp);
   // Loads the row into its component. Returns what is wrong with it.

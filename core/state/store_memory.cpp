@@ -19,7 +19,8 @@ size_t Store::memory_to_restore(size_t staged_bytes, size_t cost, size_t keys) c
 StateMemory Store::memory() const {
   StateMemory memory;
   memory.data = kv().memory_bytes() + accounts().quota_bytes() + accounts().session_bytes() +
-                tables().memory_bytes() + responses().bytes();
+                of<AuditLog>().bytes() + responses().bytes();
+  each_bundled(components_, [&](const auto& component) { memory.data += component.quota_bytes(); });
   memory.history = change_log().bytes();
   memory.restore = next_.keys ? memory_to_restore(staging().bytes(), staging().cost(), 0) : staging().bytes();
   memory.staged_writes = staged_requests().bytes();

@@ -20,7 +20,7 @@ namespace patronus {
 namespace {
 
 struct Staged {
-  Tables tables;
+  RestoredTables tables;
   StagedCollections collections;
   uint64_t keys_cost = 0;  // in the quota
 };
@@ -30,7 +30,7 @@ std::optional<Staged> staged_content(const Staging& staging, protocol::Version v
   std::optional<StagedCollections> collections = staged_collections(staging, meter);
   if (!collections) return std::nullopt;
   Staged staged{{}, std::move(*collections)};
-  staged.tables.follow(version);
+  each_bundled(staged.tables.components, [&](auto& component) { component.follow(version); });
   for (const auto& [id, collection] : staged.collections) staged.keys_cost += collection.cost();
   for (const auto& [number, piece] : staging.pieces()) {
     meter.add(work_of_bytes(piece.size()));
@@ -38,7 +38,7 @@ std::optional<Staged> staged_content(const Staging& staging, protocol::Version v
     while (const std::optional<StagedRow> row = in.next()) {
       if (row->ns != kStagedTables) {
         staged.keys_cost += row->is_key() ? row->cost() : 0;
-      } else if (staged.tables.load_row(row->key, row->value, Loading{staging.last()->begun.snapshot})) {
+      } else if (staged.tables.load_row(row->key, row->value, staging.last()->begun.snapshot)) {
         return std::nullopt;
       }
     }
@@ -79,9 +79,16 @@ void Store::abandon_next_keys() {
   next_.keys.reset();
 }
 
-bool Store::fits_quota(size_t keys_bytes, const Tables& restored) const {
-  const size_t others = bytes_besides_keys() - tables().entity_bytes();
+bool Store::fits_quota(size_t keys_bytes, const RestoredTables& restored) const {
+  size_t others = bytes_besides_keys();
+  each_bundled(components_, [&](const auto& component) { others -= component.restored_bytes(); });
   return others + keys_bytes + restored.quota_bytes() <= with_reserve(quota(), version());
+}
+
+void Store::take_tables(const RestoredTables& restored, RestoreCounts& counts) {
+  each_bundled(components_, [&]<typename Component>(Component& component) {
+    component.become(std::get<Component>(restored.components), applied(), counts);
+  });
 }
 
 Outcome Store::switch_keys(const FinishRestoreOp& op, const Stamp& stamp, RestoreCounts& counts) {
@@ -89,7 +96,7 @@ Outcome Store::switch_keys(const FinishRestoreOp& op, const Stamp& stamp, Restor
   if (!next.complete(staging(), of<Keys>(), applied())) return Outcome::kMismatch;
   const bool was_held = op.snapshot_quota != 0 && op.snapshot_quota <= quota();
   if (!was_held && !fits_quota(next.bytes(), next.tables())) return Outcome::kQuotaExceeded;
-  of<Tables>().become(next.tables(), applied(), counts);
+  take_tables(next.tables(), counts);
   SavedSettings settings;
   for (const auto& [ns, saved] : next.settings()) {
     if (auto own = settings_in_place(ns, saved, registry())) settings.emplace(ns, std::move(*own));
@@ -131,7 +138,7 @@ Outcome Store::rewrite_keys(const Stamp& stamp, RestoreCounts& counts) {
   if (!fits_quota(staged->keys_cost + kv().system_bytes(), staged->tables)) return Outcome::kQuotaExceeded;
   Transaction changes(of<Keys>(), of<ChangeLog>(), terms(stamp));
   counts = restore_keys(staging(), staged->collections, changes);
-  of<Tables>().become(staged->tables, applied(), counts);
+  take_tables(staged->tables, counts);
   return Outcome::kOk;
 }
 

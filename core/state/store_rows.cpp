@@ -62,7 +62,7 @@ void Store::for_each_row(const RowVisitor& visit) const {
 }
 
 void Store::for_each_projected_row(const RowVisitor& visit) const {
-  each_table_in(CopyTo::kDatabase, *this, [&](const auto& table) { for_each_row_of(table, visit); });
+  each_table_in_order(CopyTo::kDatabase, *this, [&](const auto& table) { for_each_row_of(table, visit); });
   if (version() >= protocol::kAccessInDatabase) for_each_row_of(AccessKeys(of<Keys>()), visit);
 }
 
@@ -153,7 +153,7 @@ Result<> StoreLoader::check(std::optional<uint64_t> expected_hash) const {
 Result<Store> StoreLoader::finish(std::optional<uint64_t> expected_hash) && {
   TRY(check(expected_hash));
   store_.of<Keys>().finish_loading();
-  store_.of<Tables>().follow(store_.version());
+  store_.follow_version();
   if (std::optional<std::string> wrong = store_.of<ChangeLog>().finish_loading(store_.kv(), store_.version()))
     return Error::corrupt(std::move(*wrong));
   // What was just read is in no need of being written again.

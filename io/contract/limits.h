@@ -6,7 +6,6 @@
 #include <cstdint>
 
 #include "core/base/limits.h"
-#include "core/state/tables/limits.h"
 #include "io/base/limits.h"
 #include "io/storage/snapshot/limits.h"
 
@@ -25,10 +24,6 @@ inline constexpr size_t kTruncatedTextBytes = 4 * kKiB;
 inline constexpr size_t kHttpRedisReplyBytesMax = 8 * kMiB;
 inline constexpr size_t kOperatorBodyBytesMax = 4 * kKiB;
 inline constexpr size_t kAccountBodyBytesMax = 16 * kKiB;
-inline constexpr size_t kImportJsonMembersMax = 32 * kSitesMax;
-inline constexpr size_t kImportErrorsMax = 1'000;  // then the rest of a sheet isn't checked
-inline constexpr size_t kImportItemsShown = 100;   // changes or errors in the response
-inline constexpr size_t kAlarmPoliciesShown = 50;  // of one alarm
 inline constexpr size_t kHoldingsShown = 20;       // waiters of a lock, and keys of a lease
 
 // Reports about nodes and copies.

@@ -22,6 +22,7 @@
 #include "io/contract/findings/file_system.h"
 #include "io/contract/settings/config.h"
 #include "io/programs/dev/dev_node.h"
+#include "io/programs/sdwan/prober.h"
 #include "io/programs/uv/log.h"
 #include "io/programs/uv/node_settings.h"
 #include "io/programs/uv/script_child.h"
@@ -156,7 +157,7 @@ int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) 
            std::to_string(entries) + " entries, term " + std::to_string(log.hard.term.value) +
                ", checkpoint at entry " + std::to_string(data.state.store.applied().value));
   uv::Server server(loaded.config, std::move(loaded.certificates), std::move(data), std::move(database),
-                    random_word(), kProgramVersion);
+                    random_word(), kProgramVersion, uv::Prober::kind());
   server.watch_settings(std::move(sources));
   const int exit_code = server.run();
   if (const auto failed = server.settle_directory().failure()) leave(fail(failed->message));

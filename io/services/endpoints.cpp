@@ -1,6 +1,9 @@
 #include "io/services/endpoints.h"
 
 #include <span>
+#include <vector>
+
+#include "io/services/bundling/service.h"
 
 namespace patronus::api {
 
@@ -9,8 +12,6 @@ std::span<const Operation> access_point_operations();
 std::span<const Operation> access_report_operations();
 std::span<const Operation> activity_operations();
 std::span<const Operation> admin_operations();
-std::span<const Operation> agent_admin_operations();
-std::span<const Operation> alarm_operations();
 std::span<const Operation> application_check_operations();
 std::span<const Operation> application_login_operations();
 std::span<const Operation> application_logout_operations();
@@ -41,7 +42,6 @@ std::span<const Operation> group_operations();
 std::span<const Operation> health_operations();
 std::span<const Operation> history_operations();
 std::span<const Operation> holder_operations();
-std::span<const Operation> import_operations();
 std::span<const Operation> invitation_operations();
 std::span<const Operation> join_operations();
 std::span<const Operation> join_check_operations();
@@ -55,11 +55,8 @@ std::span<const Operation> member_operations();
 std::span<const Operation> namespace_operations();
 std::span<const Operation> notification_operations();
 std::span<const Operation> page_operations();
-std::span<const Operation> pair_operations();
 std::span<const Operation> password_operations();
-std::span<const Operation> path_operations();
 std::span<const Operation> personal_token_operations();
-std::span<const Operation> policy_operations();
 std::span<const Operation> proof_operations();
 std::span<const Operation> provider_login_operations();
 std::span<const Operation> provider_logout_operations();
@@ -70,8 +67,6 @@ std::span<const Operation> restore_operations();
 std::span<const Operation> secret_operations();
 std::span<const Operation> session_operations();
 std::span<const Operation> shared_certificate_operations();
-std::span<const Operation> site_agent_operations();
-std::span<const Operation> site_operations();
 std::span<const Operation> snapshot_operations();
 std::span<const Operation> socket_operations();
 std::span<const Operation> token_operations();
@@ -126,11 +121,7 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"applications", application_operations},
                                    {"applications", key_survey_operations},
                                    {"applications", activity_operations},
-                                   {"sites", site_operations},
-                                   {"policies", policy_operations},
-                                   {"policies", pair_operations},
-                                   {"paths", path_operations},
-                                   {"paths", history_operations},
+                                   {"cluster", history_operations},
                                    {"audit", audit_operations},
                                    {"namespaces", namespace_operations},
                                    {"users", group_operations},
@@ -139,10 +130,6 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"cluster", weight_operations},
                                    {"cluster", event_operations},
                                    {"applications", access_point_operations},
-                                   {"sites", import_operations},
-                                   {"sites", alarm_operations},
-                                   {"sites", agent_admin_operations},
-                                   {"sites", site_agent_operations},
                                    {"state", holder_operations},
                                    {"state", redis_command_operations},
                                    {"users", invitation_operations},
@@ -156,7 +143,11 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"sso", provider_logout_operations}};
 
 const Endpoints& endpoints() {
-  static const Endpoints kEndpoints(kResources);
+  static const Endpoints kEndpoints = [] {
+    std::vector<Resource> all(std::from_range, kResources);
+    all.append_range(bundled_resources());
+    return Endpoints(all);
+  }();
   return kEndpoints;
 }
 

@@ -6,7 +6,6 @@
 #include "core/base/assert.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/endpoints.h"
-#include "io/services/sdwan/site_agent.h"
 
 namespace patronus::api {
 
@@ -18,17 +17,16 @@ Services::Services(ServiceOptions options, const Node& node, Gateway& gateway, a
       backups{view,
               {node, crypto, [this](Now now) { return all_reports(cluster, now); }},
               {view, options.archive}},
-      network{view,
-              [this](const NodeId& id, Now now) { return all_reports(cluster, now)[id].probes_cut_off; }},
       cluster{view,
               node,
               backups.backup,
-              network,
+              *bundled,
               std::move(options.version),
               std::move(options.joins),
               std::move(options.zone),
               std::move(options.ctl_command)},
-      dashboard{view, web::Pages(std::move(options.web_directory))} {
+      dashboard{view, web::Pages(std::move(options.web_directory)), Events(*bundled)} {
+  bundled->report_of = [this](const NodeId& id, Now now) { return all_reports(cluster, now)[id]; };
   add_duties(accounts, duties);
   add_duties(cluster, duties);
   add_duties(configuration, duties);
@@ -44,7 +42,7 @@ View& Services::view_for(const Handler& handler) {
   if (handler.takes(view)) return view;
   if (handler.takes(accounts)) return accounts;
   if (handler.takes(backups)) return backups;
-  if (handler.takes(network)) return network;
+  if (BundledService& own = *bundled; *handler.service == typeid(own)) return own;
   if (handler.takes(cluster)) return cluster;
   if (handler.takes(notifications)) return notifications;
   if (handler.takes(configuration)) return configuration;
@@ -60,17 +58,16 @@ Step Services::handle(const Operation& operation, Call& call, Now now) {
 }
 
 void Services::feed(Streams& streams, LongPolls& polls, Now now) {
-  serve_site_agents(network, polls, now);
+  bundled->feed(polls, now);
   dashboard.events.update(view.state, now, streams);
   if (dashboard.measurements.deadline() > now.mono) return;
   const Now cluster_time{now.mono, WallTime{view.cluster_stamp(now).wall_ms}};
-  dashboard.measurements.take(cluster_time, view.control.node_status(), view.state.tables(), network.samples,
-                              streams);
+  dashboard.measurements.take(cluster_time, view.control.node_status(), *bundled, streams);
 }
 
 Instant Services::deadline() const {
   return std::min({backups.restore.deadline(), dashboard.events.deadline(), dashboard.measurements.deadline(),
-                   network.agent_reports.deadline()});
+                   bundled->deadline()});
 }
 
 }  // namespace patronus::api

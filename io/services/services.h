@@ -1,16 +1,17 @@
 // The services of all subjects, put together for one node.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "io/node/operations/duties.h"
 #include "io/node/operations/subjects.h"
 #include "io/services/accounts/service.h"
 #include "io/services/backups/service.h"
+#include "io/services/bundling/service.h"
 #include "io/services/cluster/service.h"
 #include "io/services/notifications/notifier.h"
 #include "io/services/notifications/service.h"
-#include "io/services/sdwan/service.h"
 #include "io/services/settings/service.h"
 #include "io/services/web/service.h"
 
@@ -45,7 +46,7 @@ class Services final : public Subjects {
   View view;
   AccountService accounts{view};
   BackupService backups;
-  SdwanService network;
+  std::unique_ptr<BundledService> bundled = make_bundled_service(view);
   ClusterService cluster;
   SettingsService configuration{view, cluster, accounts.logins};
   WebService dashboard;

@@ -118,7 +118,7 @@ void Host::start() {
   Ports& ports = *this;
   DriverOptions options = options_of(recovered, std::move(state));
   if (!announced_.empty()) options.boot.peer_address = announced_;
-  options.boot.probes = lines_ != nullptr;
+  options.boot.worker = lines_ != nullptr ? "sdwan" : "";
   start_replay(options, recovered);
   driver_ = std::make_unique<Driver>(std::move(options), ports);
   driver_->start();

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <utility>
 
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 #include "io/node/ports.h"
 #include "io/services/sdwan/probes/udp_address.h"
 #include "sim/world/events.h"

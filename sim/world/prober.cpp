@@ -1,6 +1,7 @@
 #include "sim/world/prober.h"
 
 #include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/service.h"
 #include "sim/world/sim_issuer.h"
 
 namespace patronus::sim {
@@ -20,7 +21,7 @@ Prober::Prober(Machine machine, Duration interval, bool measures, uint64_t seed,
                            machine_.run([this, datagram] { engine_.received(datagram); });
                          })),
       engine_({interval, true, true}, crypto_, *this) {
-  driver_.use_samples(engine_);
+  static_cast<api::SdwanService&>(driver_.bundled()).samples = &engine_;
 }
 
 void Prober::look_up(size_t slot, const Address& name) {
@@ -50,8 +51,8 @@ void Prober::propose(VerdictsOp&& verdicts) {
 
 // The health checker takes any text for the reason of a failure.
 void Prober::turned(const std::string&) {
-  driver_.sdwan_engine_ran("");
-  driver_.set_probe_figures(engine_.figures());
+  driver_.worker_ran("");
+  static_cast<api::SdwanService&>(driver_.bundled()).probes = engine_.figures();
 }
 
 }  // namespace patronus::sim

@@ -39,6 +39,10 @@ def target_of(path: pathlib.Path, name: str) -> tuple[str, ...]:
     return target.relative_to(ROOT).parts if target.is_relative_to(ROOT) else ()
 
 
+def is_not_for_sim(path: tuple[str, ...]) -> bool:
+    return bool(NOT_FOR_SIM & set(path)) or path[1:3] == ("programs", "sdwan")
+
+
 def broken_rule(path: pathlib.Path, is_system: bool, name: str) -> str:
     """The rule that this include breaks, if any."""
     top, own = path.relative_to(ROOT).parts[:2]
@@ -59,7 +63,7 @@ def broken_rule(path: pathlib.Path, is_system: bool, name: str) -> str:
         return "io never includes sim or tests"
     if top == "sim" and to[:1] == ("tests",):
         return "sim never includes tests"
-    if top == "sim" and to[:1] == ("io",) and NOT_FOR_SIM & set(to) and to[-1] != "limits.h" and "/".join(to) not in FOR_SIM:
+    if top == "sim" and to[:1] == ("io",) and is_not_for_sim(to) and to[-1] != "limits.h" and "/".join(to) not in FOR_SIM:
         return f"sim doesn't include {'/'.join(to[:-1])}, only parts of io that do no I/O, and the local storage"
     return ""
 

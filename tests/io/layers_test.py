@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Each layer of io includes only lower ones, and folders don't include each other in a circle. Few services see
-the node, and the code for clients' keys knows only the gateway."""
+the node, the code for clients' keys knows only the gateway, and only its registrations know the SD-WAN."""
 
 import collections
 import graphlib
@@ -24,6 +24,9 @@ GATEWAYS_OWN = {
     "judges a caller's rights": re.compile(r"(\.|->)namespaces\b|\bapi_token\("),
     "names a write's authority": re.compile(r"\bAuthority\{"),
 }
+
+SDWAN_REGISTRATIONS = {"core/state/bundled.h", "io/storage/bundled.cpp", "io/services/bundled.cpp", "io/programs/patronusd.cpp",
+                       "io/programs/agents/postgres/dashboard_copy.cpp"}
 
 # For each file, those that it includes. Paths are relative to the project.
 Includes = dict[pathlib.Path, set[pathlib.Path]]
@@ -87,9 +90,17 @@ def own_system_namespaces(path: pathlib.Path) -> Iterator[str]:
         yield f"{path} declares {name}, but system namespaces are rows of core/state/system_data.h"
 
 
+def ways_to_sdwan(files: Includes) -> Iterator[str]:
+    for path, targets in files.items():
+        if "sdwan" not in path.parts and str(path) not in SDWAN_REGISTRATIONS:
+            yield from (f"{path} includes {target}, but the platform doesn't know the SD-WAN"
+                        for target in sorted(targets) if "sdwan" in target.parts)
+
+
 def main() -> int:
     files = includes_in("io")
     found = [*ways_up(files), *circle(files), *too_many_with_node(files | includes_in("core")),
+             *ways_to_sdwan(files | includes_in("core")),
              *(fault for path in files for fault in ways_around_gateway(path)),
              *(fault for path in files | includes_in("core") for fault in own_system_namespaces(path))]
     print("\n".join(found) or f"{len(files)} files of io keep to their layers")

@@ -18,6 +18,7 @@
 #include "io/node/metrics/metrics.h"
 #include "io/node/operations/access.h"
 #include "io/services/endpoints.h"
+#include "io/services/sdwan/network_metrics.h"
 
 namespace patronus::api::write_reference {
 
@@ -190,7 +191,6 @@ std::string sample_metrics() {
   metrics.requests[{"route", "method", 0}] = {};
   metrics.redis_commands[{"command", false}] = 0;
   metrics.balancer_certificates["balancer"] = {};
-  metrics.probes.emplace();
   ProcessFigures process;
   process.certificates_end.emplace_back("certificate", 0);
   process.revocations_end = 0;
@@ -199,7 +199,7 @@ std::string sample_metrics() {
   NamespaceFigures space;
   space.quota_bytes = 0;
   space.evicts = true;
-  return render_metrics(status, metrics, process, "version", {}, {space});
+  return render_metrics(status, metrics, process, "version", {}, {space}) + render_probe_metrics({});
 }
 
 // The names of the labels in a line such as name{a="1",b="2"} 0.

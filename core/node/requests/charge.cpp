@@ -94,8 +94,7 @@ Work expected_work(const WriteOp& op, size_t bytes) {
   const Work entry = limits::kRequestWork + bytes / kLoggedBytesPerWork;
   if (const auto* commands = std::get_if<RedisOp>(&op)) return entry + work_of_commands(*commands);
   if (std::holds_alternative<StagePieceOp>(op)) return entry;
-  if (std::holds_alternative<TableOp>(op))
-    return entry + limits::kChangedRowWork + bytes * limits::kParsedByteWork;
+  if (edits_named_rows(op)) return entry + limits::kChangedRowWork + bytes * limits::kParsedByteWork;
   const std::string* ns = namespace_of(op);
   if (ns == nullptr || is_system_namespace(*ns)) return 0;
   if (const auto* batch = std::get_if<BatchOp>(&op)) return entry + work_of_batch(*batch);

@@ -230,13 +230,6 @@ Audited audit_restore(const FinishRestoreOp& op, const WriteResult& result) {
   return audited("state.restore", op.id, shortened(detail, limits::kAuditDetailBytesMax));
 }
 
-Audited audit_import(std::string action, const WriteResult& result) {
-  if (result.number == 0) return std::nullopt;
-  const ImportCounts counts = ImportCounts::of(result.number);
-  return audited(std::move(action), "",
-                 std::to_string(counts.created) + " created, " + std::to_string(counts.changed) + " changed");
-}
-
 Audited audit_batch(const BatchOp& op, const WriteResult&) {
   if (!is_audited_namespace(op.ns) || op.then.empty()) return std::nullopt;
   const BatchStep& step = op.then.front();

@@ -11,31 +11,40 @@ namespace patronus {
 bool AuditLog::is_full(UserRole kind) const {
   const size_t logins = kinds_.back().size();
   return kind == UserRole::kMember ? logins >= CEILING(kAuditRecords, limits::kAuditLoginsKept)
-                                   : size() - logins >= CEILING(kAuditRecords, limits::kAuditKept);
+                                   : records_.size() - logins >= CEILING(kAuditRecords, limits::kAuditKept);
 }
 
 void AuditLog::add(AuditRecord record) {
   const Index index = record.index;
-  PATRONUS_ASSERT(size() == 0 || rows().rbegin()->first < index, "one entry does one thing");
+  PATRONUS_ASSERT(records().empty() || records().rbegin()->first < index, "one entry does one thing");
+  record.object.resize(std::min(record.object.size(), limits::kAuditObjectBytesMax));
+  record.detail.resize(std::min(record.detail.size(), limits::kAuditDetailBytesMax));
   if (is_full(record.role)) {
     const auto is_smaller = [](const auto& a, const auto& b) { return a.size() < b.size(); };
     std::deque<Index>& most = record.role == UserRole::kMember
                                   ? kinds_.back()
                                   : *std::max_element(kinds_.begin(), kinds_.end() - 1, is_smaller);
-    const AuditRecord* oldest = find(most.front());
+    const AuditRecord* oldest = records_.find(most.front());
     if (latest_of_keys(oldest->user, oldest->object) == oldest)
       of_keys_.erase({oldest->user, oldest->object});
-    erase(most.front());
+    records_.erase(most.front());
     most.pop_front();
   }
   kinds_[static_cast<size_t>(record.role) - 1].push_back(index);
   if (record.action == kKeysWritten) of_keys_[{record.user, record.object}] = index;
-  put(index, std::move(record));
+  records_.put(index, std::move(record));
+}
+
+bool AuditLog::load(Index index, AuditRecord record, const Loading& how) {
+  if (!index || index > how.applied || is_full(record.role)) return false;
+  record.index = index;
+  add(std::move(record));
+  return true;
 }
 
 const AuditRecord* AuditLog::latest_of_keys(std::string_view user, std::string_view ns) const {
   const auto at = of_keys_.find(Names(user, ns));
-  return at == of_keys_.end() ? nullptr : find(at->second);
+  return at == of_keys_.end() ? nullptr : records_.find(at->second);
 }
 
 void AuditRecord::add_changes(const std::string& changes) {

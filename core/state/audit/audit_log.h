@@ -10,6 +10,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "core/base/limits.h"
@@ -17,7 +18,6 @@
 #include "core/base/types.h"
 #include "core/state/accounts/account_ops.h"
 #include "core/state/row_table.h"
-#include "core/state/tables/limits.h"
 
 namespace patronus {
 
@@ -39,7 +39,7 @@ struct AuditRecord {
   void serialize(auto& ar) {
     ar(wall_ms);
     ar(user, limits::kAccountIdBytesMax);
-    ar(action, limits::kTableNameBytesMax);
+    ar(action, limits::kAuditActionBytesMax);
     ar(object, limits::kAuditObjectBytesMax);
     ar(detail, limits::kAuditDetailBytesMax);
     ar(role, ar.has(protocol::kAuditedAccess) ? UserRole::kMember : UserRole::kAdmin);
@@ -49,24 +49,31 @@ struct AuditRecord {
 
 inline constexpr std::string_view kKeysWritten = "keys.write";  // an action
 
-class AuditLog : public RowTable<RowKind::kAudit, std::map<Index, AuditRecord>> {
+class AuditLog : public TableComponent<AuditLog> {
  public:
   using Records = std::map<Index, AuditRecord>;
+  using Table = RowTable<RowKind::kAudit, Records>;
+  static auto tables(auto& log) { return std::tie(log.records_); }
 
-  // Whether a record of this kind would push another one out.
-  [[nodiscard]] bool is_full(UserRole kind) const;
+  const Records& records() const { return records_.rows(); }
+  size_t bytes() const { return records_.bytes(); }
   // Makes room if the log is full. Records must come in ascending order of their indexes.
   void add(AuditRecord record);
   // The latest record of this user's writes to keys of the namespace. Null if the log has none.
   const AuditRecord* latest_of_keys(std::string_view user, std::string_view ns) const;
+  bool load(Index index, AuditRecord record, const Loading& how);
 
  private:
+  // Whether a record of this kind would push another one out.
+  [[nodiscard]] bool is_full(UserRole kind) const;
+
   using Names = std::pair<std::string_view, std::string_view>;  // of a user and a namespace
   struct ByNames {
     using is_transparent = void;  // NOLINT(readability-identifier-naming): the standard library's name
     bool operator()(Names a, Names b) const { return a < b; }
   };
 
+  Table records_;
   std::map<std::pair<std::string, std::string>, Index, ByNames> of_keys_;
   std::array<std::deque<Index>, 4> kinds_;  // the records by role, the oldest first
 };

@@ -88,8 +88,7 @@ void NextKeys::add_piece(std::string_view piece, Index snapshot, const Keys& pre
       add_element(*row, present);
     } else {
       present.meter().add(limits::kChangedRowWork);
-      is_faulty_ =
-          !replaced_.empty() || tables_.load_row(row->key, row->value, Loading{snapshot}).has_value();
+      is_faulty_ = !replaced_.empty() || tables_.load_row(row->key, row->value, snapshot).has_value();
     }
   }
 }

@@ -17,9 +17,9 @@
 
 #include "core/state/kv/keys.h"
 #include "core/state/restore/restored_settings.h"
+#include "core/state/restore/restored_tables.h"
 #include "core/state/restore/staged_rows.h"
 #include "core/state/restore/staging.h"
-#include "core/state/tables/tables.h"
 
 namespace patronus {
 
@@ -39,7 +39,7 @@ class NextKeys {
   [[nodiscard]] bool complete(const Staging& staging, Keys& present, Index at);
   // What they count in the quota, with the keys that are carried over.
   [[nodiscard]] size_t bytes() const { return keys_.quota_bytes(); }
-  [[nodiscard]] const Tables& tables() const { return tables_; }
+  [[nodiscard]] const RestoredTables& tables() const { return tables_; }
   [[nodiscard]] const SavedSettings& settings() const { return settings_; }
 
   // Both return the keys that nobody needs any more.
@@ -67,7 +67,7 @@ class NextKeys {
   void remove_orphans(const Keys& present);
 
   Keys keys_;
-  Tables tables_;
+  RestoredTables tables_;
   SavedSettings settings_;
   std::vector<std::string> owned_;  // the namespaces of the snapshot's applications
   // These three are empty without a selection.

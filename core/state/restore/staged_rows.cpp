@@ -6,6 +6,7 @@
 #include "core/base/ceiling.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
+#include "core/state/bundled.h"
 #include "core/state/kv/collections/element_parts.h"
 #include "core/state/kv/collections/elements.h"
 #include "core/state/kv/key_rows.h"
@@ -48,7 +49,9 @@ size_t StagedRow::cost(protocol::Version version) const {
 bool is_staged_table_row(std::string_view row_key) {
   if (row_key.empty()) return false;
   const auto kind = static_cast<RowKind>(row_key.front());
-  return kind == RowKind::kSite || kind == RowKind::kPolicy;
+  return [&]<typename... Bundled>(std::type_identity<std::tuple<Bundled...>>) {
+    return (Bundled::is_restored(kind) || ...);
+  }(std::type_identity<WithBundledComponents<>>{});
 }
 
 void put_staged(std::string& out, const StagedRow& row) {

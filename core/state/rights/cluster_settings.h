@@ -13,7 +13,6 @@
 #include "core/base/archive.h"
 #include "core/base/limits.h"
 #include "core/state/accounts/limits.h"
-#include "core/state/tables/limits.h"
 
 namespace patronus {
 
@@ -133,7 +132,7 @@ struct KeptKey {
   void serialize(auto& ar) {
     ar(label, limits::kSettingNameBytesMax);
     ar(wrapped, limits::kKiB);
-    ar(only_for, limits::kSitesMax, 8);
+    ar(only_for, limits::kKeptKeyInputsMax, 8);
   }
   friend bool operator==(const KeptKey&, const KeptKey&) = default;
 };

@@ -8,6 +8,7 @@
 
 #include "core/base/limits.h"
 #include "io/contract/route.h"
+#include "io/contract/sdwan/limits.h"
 #include "io/contract/sdwan/site_agent.h"
 
 namespace patronus::limits {

@@ -9,6 +9,7 @@
 
 #include "io/contract/limits.h"
 #include "io/contract/route.h"
+#include "io/contract/sdwan/limits.h"
 
 namespace patronus::contract {
 

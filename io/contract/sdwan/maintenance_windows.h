@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/state/tables/site_details.h"
+#include "core/state/sdwan/site_details.h"
 
 namespace patronus::sdwan {
 

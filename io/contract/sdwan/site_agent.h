@@ -14,9 +14,10 @@
 
 #include "core/base/limits.h"
 #include "core/base/types.h"
-#include "core/state/tables/site_agent_ops.h"
+#include "core/state/sdwan/site_agent_ops.h"
 #include "io/contract/cluster/authority_change.h"
 #include "io/contract/route.h"
+#include "io/contract/sdwan/limits.h"
 
 namespace patronus::limits {
 

@@ -8,7 +8,7 @@
 #include "core/base/limits.h"
 #include "core/base/number_text.h"
 #include "core/base/result.h"
-#include "core/state/tables/table_ops.h"
+#include "core/state/sdwan/table_ops.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/protocols/sheets/cells.h"

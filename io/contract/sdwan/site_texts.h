@@ -10,7 +10,7 @@
 
 #include "core/base/network.h"
 #include "core/base/result.h"
-#include "core/state/tables/site_details.h"
+#include "core/state/sdwan/site_details.h"
 #include "io/contract/sdwan/sites.h"
 
 namespace patronus::typed {

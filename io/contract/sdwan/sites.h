@@ -18,8 +18,9 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/state/tables/limits.h"
+#include "core/state/sdwan/limits.h"
 #include "io/contract/route.h"
+#include "io/contract/sdwan/limits.h"
 
 namespace patronus::contract {
 

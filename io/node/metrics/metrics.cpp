@@ -310,43 +310,6 @@ void tls_families(Families& all, const Metrics& metrics, const ProcessFigures& p
           process.tls_failures);
 }
 
-void probe_families(Families& all, const sdwan::Figures& probes) {
-  const auto total = [&](const char* name, const char* help, uint64_t value) {
-    counter(all, name, help, static_cast<double>(value));
-  };
-  total("patronus_probes_sent_total", "Uplink and path probes sent", probes.sent);
-  total("patronus_probe_answers_total", "Authentic probe responses received in time", probes.answers);
-  total("patronus_probe_lost_total", "Probes that timed out", probes.lost);
-  total("patronus_probe_late_total", "Authentic probe responses received after the timeout", probes.late);
-  total("patronus_probe_forged_total",
-        "Datagrams that failed authentication with the site's key or were not responses", probes.forged);
-  total("patronus_probe_replayed_total", "Authentic probe responses that had already been received",
-        probes.replayed);
-  total("patronus_probe_malformed_total", "Datagrams that were not valid probes", probes.malformed);
-  total("patronus_probe_unsent_total", "Probes not sent because of insufficient system buffer space",
-        probes.unsent);
-  total("patronus_verdicts_proposed_total", "Uplink and path status updates proposed by this node as leader",
-        probes.verdicts);
-  gauge(all, "patronus_endpoints", "Number of uplinks being probed", static_cast<double>(probes.endpoints));
-  gauge(all, "patronus_endpoints_reachable", "Number of uplinks reachable from this node",
-        static_cast<double>(probes.endpoints_reachable));
-  gauge(all, "patronus_paths", "Number of paths being probed", static_cast<double>(probes.paths));
-  const auto seen = [&](const char* name, const char* help, size_t value) {
-    gauge(all, name, help, probes.is_cut_off ? kUnknown : static_cast<double>(value));
-  };
-  seen("patronus_paths_up", "Paths that are up, as seen by this node; NaN if the node is isolated",
-       probes.paths_up);
-  seen("patronus_paths_degraded",
-       "Paths that are degraded, as seen by this node; NaN if the node is isolated", probes.paths_degraded);
-  seen("patronus_paths_down", "Paths that are down, as seen by this node; NaN if the node is isolated",
-       probes.paths_down);
-  gauge(all, "patronus_probes_cut_off", "1 if no uplink is responding, so status updates are suspended",
-        probes.is_cut_off ? 1 : 0);
-  gauge(all, "patronus_probe_interval_seconds",
-        "Interval between probes of the same uplink or path; NaN if nothing is being probed",
-        probes.interval_seconds > 0 ? probes.interval_seconds : kUnknown);
-}
-
 void database_families(Families& all, const Status& status, const ProcessFigures& process) {
   if (!process.database) return;
   gauge(all, "patronus_database_applied_index",
@@ -400,7 +363,6 @@ std::string render_metrics(const Status& status, const Metrics& metrics, const P
   process_families(all, process);
   memory_families(all, status.memory);
   tls_families(all, metrics, process);
-  if (metrics.probes) probe_families(all, *metrics.probes);
   backup_families(all, backup);
   database_families(all, status, process);
   return prometheus::TextSerializer().Serialize(all);

@@ -15,7 +15,6 @@
 #include "core/base/time.h"
 #include "io/contract/cluster/status.h"
 #include "io/contract/limits.h"
-#include "io/node/metrics/probe_figures.h"
 
 namespace patronus {
 
@@ -62,7 +61,6 @@ struct Metrics {
   uint64_t etcd_connections = 0;  // of gRPC
   // By the load balancer's address; at most limits::kBalancersMax.
   std::map<std::string, BalancerCertificate> balancer_certificates;
-  std::optional<sdwan::Figures> probes;  // nullopt if this node doesn't probe, as in the simulator
 };
 
 // By the template of a request's path: it comes from a load balancer or Prometheus.

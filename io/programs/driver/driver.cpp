@@ -311,9 +311,9 @@ void Driver::write_own(WriteOp&& op) {
   step(ClientWrite{RequestId{}, std::move(op), std::nullopt, now_.mono + limits::kExpiryRetry, std::nullopt});
 }
 
-void Driver::sdwan_engine_ran(std::string_view remark) {
+void Driver::worker_ran(std::string_view remark) {
   now_ = ports_.now();
-  report(ComponentReport{"sdwan", true, std::string(remark)});
+  report(ComponentReport{node_.context().boot.worker, true, std::string(remark)});
 }
 
 void Driver::flush_node() {

@@ -26,8 +26,8 @@
 #include "io/services/cluster/node_status.h"
 #include "io/services/etcd/rpc/server.h"
 
+#include "io/services/history/recorder.h"
 #include "io/services/redis/server.h"
-#include "io/services/sdwan/recorder.h"
 #include "io/services/services.h"
 
 namespace patronus {
@@ -147,12 +147,10 @@ class Driver final : private PeerLinks::Listener,
   // Values for the process metrics; the owner refreshes them.
   void set_process_figures(const ProcessFigures& figures);
 
-  // The SD-WAN engine works. `remark` is for the status, usually empty. With Boot::probes, call this at least
-  // every kEngineSilenceMax.
-  void sdwan_engine_ran(std::string_view remark);
-  // The engine's counters, for metrics, and its samples, for HTTP routes. `samples` must outlive the driver.
-  void set_probe_figures(const sdwan::Figures& figures) { metrics_.probes = figures; }
-  void use_samples(const sdwan::Samples& samples) { services_.network.samples = &samples; }
+  // Boot::worker works. `remark` is for the status, usually empty. Call this at least every
+  // kEngineSilenceMax.
+  void worker_ran(std::string_view remark);
+  api::BundledService& bundled() { return *services_.bundled; }
   // What this node has measured since the last call, for its history. Call it once a second. `loop_delay`:
   // how late the event loop was.
   [[nodiscard]] std::vector<history::Record> take_history(Duration loop_delay);

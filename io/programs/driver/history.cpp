@@ -21,8 +21,9 @@ std::vector<history::Record> Driver::take_history(Duration loop_delay) {
   totals.cpu_seconds = process_.cpu_seconds;
   totals.loop_delay = loop_delay;
   const Now cluster_time{now_.mono, WallTime{node_.cluster_stamp(now_).wall_ms}};
-  return recorder_.take(cluster_time, status_of(node_, now_), totals, node_.store().tables(),
-                        services_.network.samples);
+  std::vector<history::Record> records = recorder_.take(cluster_time, status_of(node_, now_), totals);
+  services_.bundled->add_history(cluster_time.wall, records);
+  return records;
 }
 
 void Driver::history_answered(const history::Answer& answer) {

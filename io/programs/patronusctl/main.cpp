@@ -120,11 +120,7 @@ void add_commands(const Verb& top) {
   add_personal_token_commands(top);
   add_key_commands(top);
   add_first_admin_command(top);
-  add_probe_commands(top);
-  add_site_commands(top);
-  add_agent_admin_commands(top);
-  add_site_machine_commands(top);
-  add_policy_commands(top);
+  add_sdwan_commands(top);
   add_audit_commands(top);
   add_event_commands(top);
   add_api_command(top);

@@ -8,8 +8,8 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "io/contract/accounts/users.h"
+#include "io/node/operations/objects.h"
 #include "io/node/operations/operations.h"
-#include "io/node/operations/tables.h"
 #include "io/services/accounts/service.h"
 
 namespace patronus::api {
@@ -32,8 +32,8 @@ class AuditNames {
  private:
   void find_removed() {
     removed_.emplace();
-    store_.meter().add(store_.tables().audit().size() * limits::kLookedKeyWork);
-    for (const auto& [index, record] : store_.tables().audit()) {
+    store_.meter().add(store_.audit().size() * limits::kLookedKeyWork);
+    for (const auto& [index, record] : store_.audit()) {
       if (record.action == "user.delete" || record.action == "token.revoke")
         removed_->emplace(record.object, record.detail);
     }
@@ -55,7 +55,7 @@ Step audit_response(AccountService& node, const http::Request& request, const Re
   uint64_t below = UINT64_MAX;
   if (!wanted.after.empty())
     std::from_chars(wanted.after.data(), wanted.after.data() + wanted.after.size(), below);
-  const auto& records = node.state.tables().audit();
+  const auto& records = node.state.audit();
   for (auto at = records.rbegin(); at != records.rend(); ++at) {
     const AuditRecord& record = at->second;
     if (record.index.value >= below + (MUTANT(kRepeatLastOfPage) && below != UINT64_MAX ? 1 : 0)) continue;

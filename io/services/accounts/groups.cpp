@@ -13,10 +13,10 @@
 #include "io/contract/accounts/users.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
+#include "io/node/operations/objects.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
-#include "io/node/operations/tables.h"
 #include "io/services/accounts/service.h"
 
 namespace patronus::api {

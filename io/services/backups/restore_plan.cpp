@@ -71,15 +71,13 @@ contract::RestorePlan RestorePlanner::finish(const StateView& store, int64_t now
   plan_.returning_site_names = content_.returning_site_names;
   plan_.replaces_tables = selection_.empty();
   if (selection_.empty()) {
-    const Tables& tables = store.tables();
     plan_.keys_now = store.keys();
-    plan_.sites_now = tables.sites().size();
-    plan_.policies_now = tables.policies().size();
+    plan_.sites_now = store.bundled_rows(RowKind::kSite);
+    plan_.policies_now = store.bundled_rows(RowKind::kPolicy);
     store.meter().add((plan_.sites_now + plan_.policies_now) * limits::kLookedKeyWork);
-    for (const auto& [id, site] : tables.sites())
-      note_write("", "site " + site.fields.name, site.mod_revision);
-    for (const auto& [id, policy] : tables.policies())
-      note_write("", "policy " + policy.fields.name, policy.mod_revision);
+    store.for_each_named_row([&](const NamedRow& row) {
+      note_write("", std::string(row.noun).append(" ").append(row.name), row.mod_revision);
+    });
     // The caller's own session is kept.
     if (!request_.keep_sessions)
       plan_.sessions_end = std::max<size_t>(store.accounts().session_count(), 1) - 1;

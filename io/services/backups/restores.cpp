@@ -42,7 +42,9 @@ std::optional<Problem> RestoreHandler::begin(const Call& call, Now now) {
              std::make_shared<const std::vector<LeaseId>>(node_.store().leases().all()),
              node_.store().quota(), std::move(selection), asked_->wish.app.value_or("")};
   auto sites = std::make_shared<std::vector<std::string>>();
-  for (const auto& [id, site] : node_.store().tables().sites()) sites->push_back(id);
+  node_.store().for_each_named_row([&](const NamedRow& row) {
+    if (row.kind == RowKind::kSite) sites->emplace_back(row.id);
+  });
   node_.store().meter().add(sites->size() * limits::kLookedKeyWork);
   target_.sites = std::move(sites);
   readings_ = 0;

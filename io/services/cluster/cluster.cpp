@@ -19,7 +19,6 @@
 #include "io/services/cluster/service.h"
 #include "io/services/keys/namespace_survey.h"
 #include "io/services/notifications/records.h"
-#include "io/services/sdwan/alarms.h"
 
 namespace patronus::api {
 namespace {
@@ -42,7 +41,6 @@ void add_namespace_advice(contract::ClusterStatus& out, const StateView& store) 
   add_some(out.exposed_namespaces, exposed_namespaces(store));
   add_some(out.overlapping_names, overlapping_names(store));
   add_some(out.tokens_without_hosts, tokens_without_hosts(store));
-  out.open_access = open_access_in(store);
 }
 
 // Any operator can write these keys, so one that is no report is skipped.
@@ -130,6 +128,7 @@ namespace {
 contract::ClusterStatus complete_status(const ClusterService& node, Now now) {
   contract::ClusterStatus out = status_without_advice(node, now);
   add_namespace_advice(out, node.state);
+  out.open_access = open_access_in(node.state, node.bundled);
   return out;
 }
 
@@ -170,7 +169,7 @@ Step get_history(ClusterService& node, Call& call, Now) {
 Step get_findings(ClusterService& node, Call&, Now now) {
   const auto found =
       findings_in(node.self, complete_status(node, now), all_reports(node, now), now.wall.unix_ms);
-  return respond_with(findings::FindingList{findings::with_alarms(found, alarm_findings(node.network, now))});
+  return respond_with(findings::FindingList{findings::with_alarms(found, node.bundled.alarm_findings(now))});
 }
 
 const Operation kClusterOperations[] = {

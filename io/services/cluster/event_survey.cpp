@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "io/services/cluster/cluster.h"
-#include "io/services/sdwan/alarms.h"
 
 namespace patronus::api {
 namespace {
@@ -54,10 +53,10 @@ events::Survey survey_findings(const ClusterService& node, Now now) {
 }  // namespace
 
 events::Surveyor surveyor_of(const ClusterService& node, Now now) {
-  return {[&node, now] { return survey_findings(node, now); },
-          [&node, now](const events::SubjectIds& subjects) {
-            return survey_alarms(node.network, subjects, now);
-          }};
+  return {
+      [&node, now] { return survey_findings(node, now); },
+      [&node, now](const events::SubjectIds& subjects) { return node.bundled.survey_alarms(subjects, now); },
+      node.bundled.alarm_context(now), node.bundled.rows()};
 }
 
 }  // namespace patronus::api

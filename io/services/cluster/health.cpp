@@ -16,7 +16,6 @@
 #include "io/services/cluster/service.h"
 #include "io/services/endpoints.h"
 #include "io/services/keys/namespace_survey.h"
-#include "io/services/sdwan/alarms.h"
 
 namespace patronus::api {
 namespace {
@@ -82,7 +81,7 @@ Step get_metrics(ClusterService& node, Call&, Now now) {
   response.body =
       render_metrics(node.control.node_status(), node.metrics, node.control.process_figures(), node.version,
                      backup_figures(node.backup, now.wall.unix_ms), measured_namespaces(node.state)) +
-      network_metrics(node.network, now) + balancer_metrics(node, now) +
+      node.bundled.metrics_text(now) + balancer_metrics(node, now) +
       finding_metrics(
           findings_in(node.self, status_without_advice(node, now), all_reports(node, now), now.wall.unix_ms));
   if (node.activity != nullptr) response.body += application_metrics(node.state, node.activity->ledgers());

@@ -10,7 +10,6 @@
 #include "io/node/operations/group_names.h"
 #include "io/services/accounts/tokens.h"
 #include "io/services/applications/exposure.h"
-#include "io/services/sdwan/unencrypted_pairs.h"
 
 namespace patronus::api {
 namespace {
@@ -61,9 +60,9 @@ std::vector<contract::MissingGroup> missing_groups(const StateView& store) {
 
 }  // namespace
 
-std::optional<contract::OpenAccess> open_access_in(const StateView& store) {
+std::optional<contract::OpenAccess> open_access_in(const StateView& store, const BundledService& bundled) {
   contract::OpenAccess open{
-      unconfirmed_tokens(store), {}, missing_groups(store), sdwan::unencrypted_pairs(store, kListedMax)};
+      unconfirmed_tokens(store), {}, missing_groups(store), bundled.unencrypted_traffic(kListedMax)};
   for (const auto& [name, application] : store.registry().applications()) {
     if (open.rules.size() >= kListedMax) break;
     std::ranges::move(wider_rules_of(store, name, application), std::back_inserter(open.rules));

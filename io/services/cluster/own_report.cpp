@@ -92,7 +92,7 @@ contract::NodeReport own_report(const ClusterService& node, Now now) {
         std::max<int64_t>(now.wall.unix_ms / 1000 - std::llround(figures.start_time_seconds), 0);
   report.traffic = traffic_of(node.metrics);
   add_replicas(report, node, now);
-  report.probes_cut_off = node.metrics.probes && node.metrics.probes->is_cut_off;
+  node.bundled.add_to_report(report);
   if (node.state.kv().count(kRedisAddressNamespace) > 0) {
     report.scripts_unconfined = node.gateway.script_service() == ScriptService::kExempt;
     report.scripts_refused = node.gateway.script_service() == ScriptService::kRefused;

@@ -5,6 +5,7 @@
 
 #include "io/node/operations/view.h"
 #include "io/services/backups/backups.h"
+#include "io/services/bundling/service.h"
 #include "io/services/cluster/balancer_watch.h"
 #include "io/services/cluster/join_settings.h"
 #include "io/services/cluster/node_reports.h"
@@ -15,12 +16,10 @@ class Activity;
 
 namespace patronus::api {
 
-struct SdwanService;
-
 struct ClusterService : View {
   const Node& core;
   const BackupView& backup;
-  SdwanService& network;
+  BundledService& bundled;
   std::string version;
   JoinSettings joins;
   std::string zone;         // this node's; empty if it has none

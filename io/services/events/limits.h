@@ -25,7 +25,6 @@ inline constexpr Duration kEventStall = 5s;           // after a longer pause, t
 
 // How long a problem lasts before it is an event.
 inline constexpr Duration kEventHoldDown = 8s;
-inline constexpr Duration kSiteHoldDown = 3s;      // probes have taken some seconds already
 inline constexpr Duration kRestartHoldDown = 30s;  // for a node that was shut down, or isn't ready yet
 inline constexpr Duration kUpgradeHoldDown = 5min;
 // A shorter one is an event if it comes so often, each time within kEventEpisodeGap.

@@ -1,8 +1,5 @@
 #include "io/services/events/maintenance.h"
 
-#include <algorithm>
-
-#include "io/contract/sdwan/maintenance_windows.h"
 #include "io/services/events/limits.h"
 #include "io/services/events/records.h"
 
@@ -23,21 +20,8 @@ std::optional<BatchOp> missing_drain_mark(const StateView& state, const NodeId& 
   return BatchOp{std::string(kEventNamespace), {}, {step}, std::nullopt};
 }
 
-std::vector<std::string> sites_of(const StateView& state, const contract::EventSubject& subject) {
-  if (subject.kind == contract::SubjectKind::kSite) return {subject.id};
-  const Policy* policy =
-      subject.kind == contract::SubjectKind::kPolicy ? state.tables().policy(subject.id) : nullptr;
-  if (policy == nullptr) return {};
-  if (!policy->fields.source_tag.empty()) return {policy->fields.destination_site};
-  return {policy->fields.source_site, policy->fields.destination_site};
-}
-
-bool is_in_maintenance(const StateView& state, const contract::EventSubject& subject, int64_t now_ms) {
-  if (is_machine(subject)) return state.get(kEventNamespace, key_of_drain_mark(subject.id)).has_value();
-  return std::ranges::any_of(sites_of(state, subject), [&](const std::string& id) {
-    const Site* site = state.tables().site(id);
-    return site != nullptr && sdwan::is_in_maintenance(site->fields.details, now_ms);
-  });
+bool is_drained(const StateView& state, const contract::EventSubject& subject) {
+  return is_machine(subject) && state.get(kEventNamespace, key_of_drain_mark(subject.id)).has_value();
 }
 
 }  // namespace patronus::events

@@ -1,10 +1,7 @@
-// Planned work, which is no event: a site's maintenance window, and a node that an operator has drained.
+// Planned work, which is no event: a node that an operator has drained.
 #pragma once
 
-#include <cstdint>
 #include <optional>
-#include <string>
-#include <vector>
 
 #include "core/base/time.h"
 #include "core/state/state_view.h"
@@ -21,12 +18,7 @@ namespace patronus::events {
   return subject.kind == contract::SubjectKind::kNode || subject.kind == contract::SubjectKind::kBalancer;
 }
 
-// The ids of a site, or of a policy's ends.
-[[nodiscard]] std::vector<std::string> sites_of(const StateView& state,
-                                                const contract::EventSubject& subject);
-
 // A load balancer with the name of a node is on that node's machine.
-[[nodiscard]] bool is_in_maintenance(const StateView& state, const contract::EventSubject& subject,
-                                     int64_t now_ms);
+[[nodiscard]] bool is_drained(const StateView& state, const contract::EventSubject& subject);
 
 }  // namespace patronus::events

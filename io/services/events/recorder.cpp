@@ -57,32 +57,17 @@ ClusterEvent outage_between(const LeaderChange& before, const LeaderChange& chan
 struct Recorder::Look {
   const RecordingNode& node;
   Survey findings;
+  AlarmContext& context;
   std::map<std::string, StoredEvent> open = {};  // by identity
   std::set<std::string> seen = {};               // identities
-  SubjectIds down_sites = {};                    // these two also while their events wait for the end
-  SubjectIds sites_with_down_lines = {};
 
-  void note_cause(const ClusterEvent& event) {
-    if (event.code == "site_down") down_sites.insert(event.subject.id);
-    if (event.code == "line_down") sites_with_down_lines.insert(event.subject.id);
-  }
-  [[nodiscard]] bool touches(const ClusterEvent& event, const SubjectIds& sites) const {
-    return std::ranges::any_of(sites_of(node.state, event.subject),
-                               [&](const std::string& id) { return sites.contains(id); });
-  }
-  // The lines and paths of a site don't fail and return in the same second.
-  [[nodiscard]] bool is_consequence(const ClusterEvent& event) const {
-    if (event.code == "site_down" || event.code == "policy_overlap" || event.code == "cost_missing")
-      return false;
-    return touches(event, down_sites) || (event.code != "line_down" && touches(event, sites_with_down_lines));
-  }
   // The problem may last although it isn't seen.
   [[nodiscard]] bool is_hidden(const ClusterEvent& event) const {
     if (event.subject.kind == SubjectKind::kNode) return findings.unheard.contains(event.subject.id);
-    return event.code != "site_down" && touches(event, down_sites);
+    return context.is_hidden(event);
   }
   [[nodiscard]] bool is_planned(const ClusterEvent& event) const {
-    return is_in_maintenance(node.state, event.subject, node.wall_ms);
+    return is_drained(node.state, event.subject) || context.is_planned(event);
   }
 };
 
@@ -136,24 +121,22 @@ void Recorder::add_outages(const RecordingNode& node, EventWrite& write) {
 }
 
 void Recorder::follow_problems(const RecordingNode& node, const Surveyor& surveyor, EventWrite& write) {
-  Look look{node, surveyor.findings()};
+  Look look{node, surveyor.findings(), *surveyor.context};
   SubjectIds subjects;
   for (StoredEvent& stored : open_events(node.state)) {
     const std::string identity = identity_of(stored.event);
     // An earlier leader has seen it until now, for all that this one knows.
     tracks_.try_emplace(identity, Track{.seen = node.now, .flaps = stored.event.flaps});
-    look.note_cause(stored.event);
+    look.context.note_cause(stored.event);
     subjects.insert(stored.event.subject.id);
     look.open.emplace(identity, std::move(stored));
   }
   if (node.now >= next_alarms_) {
-    const Tables& tables = node.state.tables();
-    const size_t seconds = std::min((tables.sites().size() + tables.paths().size()) / limits::kSitesPerSecond,
-                                    limits::kAlarmSurveySecondsMax);
+    const size_t seconds = std::min(surveyor.rows / limits::kSitesPerSecond, limits::kAlarmSurveySecondsMax);
     next_alarms_ = node.now + std::chrono::seconds(seconds);
     alarms_ = surveyor.alarms(subjects);
   }
-  for (const ClusterEvent& alarm : alarms_.problems) look.note_cause(alarm);
+  for (const ClusterEvent& alarm : alarms_.problems) look.context.note_cause(alarm);
   take(look.findings, SubjectKind::kCluster, look);
   take(alarms_, SubjectKind::kNetwork, look);
 
@@ -197,7 +180,7 @@ void Recorder::take(const Survey& survey, SubjectKind whole, Look& look) {
     const std::string identity = identity_of(problem);
     if (look.seen.contains(identity) || look.is_planned(problem)) continue;
     if (!has_place(identity)) {
-      if (look.is_consequence(problem)) continue;
+      if (look.context.is_consequence(problem)) continue;
       if (++places > limits::kOpenEventsMax) {
         ++rest;
         severity = std::max(severity, problem.severity);
@@ -240,8 +223,7 @@ void Recorder::see(const ClusterEvent& problem, Look& look) {
 }
 
 Duration Recorder::hold_down_of(const ClusterEvent& problem, const Look& look) const {
-  if (problem.code == "site_down") return limits::kSiteHoldDown;
-  if (!is_machine(problem.subject)) return limits::kEventHoldDown;
+  if (!is_machine(problem.subject)) return look.context.hold_down(problem);
   // A node drains before it stops, unless it fails.
   const auto drain =
       tracks_.find(identity_of({.code = "drains", .subject = {SubjectKind::kNode, problem.subject.id}}));

@@ -9,9 +9,9 @@
 
 #include "io/base/time_text.h"
 #include "io/contract/cluster/events.h"
+#include "io/node/operations/objects.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
-#include "io/node/operations/tables.h"
 #include "io/services/events/records.h"
 
 namespace patronus::api {

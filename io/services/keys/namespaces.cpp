@@ -14,10 +14,10 @@
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/group_names.h"
+#include "io/node/operations/objects.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
-#include "io/node/operations/tables.h"
 #include "io/services/keys/key_json.h"
 
 namespace patronus::api {

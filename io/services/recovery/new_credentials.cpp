@@ -24,7 +24,7 @@ void add_count(std::vector<std::string>& lines, size_t count, const std::string&
 std::vector<std::string> revoke_all(AccessRows& rows, const Store& state, auth::Crypto& crypto) {
   std::vector<std::string> lines{
       "both certificate authorities, the cluster secret, the signing keys and all sessions"};
-  size_t invitations = api::stored_tokens(state).size() + state.tables().agents().invitations.size();
+  size_t invitations = api::stored_tokens(state).size() + state.bundled_rows(RowKind::kSiteInvitation);
   size_t personal_tokens = 0;
   for (const User* one : state.accounts().users_after("", SIZE_MAX)) {
     const bool is_invited = auth::invitation_end(one->password).value_or(0) != 0;
@@ -40,7 +40,7 @@ std::vector<std::string> revoke_all(AccessRows& rows, const Store& state, auth::
             "API tokens; issue new ones with token add and app rotate");
   add_count(lines, invitations, "user, machine and site invitations");
   add_count(lines, api::stored_balancers(state).size(), "load balancers; set them up again");
-  add_count(lines, state.tables().sites().size(),
+  add_count(lines, state.bundled_rows(RowKind::kSite),
             "sites, including their agents and probe keys; invite them again");
   for (const SystemData& data : kSystemData) {
     if (data.holds == SystemData::Holds::kCredentials) rows.erase_keys(data.name);

@@ -14,13 +14,10 @@
 #include "io/services/cluster/join_records.h"
 #include "io/services/cluster/node_keys.h"
 #include "io/services/notifications/records.h"
+#include "io/storage/bundled_storage.h"
 
 namespace patronus::recovery {
 namespace {
-
-// A deleted site may have had any of the next generations, so it gets a random one far above those.
-constexpr uint64_t kUnusedGenerationsFrom = 100'000'000;
-constexpr uint64_t kUnusedGenerations = 800'000'000;
 
 // Keeps only what `later` has too. Returns true if anything was removed.
 template <typename T, typename Name = std::identity>
@@ -174,35 +171,13 @@ class Revoker {
     }
   }
 
-  void sites() {
-    const SiteAgents& agents = then_.tables().agents();
-    const SiteAgents& later_agents = later_.tables().agents();
-    const auto has_other_agent = [&](const std::string& site) {
-      const SiteAgent* first = agents.agents.find(site);
-      const SiteAgent* last = later_agents.agents.find(site);
-      return (first != nullptr ? first->revision : Index{}) != (last != nullptr ? last->revision : Index{});
-    };
-    for (auto [id, site] : then_.tables().sites()) {
-      const Site* later = later_.tables().site(id);
-      if (has_other_agent(id) && agents.active(id) != nullptr) {
-        rows_.erase_row(row_key(RowKind::kSiteAgent, id));
-        lines.push_back("the agent for site " + site.fields.name + " was revoked or replaced");
-      }
-      if (later != nullptr && later->fields.key_generation == site.fields.key_generation) continue;
-      site.fields.key_generation =
-          later != nullptr ? later->fields.key_generation
-                           : static_cast<uint32_t>(kUnusedGenerationsFrom +
-                                                   hash64(crypto_.random(8)) % kUnusedGenerations);
-      rows_.put_row(row_key(RowKind::kSite, id), serialized(site));
-      lines.push_back("the probe key for site " + site.fields.name +
-                      (later != nullptr ? " was replaced" : " was revoked when the site was deleted"));
-    }
-    for (const auto& [id, invitation] : agents.invitations.rows()) {
-      if (later_agents.invitations.contains(id) && std::ranges::none_of(invitation.sites, has_other_agent))
-        continue;
-      rows_.erase_row(row_key(RowKind::kSiteInvitation, id));
-      if (invitation.expires_wall_ms > later_.base().stamp.wall_ms)
-        lines.push_back("site invitation " + id + " was used or revoked");
+  void bundled() {
+    const auto revocations = bundled_storage().revocations;
+    if (revocations == nullptr) return;
+    for (Revocation& revocation : revocations(then_, later_, [&] { return hash64(crypto_.random(8)); })) {
+      revocation.value ? rows_.put_row(revocation.key, std::move(*revocation.value))
+                       : rows_.erase_row(revocation.key);
+      if (!revocation.line.empty()) lines.push_back(std::move(revocation.line));
     }
   }
 
@@ -328,7 +303,7 @@ Result<std::vector<std::string>> apply_revocations(AccessRows& rows, const Acces
   revoker.logins();
   revoker.services();
   revoker.machines();
-  revoker.sites();
+  revoker.bundled();
   if (trust == LaterState::kSuspect) return std::move(revoker.lines);
   if (const std::string active = revoker.cluster_keys(); !active.empty())
     TRY(rewrap_with(rows, secrets, active));

@@ -8,12 +8,12 @@
 #include <variant>
 #include <vector>
 
-#include "core/state/tables/site_agents.h"
+#include "core/state/sdwan/site_agents.h"
 #include "io/base/json/base64.h"
 #include "io/contract/sdwan/agents.h"
 #include "io/node/operations/inviters.h"
-#include "io/node/operations/tables.h"
-#include "io/protocols/auth/tokens/site_invitation.h"
+#include "io/node/operations/objects.h"
+#include "io/protocols/sdwan/site_invitation.h"
 #include "io/services/sdwan/site_agent.h"
 
 namespace patronus::api {

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "core/base/network.h"
-#include "core/state/tables/path_selection.h"
-#include "core/state/tables/site_agents.h"
+#include "core/state/sdwan/path_selection.h"
+#include "core/state/sdwan/site_agents.h"
 #include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/probes/score.h"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 #include "io/base/json/fields.h"
 #include "io/contract/sdwan/site_agent.h"
 

@@ -7,8 +7,8 @@
 #include <tuple>
 
 #include "core/base/time.h"
-#include "core/state/tables/site_agent_ops.h"
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/site_agent_ops.h"
+#include "core/state/sdwan/tables.h"
 #include "io/node/gateway/gateway.h"
 
 namespace patronus::api {

@@ -1,9 +1,9 @@
-#include "io/services/sdwan/alarms.h"
-
+// The alarms of the network, as this node's state shows them.
 #include <algorithm>
 #include <chrono>
 
 #include "io/contract/sdwan/alarms.h"
+#include "io/contract/sdwan/limits.h"
 #include "io/contract/sdwan/maintenance_windows.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
@@ -23,12 +23,12 @@ sdwan::Alarms present_alarms(const SdwanService& node, Now now,
                              const sdwan::AlarmChoice& is_wanted = nullptr) {
   const Tables& tables = node.state.tables();
   if (tables.sites().empty()) return {};
-  node.gateway.meter().add((network_rows(tables) + 4 * tables.pair_count()) * limits::kCopiedRowWork);
+  node.gateway.meter().add((node.rows() + 4 * tables.pair_count()) * limits::kCopiedRowWork);
   auto& [version, overlaps] = node.overlaps;
   if (version != tables.version()) overlaps = sdwan::find_overlaps(tables, node.gateway.meter());
   version = tables.version();
   const NodeId leader = node.control.leader_id();
-  const bool is_cut_off = node.is_cut_off(leader, now);
+  const bool is_cut_off = node.report_of(leader, now).probes_cut_off;
   return sdwan::find_alarms(tables, node.cluster_stamp(now).wall_ms, is_cut_off ? leader : NodeId(),
                             is_wanted, sdwan::routing_alarms(tables, node.cluster_stamp(now), overlaps));
 }
@@ -94,7 +94,7 @@ contract::AlarmView alarm_view(const sdwan::Alarm& alarm) {
 
 // With as many alarms as a request may ask for.
 const contract::AlarmList& alarm_list(const SdwanService& node, Now now) {
-  return node.alarms.get(now.mono, network_rows(node.state.tables()), [&] {
+  return node.alarms.get(now.mono, node.rows(), [&] {
     const sdwan::Alarms alarms = current_alarms(node, now);
     contract::AlarmList list{.total = alarms.all.size(), .sites_in_maintenance = alarms.sites_in_maintenance};
     for (size_t i = 0; i < std::min(alarms.all.size(), limits::kListItemsMax); ++i)
@@ -102,6 +102,55 @@ const contract::AlarmList& alarm_list(const SdwanService& node, Now now) {
     return list;
   });
 }
+
+class SiteAlarmContext final : public events::AlarmContext {
+ public:
+  SiteAlarmContext(const Tables& tables, int64_t now_ms) : tables_(tables), now_ms_(now_ms) {}
+
+  void note_cause(const contract::ClusterEvent& event) override {
+    if (event.code == "site_down") down_sites_.insert(event.subject.id);
+    if (event.code == "line_down") sites_with_down_lines_.insert(event.subject.id);
+  }
+  // The lines and paths of a site don't fail and return in the same second.
+  bool is_consequence(const contract::ClusterEvent& event) const override {
+    if (event.code == "site_down" || event.code == "policy_overlap" || event.code == "cost_missing")
+      return false;
+    return touches(event, down_sites_) ||
+           (event.code != "line_down" && touches(event, sites_with_down_lines_));
+  }
+  bool is_hidden(const contract::ClusterEvent& event) const override {
+    return event.code != "site_down" && touches(event, down_sites_);
+  }
+  bool is_planned(const contract::ClusterEvent& event) const override {
+    return std::ranges::any_of(sites_of(event.subject), [&](const std::string& id) {
+      const Site* site = tables_.site(id);
+      return site != nullptr && sdwan::is_in_maintenance(site->fields.details, now_ms_);
+    });
+  }
+  Duration hold_down(const contract::ClusterEvent& event) const override {
+    return event.code == "site_down" ? limits::kSiteHoldDown : limits::kEventHoldDown;
+  }
+
+ private:
+  // The ids of a site, or of a policy's ends.
+  std::vector<std::string> sites_of(const contract::EventSubject& subject) const {
+    if (subject.kind == contract::SubjectKind::kSite) return {subject.id};
+    const Policy* policy =
+        subject.kind == contract::SubjectKind::kPolicy ? tables_.policy(subject.id) : nullptr;
+    if (policy == nullptr) return {};
+    if (!policy->fields.source_tag.empty()) return {policy->fields.destination_site};
+    return {policy->fields.source_site, policy->fields.destination_site};
+  }
+  bool touches(const contract::ClusterEvent& event, const events::SubjectIds& sites) const {
+    return std::ranges::any_of(sites_of(event.subject),
+                               [&](const std::string& id) { return sites.contains(id); });
+  }
+
+  const Tables& tables_;
+  int64_t now_ms_;
+  events::SubjectIds down_sites_;
+  events::SubjectIds sites_with_down_lines_;
+};
 
 Step list_alarms(SdwanService& node, Call& call, Now now) {
   const PageWanted page = TRY(page_wanted(call.request));
@@ -127,22 +176,22 @@ const Operation kAlarmOperations[] = {
 
 }  // namespace
 
-std::vector<findings::Finding> alarm_findings(const SdwanService& node, Now now) {
-  const contract::AlarmList& alarms = alarm_list(node, now);
+std::vector<findings::Finding> SdwanService::alarm_findings(Now now) const {
+  const contract::AlarmList& list = alarm_list(*this, now);
   std::vector<findings::Finding> found;
   const auto has_result = [](const auto& path) { return path.second.has_value(); };
-  if (node.settings.values().probe_interval == Duration{0} &&
-      std::ranges::any_of(node.state.tables().paths(), has_result)) {
+  if (settings.values().probe_interval == Duration{0} &&
+      std::ranges::any_of(state.tables().paths(), has_result)) {
     found.push_back({findings::Severity::kOk, "probes_off", "",
                      "probe_interval is 0, so sites and paths show their last results, which may be stale",
                      "set it to a duration such as 1s to resume probing", "", false, "warning"});
   }
-  for (const contract::AlarmView& alarm : alarms.items) {
+  for (const contract::AlarmView& alarm : list.items) {
     findings::Finding& one = found.emplace_back();
     one.alarm = alarm.severity;
     if (found.size() > limits::kAlarmFindingsMax) {
       one.code = "more_alarms";
-      one.text = "additional alarms not shown: " + std::to_string(alarms.total - limits::kAlarmFindingsMax);
+      one.text = "additional alarms not shown: " + std::to_string(list.total - limits::kAlarmFindingsMax);
       one.remedy = "run `patronusctl alarm list` to see all alarms";
       break;
     }
@@ -153,15 +202,15 @@ std::vector<findings::Finding> alarm_findings(const SdwanService& node, Now now)
   return found;
 }
 
-events::Survey survey_alarms(const SdwanService& node, const events::SubjectIds& subjects, Now now) {
+events::Survey SdwanService::survey_alarms(const events::SubjectIds& subjects, Now now) const {
   size_t others = 0;
-  sdwan::Alarms alarms = present_alarms(node, now, [&](const sdwan::Alarm& alarm) {
+  sdwan::Alarms present = present_alarms(*this, now, [&](const sdwan::Alarm& alarm) {
     if (alarm.code == "sites_never_seen" || (alarm.site == nullptr && alarm.policies.empty())) return true;
     return subjects.contains(alarm.site != nullptr ? alarm.site->id : alarm.policies.front()->id) ||
            others++ <= limits::kOpenEventsMax;
   });
-  events::Survey survey{.left_out = alarms.left_out};
-  for (sdwan::Alarm& alarm : alarms.all) {
+  events::Survey survey{.left_out = present.left_out};
+  for (sdwan::Alarm& alarm : present.all) {
     const contract::EventSubject subject = subject_of_alarm(alarm);
     const std::string command =
         subject.kind == contract::SubjectKind::kSite     ? "patronusctl site show " + subject.id
@@ -179,14 +228,19 @@ events::Survey survey_alarms(const SdwanService& node, const events::SubjectIds&
   return survey;
 }
 
-const std::string& network_metrics(SdwanService& node, Now now) {
-  auto& [text, until] = node.network_metrics;
-  if (now.mono < until) return text;
-  until = now.mono + std::max<Duration>(std::chrono::seconds(1),
-                                        Overview<std::string>::life(network_rows(node.state.tables())));
-  text =
-      render_network_metrics(node.state.tables(), current_alarms(node, now), node.cluster_stamp(now).wall_ms);
-  return text;
+std::unique_ptr<events::AlarmContext> SdwanService::alarm_context(Now now) const {
+  return std::make_unique<SiteAlarmContext>(state.tables(), cluster_stamp(now).wall_ms);
+}
+
+// Anybody may ask, so those of sites, paths, policies and alarms are made at most once a second, and less
+// often for a large network.
+std::string SdwanService::metrics_text(Now now) {
+  auto& [text, until] = network_metrics;
+  if (now.mono >= until) {
+    until = now.mono + std::max<Duration>(std::chrono::seconds(1), Overview<std::string>::life(rows()));
+    text = render_network_metrics(state.tables(), current_alarms(*this, now), cluster_stamp(now).wall_ms);
+  }
+  return (probes ? render_probe_metrics(*probes) : "") + text;
 }
 
 std::span<const Operation> alarm_operations() { return kAlarmOperations; }

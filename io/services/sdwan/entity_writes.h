@@ -8,12 +8,22 @@
 
 #include "core/base/limits.h"
 #include "io/node/operations/conditions.h"
+#include "io/node/operations/objects.h"
 #include "io/node/operations/operations.h"
-#include "io/node/operations/tables.h"
 #include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/services/sdwan/service.h"
 
 namespace patronus::api {
+
+inline constexpr double kMicros = 1'000'000;
+
+// Converts a decimal number from a body to the log's integer unit; nullopt if it is out of range.
+[[nodiscard]] std::optional<uint64_t> scaled(std::optional<double> value, double factor, double most);
+
+// The error response for a failed write to a "site" or "policy".
+[[nodiscard]] Problem table_problem(const std::string& what, const WriteResult& result);
+// For a write that would exceed this limit.
+[[nodiscard]] Problem limit_problem(TableLimit limit);
 
 struct EntityKind {
   std::string_view noun;

@@ -9,6 +9,7 @@
 #include "io/base/json/json.h"
 #include "io/base/text.h"
 #include "io/contract/limits.h"
+#include "io/contract/sdwan/limits.h"
 #include "io/protocols/sheets/xlsx/workbook.h"
 #include "io/services/sdwan/ignored_columns.h"
 

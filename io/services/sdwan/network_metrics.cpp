@@ -8,12 +8,13 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "core/state/tables/path_selection.h"
+#include "core/state/sdwan/path_selection.h"
 #include "io/contract/sdwan/maintenance_windows.h"
 #include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/probes/reasons.h"
@@ -22,10 +23,30 @@
 namespace patronus {
 namespace {
 
-class NetworkMetrics {
+class MetricFamilies {
  public:
   using Labels = std::vector<prometheus::ClientMetric::Label>;
 
+  void add(std::string_view name, const char* help, Labels labels, double value) {
+    auto family = std::ranges::find(families_, name, &prometheus::MetricFamily::name);
+    if (family == families_.end()) {
+      const auto type =
+          name.ends_with("_total") ? prometheus::MetricType::Counter : prometheus::MetricType::Gauge;
+      family = families_.insert(family, {std::string(name), help, type, {}});
+    }
+    prometheus::ClientMetric& metric = family->metric.emplace_back();
+    metric.label = std::move(labels);
+    metric.gauge.value = metric.counter.value = value;
+  }
+
+  std::string text() const { return prometheus::TextSerializer().Serialize(families_); }
+
+ private:
+  std::vector<prometheus::MetricFamily> families_;
+};
+
+class NetworkMetrics : public MetricFamilies {
+ public:
   NetworkMetrics(const Tables& tables, int64_t now_wall_ms) : tables_(tables), now_wall_ms_(now_wall_ms) {}
 
   void add_alarms(const std::vector<sdwan::Alarm>& alarms) {
@@ -99,8 +120,6 @@ class NetworkMetrics {
     }
   }
 
-  std::string text() const { return prometheus::TextSerializer().Serialize(families_); }
-
  private:
   // Of its pairs.
   struct PolicyTotals {
@@ -119,18 +138,6 @@ class NetworkMetrics {
       if (selection != nullptr) totals.switches = selection->switch_count;
     }
     return totals;
-  }
-
-  void add(std::string_view name, const char* help, Labels labels, double value) {
-    auto family = std::ranges::find(families_, name, &prometheus::MetricFamily::name);
-    if (family == families_.end()) {
-      const auto type =
-          name.ends_with("_total") ? prometheus::MetricType::Counter : prometheus::MetricType::Gauge;
-      family = families_.insert(family, {std::string(name), help, type, {}});
-    }
-    prometheus::ClientMetric& metric = family->metric.emplace_back();
-    metric.label = std::move(labels);
-    metric.gauge.value = metric.counter.value = value;
   }
 
   // Also adds the number of those that are left out.
@@ -177,10 +184,52 @@ class NetworkMetrics {
 
   const Tables& tables_;
   int64_t now_wall_ms_;
-  std::vector<prometheus::MetricFamily> families_;
 };
 
 }  // namespace
+
+std::string render_probe_metrics(const sdwan::Figures& probes) {
+  constexpr double kNotKnown = std::numeric_limits<double>::quiet_NaN();
+  MetricFamilies all;
+  const auto number = [&](const char* name, const char* help, double value) {
+    all.add(name, help, {}, value);
+  };
+  const auto total = [&](const char* name, const char* help, uint64_t value) {
+    number(name, help, static_cast<double>(value));
+  };
+  total("patronus_probes_sent_total", "Uplink and path probes sent", probes.sent);
+  total("patronus_probe_answers_total", "Authentic probe responses received in time", probes.answers);
+  total("patronus_probe_lost_total", "Probes that timed out", probes.lost);
+  total("patronus_probe_late_total", "Authentic probe responses received after the timeout", probes.late);
+  total("patronus_probe_forged_total",
+        "Datagrams that failed authentication with the site's key or were not responses", probes.forged);
+  total("patronus_probe_replayed_total", "Authentic probe responses that had already been received",
+        probes.replayed);
+  total("patronus_probe_malformed_total", "Datagrams that were not valid probes", probes.malformed);
+  total("patronus_probe_unsent_total", "Probes not sent because of insufficient system buffer space",
+        probes.unsent);
+  total("patronus_verdicts_proposed_total", "Uplink and path status updates proposed by this node as leader",
+        probes.verdicts);
+  number("patronus_endpoints", "Number of uplinks being probed", static_cast<double>(probes.endpoints));
+  number("patronus_endpoints_reachable", "Number of uplinks reachable from this node",
+         static_cast<double>(probes.endpoints_reachable));
+  number("patronus_paths", "Number of paths being probed", static_cast<double>(probes.paths));
+  const auto seen = [&](const char* name, const char* help, size_t value) {
+    number(name, help, probes.is_cut_off ? kNotKnown : static_cast<double>(value));
+  };
+  seen("patronus_paths_up", "Paths that are up, as seen by this node; NaN if the node is isolated",
+       probes.paths_up);
+  seen("patronus_paths_degraded",
+       "Paths that are degraded, as seen by this node; NaN if the node is isolated", probes.paths_degraded);
+  seen("patronus_paths_down", "Paths that are down, as seen by this node; NaN if the node is isolated",
+       probes.paths_down);
+  number("patronus_probes_cut_off", "1 if no uplink is responding, so status updates are suspended",
+         probes.is_cut_off ? 1 : 0);
+  number("patronus_probe_interval_seconds",
+         "Interval between probes of the same uplink or path; NaN if nothing is being probed",
+         probes.interval_seconds > 0 ? probes.interval_seconds : kNotKnown);
+  return all.text();
+}
 
 std::string render_network_metrics(const Tables& tables, const sdwan::Alarms& alarms, int64_t now_wall_ms) {
   NetworkMetrics metrics(tables, now_wall_ms);

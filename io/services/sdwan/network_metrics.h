@@ -5,11 +5,13 @@
 #include <cstdint>
 #include <string>
 
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 #include "io/services/sdwan/probes/alarms.h"
+#include "io/services/sdwan/probes/figures.h"
 
 namespace patronus {
 
+[[nodiscard]] std::string render_probe_metrics(const sdwan::Figures& probes);
 // Of each kind at most limits::kMeasuredObjects, those with problems first.
 [[nodiscard]] std::string render_network_metrics(const Tables& tables, const sdwan::Alarms& alarms,
                                                  int64_t now_wall_ms);

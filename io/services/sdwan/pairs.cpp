@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/state/tables/site_agents.h"
+#include "core/state/sdwan/site_agents.h"
 #include "io/base/text.h"
 #include "io/contract/sdwan/policies.h"
+#include "io/node/operations/objects.h"
 #include "io/node/operations/operations.h"
-#include "io/node/operations/tables.h"
 #include "io/services/sdwan/policy_json.h"
 #include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/probes/reasons.h"

@@ -9,13 +9,13 @@
 #include "io/base/time_text.h"
 #include "io/contract/sdwan/policies.h"
 #include "io/contract/sdwan/summary.h"
+#include "io/node/operations/objects.h"
 #include "io/node/operations/operations.h"
-#include "io/node/operations/tables.h"
-#include "io/services/sdwan/history.h"
+#include "io/services/history/queries.h"
+#include "io/services/sdwan/path_recorder.h"
 #include "io/services/sdwan/policy_json.h"
 #include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/probes/site_health.h"
-#include "io/services/sdwan/recorder.h"
 #include "io/services/sdwan/service.h"
 
 namespace patronus::api {
@@ -123,7 +123,7 @@ Step get_past_samples(SdwanService& node, const Call& call, Now now) {
   if (node.samples != nullptr) {
     const WallTime unrecorded{now_ms - 2'000 * limits::kHistoryPathTurns};
     for (const sdwan::Sample& sample : node.samples->since(path->first, unrecorded))
-      query.recent.push_back(history::point_of(sample));
+      query.recent.push_back(sdwan::point_of(sample));
   }
   return AskHistory{std::move(query), [id](const history::Answer& answer, Now) -> Step {
                       std::string body;
@@ -172,7 +172,7 @@ contract::PathCounts path_counts(const Tables& tables) {
 
 contract::NetworkSummary summary_of(const SdwanService& node, Index revision) {
   const Tables& tables = node.state.tables();
-  node.gateway.meter().add((network_rows(tables) + 4 * tables.pair_count()) * limits::kRedisFindWork);
+  node.gateway.meter().add((node.rows() + 4 * tables.pair_count()) * limits::kRedisFindWork);
   contract::SiteCounts sites{tables.sites().size()};
   contract::LineCounts lines{tables.endpoint_count()};
   for (const auto& [id, site] : tables.sites()) {
@@ -196,7 +196,7 @@ Step summary_response(SdwanService& node, const http::Request& request, const Re
   const bool is_exact =
       std::ranges::any_of(std::array{kConsistency.name, kMinRevision.name, kMaxStaleness.name},
                           [&](std::string_view name) { return request.param(name) != nullptr; });
-  return respond_with(node.summary.get(now.mono, is_exact ? 0 : network_rows(node.state.tables()),
+  return respond_with(node.summary.get(now.mono, is_exact ? 0 : node.rows(),
                                        [&] { return summary_of(node, read.revision); }));
 }
 

@@ -7,8 +7,8 @@
 
 #include "io/base/text.h"
 #include "io/contract/sdwan/policies.h"
+#include "io/node/operations/objects.h"
 #include "io/node/operations/operations.h"
-#include "io/node/operations/tables.h"
 #include "io/services/sdwan/entity_writes.h"
 #include "io/services/sdwan/policy_json.h"
 #include "io/services/sdwan/service.h"

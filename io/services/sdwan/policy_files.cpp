@@ -12,6 +12,7 @@
 #include "io/base/text.h"
 #include "io/contract/codec.h"
 #include "io/contract/limits.h"
+#include "io/contract/sdwan/limits.h"
 #include "io/contract/sdwan/site_texts.h"
 #include "io/services/sdwan/file_reading.h"
 #include "io/services/sdwan/policy_json.h"

@@ -5,9 +5,10 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/state/tables/path_selection.h"
-#include "io/node/operations/tables.h"
+#include "core/state/sdwan/path_selection.h"
+#include "io/node/operations/objects.h"
 #include "io/protocols/sheets/cells.h"
+#include "io/services/sdwan/entity_writes.h"
 #include "io/services/sdwan/probes/reasons.h"
 #include "io/services/sdwan/probes/site_health.h"
 #include "io/services/sdwan/site_json.h"

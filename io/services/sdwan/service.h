@@ -4,7 +4,6 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -13,12 +12,15 @@
 
 #include "io/contract/sdwan/alarms.h"
 #include "io/contract/sdwan/summary.h"
-#include "io/node/operations/view.h"
+#include "io/services/bundling/service.h"
 #include "io/services/sdwan/agent_reports.h"
+#include "io/services/sdwan/path_recorder.h"
+#include "io/services/sdwan/probes/figures.h"
 #include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/probes/overlaps.h"
 #include "io/services/sdwan/probes/samples.h"
 #include "io/services/sdwan/site_plans.h"
+#include "io/services/sdwan/unencrypted_pairs.h"
 
 namespace patronus::api {
 
@@ -43,13 +45,39 @@ class Overview {
   Instant until_;
 };
 
-[[nodiscard]] inline size_t network_rows(const Tables& tables) {
-  return tables.sites().size() + tables.paths().size();
-}
+struct SdwanService final : BundledService {
+  using BundledService::BundledService;
 
-struct SdwanService : View {
-  std::function<bool(const NodeId&, Now)> is_cut_off;    // that node reports that its probes reach nothing
-  const sdwan::Samples* samples = nullptr;               // null if this node doesn't probe
+  void feed(LongPolls& polls, Now now) override;  // site_agent.cpp
+  [[nodiscard]] Instant deadline() const override { return agent_reports.deadline(); }
+  [[nodiscard]] size_t rows() const override {
+    return state.tables().sites().size() + state.tables().paths().size();
+  }
+  // alarms.cpp
+  [[nodiscard]] std::vector<findings::Finding> alarm_findings(Now now) const override;
+  [[nodiscard]] events::Survey survey_alarms(const events::SubjectIds& subjects, Now now) const override;
+  [[nodiscard]] std::unique_ptr<events::AlarmContext> alarm_context(Now now) const override;
+  [[nodiscard]] std::string metrics_text(Now now) override;
+  [[nodiscard]] std::vector<std::string> unencrypted_traffic(size_t count_max) const override {
+    return sdwan::unencrypted_pairs(state, count_max);
+  }
+  void add_to_report(contract::NodeReport& report) const override {
+    report.probes_cut_off = probes && probes->is_cut_off;
+  }
+  void add_history(WallTime now, std::vector<history::Record>& records) override {
+    if (samples != nullptr) path_recorder.add(now, state.tables(), *samples, records);
+  }
+  // streams.cpp
+  void add_samples(WallTime now, std::vector<std::string>& messages) override;
+  void add_status_events(int64_t since_ms, std::vector<ClusterEvent>& found) override;
+
+  const sdwan::Samples* samples = nullptr;  // null if this node doesn't probe
+  std::optional<sdwan::Figures> probes;     // the same
+  sdwan::PathRecorder path_recorder;
+  PathKey next_sampled_path;  // with more than limits::kSampledPathsMax, the paths take turns
+  // The last status of each, and when something about it changed last: it may have changed back meanwhile.
+  std::map<std::string, std::pair<std::string_view, int64_t>> site_statuses;
+  std::map<PathKey, std::pair<PathStatus, int64_t>> path_statuses;
   std::pair<std::string, Instant> network_metrics = {};  // and until when they are served
   SitePlans plans = {};
   AgentReports agent_reports = {};
@@ -60,5 +88,7 @@ struct SdwanService : View {
   mutable std::pair<std::optional<uint64_t>, std::vector<sdwan::Overlap>> overlaps =
       {};  // and Tables::version()
 };
+
+[[nodiscard]] std::span<const Resource> sdwan_resources();
 
 }  // namespace patronus::api

@@ -10,7 +10,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/network.h"
-#include "core/state/tables/site_agents.h"
+#include "core/state/sdwan/site_agents.h"
 #include "io/base/json/base64.h"
 #include "io/base/values/address.h"
 #include "io/contract/sdwan/plan_copy.h"
@@ -315,17 +315,18 @@ std::string site_secret_hash(std::string_view secret, auth::Crypto& crypto) {
 
 std::string site_invitation_id(std::string_view secret_hash) { return to_hex(hash64(secret_hash)); }
 
-void serve_site_agents(SdwanService& node, LongPolls& polls, Now now) {
-  node.plans.follow(node.state);
-  const std::optional<std::set<std::string>> news = node.plans.take_news();
+// Wakes the agents whose plans may have changed, and writes their reports.
+void SdwanService::feed(LongPolls& polls, Now now) {
+  plans.follow(state);
+  const std::optional<std::set<std::string>> news = plans.take_news();
   // A node that is cut off would let its agents wait while the others switch paths.
-  const bool is_cut_off = polls.size() > 0 && !node.gateway.vouches(now);
+  const bool is_cut_off = polls.size() > 0 && !gateway.vouches(now);
   if (!news || is_cut_off) {
     polls.wake_all(now.mono);
   } else {
     for (const std::string& site : *news) polls.wake(site, now.mono);
   }
-  node.agent_reports.write(node.gateway, now);
+  agent_reports.write(gateway, now);
 }
 
 std::span<const Operation> site_agent_operations() { return kSiteAgentOperations; }

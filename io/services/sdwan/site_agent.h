@@ -4,20 +4,13 @@
 #include <string>
 #include <string_view>
 
-#include "core/base/time.h"
-#include "io/node/streams/long_polls.h"
 #include "io/protocols/auth/crypto.h"
 
 namespace patronus::api {
-
-struct SdwanService;
 
 // What the state keeps of an invitation's secret or an agent's credential. Both are random, so a fast hash
 // will do. It doesn't depend on the cluster secret, which may be replaced.
 [[nodiscard]] std::string site_secret_hash(std::string_view secret, auth::Crypto& crypto);
 [[nodiscard]] std::string site_invitation_id(std::string_view secret_hash);
-
-// Wakes the agents whose plans may have changed, and writes their reports. Call it in each turn.
-void serve_site_agents(SdwanService& node, LongPolls& polls, Now now);
 
 }  // namespace patronus::api

@@ -11,9 +11,11 @@
 #include "core/base/limits.h"
 #include "io/base/limits.h"
 #include "io/contract/limits.h"
+#include "io/contract/sdwan/limits.h"
 #include "io/contract/sdwan/sites.h"
-#include "io/node/operations/tables.h"
+#include "io/node/operations/objects.h"
 #include "io/protocols/sheets/cells.h"
+#include "io/services/sdwan/entity_writes.h"
 #include "io/services/sdwan/site_json.h"
 
 namespace patronus::api {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "core/state/tables/table_ops.h"
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/table_ops.h"
+#include "core/state/sdwan/tables.h"
 #include "io/base/json/fields.h"
 #include "io/contract/sdwan/site_texts.h"
 #include "io/contract/sdwan/sites.h"

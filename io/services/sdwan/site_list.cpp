@@ -16,7 +16,7 @@
 #include "io/base/unicode.h"
 #include "io/contract/sdwan/maintenance_windows.h"
 #include "io/contract/sdwan/sites.h"
-#include "io/node/operations/tables.h"
+#include "io/node/operations/objects.h"
 #include "io/protocols/sheets/cells.h"
 #include "io/services/sdwan/probes/site_health.h"
 #include "io/services/sdwan/site_json.h"

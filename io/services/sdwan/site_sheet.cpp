@@ -15,9 +15,11 @@
 #include "core/base/result.h"
 #include "io/base/text.h"
 #include "io/contract/limits.h"
+#include "io/contract/sdwan/limits.h"
 #include "io/contract/sdwan/site_texts.h"
-#include "io/node/operations/tables.h"
+#include "io/node/operations/objects.h"
 #include "io/protocols/sheets/cells.h"
+#include "io/services/sdwan/entity_writes.h"
 #include "io/services/sdwan/site_columns.h"
 
 namespace patronus::api::site_sheet {

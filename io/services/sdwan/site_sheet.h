@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "core/state/tables/table_ops.h"
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/table_ops.h"
+#include "core/state/sdwan/tables.h"
 #include "io/protocols/sheets/sheet.h"
 #include "io/services/sdwan/file_reading.h"
 #include "io/services/sdwan/site_json.h"

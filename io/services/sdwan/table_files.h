@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/base/work.h"
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 #include "io/base/json/fields.h"
 #include "io/contract/sdwan/files.h"
 

@@ -17,10 +17,10 @@
 #include "io/contract/settings/cluster_config.h"
 #include "io/node/gateway/identifier.h"
 #include "io/node/operations/body.h"
+#include "io/node/operations/objects.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/settings_in_use.h"
 #include "io/node/operations/settings_keys.h"
-#include "io/node/operations/tables.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/settings/service.h"
 

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "core/node/node.h"
-#include "core/state/tables/probe_keys.h"
 #include "io/base/limits.h"
 #include "io/contract/limits.h"
 #include "io/contract/settings/secrets.h"
@@ -42,10 +41,8 @@ std::map<NodeId, Fingerprints> secrets_of_nodes(const SettingsService& node, Now
 }
 
 std::vector<std::string> probe_inputs_of(const StateView& store) {
-  std::vector<std::string> inputs;
-  store.meter().add(store.tables().sites().size() * limits::kRedisFindWork);
-  for (const auto& [id, site] : store.tables().sites())
-    inputs.push_back(probe_key_input(id, site.fields.key_generation));
+  std::vector<std::string> inputs = store.derived_key_inputs();
+  store.meter().add(inputs.size() * limits::kRedisFindWork);
   return inputs;
 }
 

@@ -1,15 +1,16 @@
 // Finds out what has happened in the cluster, from the replicated state: audit records, changes of the
-// leader, and the status of sites and paths.
+// leader, and the statuses of the bundled application.
 #pragma once
 
 #include <cstdint>
-#include <map>
+#include <functional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "core/state/state_view.h"
+#include "io/base/json/writer.h"
+#include "io/services/bundling/service.h"
 
 namespace patronus {
 
@@ -21,8 +22,14 @@ struct ClusterEvent {
   Index found_at = {};  // with all events that were found together, a client knows everything up to here
 };
 
+// `put` writes the fields of its data.
+[[nodiscard]] ClusterEvent make_event(std::string_view type, Index revision, int64_t wall_ms,
+                                      const std::function<void(json::Writer&)>& put);
+
 class EventFinder {
  public:
+  explicit EventFinder(api::BundledService* bundled = nullptr) : bundled_(bundled) {}
+
   // What happened since the last call, in order. The first call returns the latest past events, and so does
   // one after a long time.
   [[nodiscard]] std::vector<ClusterEvent> find(const StateView& store);
@@ -33,16 +40,12 @@ class EventFinder {
   void skip_forgotten(const StateView& store);
   void add_records(const StateView& store, std::vector<ClusterEvent>& found) const;
   void add_leaders(const StateView& store, std::vector<ClusterEvent>& found);
-  // Without those that are older than `since_ms`.
-  void add_statuses(const StateView& store, int64_t since_ms, std::vector<ClusterEvent>& found);
 
+  api::BundledService* bundled_;
   bool has_begun_ = false;
   Index seen_;
   Index forgotten_;
   uint64_t leader_changes_ = 0;
-  // The last status of each, and when something about it changed last: it may have changed back meanwhile.
-  std::map<std::string, std::pair<std::string_view, int64_t>> sites_;
-  std::map<PathKey, std::pair<PathStatus, int64_t>> paths_;
 };
 
 // Tells a client that it lacks events, or that a snapshot was restored: it must load everything again.

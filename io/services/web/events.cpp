@@ -34,7 +34,7 @@ void Events::update(const StateView& store, Now now, Streams& streams) {
     if (now.mono < earliest_) {
       next_ = earliest_;
     } else {
-      const size_t rows = store.tables().sites().size() + store.tables().paths().size();
+      const size_t rows = bundled_.rows();
       earliest_ =
           now.mono + limits::kEventInterval * static_cast<int64_t>(1 + rows / limits::kEventRowsPerInterval);
       add_new(store);

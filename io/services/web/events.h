@@ -19,6 +19,8 @@ namespace patronus {
 // It must outlive its readers.
 class Events {
  public:
+  explicit Events(api::BundledService& bundled) : bundled_(bundled), finder_(&bundled) {}
+
   // Looks for new events every limits::kEventInterval, once there was a reader, and wakes the readers.
   void update(const StateView& store, Now now, Streams& streams);
   [[nodiscard]] Instant deadline() const { return next_; }
@@ -27,6 +29,7 @@ class Events {
   friend class EventReader;
   void add_new(const StateView& store);
 
+  const api::BundledService& bundled_;
   EventFinder finder_;
   std::deque<ClusterEvent> latest_;
   uint64_t first_ = 0;  // the number of latest_.front()

@@ -6,7 +6,6 @@
 namespace patronus::limits {
 
 inline constexpr Duration kSampleInterval = 1s;         // of /ws/metrics
-inline constexpr size_t kSampledPathsMax = 4'096;       // in each of these intervals
 inline constexpr size_t kEventRowsPerInterval = 8'192;  // with more sites and paths, searches are rarer
 inline constexpr Duration kEventInterval = 250ms;       // between searches for new events
 inline constexpr size_t kEventsKept = 4'096;            // for clients that read slowly or resume

@@ -1,8 +1,5 @@
 #include "io/services/web/measurements.h"
 
-#include <algorithm>
-#include <optional>
-
 #include "io/base/json/writer.h"
 #include "io/base/limits.h"
 #include "io/base/time_text.h"
@@ -28,40 +25,14 @@ std::string cluster_message(const Status& status, int64_t wall_ms) {
   return text;
 }
 
-std::string path_message(const PathKey& key, const sdwan::Sample& sample) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object().field("type", "path").field("timestamp", rfc3339(sample.at.unix_ms));
-  out.field("path_id", path_id(key)).begin_object("metrics");
-  sdwan::write_measured(out, sample);
-  out.finish();
-  return text;
-}
-
-sdwan::Sample sample_of(const PathVerdict& verdict, int64_t wall_ms) {
-  return {WallTime{wall_ms}, verdict.latency_us, verdict.jitter_us,
-          verdict.loss_ppm,  verdict.score,      verdict.loss_ppm < 1'000'000};
-}
-
 }  // namespace
 
-void Measurements::take(Now now, const Status& status, const Tables& tables, const sdwan::Samples* samples,
-                        Streams& streams) {
+void Measurements::take(Now now, const Status& status, api::BundledService& bundled, Streams& streams) {
   next_ = now.mono + limits::kSampleInterval;
   ++number_;
   latest_.clear();
-  const int64_t wall_ms = now.wall.unix_ms;
-  latest_.push_back(cluster_message(status, wall_ms));
-  const auto& paths = tables.paths();
-  auto at = paths.size() > limits::kSampledPathsMax ? paths.lower_bound(next_path_) : paths.begin();
-  for (size_t i = 0; i < std::min(paths.size(), limits::kSampledPathsMax); ++i, ++at) {
-    if (at == paths.end()) at = paths.begin();
-    const auto& [key, state] = *at;
-    std::optional<sdwan::Sample> sample = samples == nullptr ? std::nullopt : samples->latest(key);
-    if (!sample && state) sample = sample_of(state->verdict, wall_ms);
-    if (sample) latest_.push_back(path_message(key, *sample));
-  }
-  next_path_ = at == paths.end() ? PathKey{} : at->first;
+  latest_.push_back(cluster_message(status, now.wall.unix_ms));
+  bundled.add_samples(now.wall, latest_);
   for (const ConnId conn : readers_) streams.wake(conn);
 }
 

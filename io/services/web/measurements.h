@@ -1,5 +1,5 @@
-// The samples of /ws/metrics: one of the cluster and of each path, every second. All readers share the latest
-// ones. A client that reads slowly gets fewer samples, and never old ones.
+// The samples of /ws/metrics: one of the cluster, and those of the bundled application, every second. All
+// readers share the latest ones. A client that reads slowly gets fewer samples, and never old ones.
 #pragma once
 
 #include <cstddef>
@@ -8,22 +8,19 @@
 #include <string>
 #include <vector>
 
-#include "core/state/tables/tables.h"
 #include "io/contract/cluster/status.h"
 #include "io/node/ports.h"
 #include "io/node/streams/socket.h"
 #include "io/node/streams/streams.h"
-#include "io/services/sdwan/probes/samples.h"
+#include "io/services/bundling/service.h"
 
 namespace patronus {
 
 // It must outlive its readers.
 class Measurements {
  public:
-  // Call it at deadline(): takes samples, and wakes the readers. `now.wall` is the cluster's time. `samples`
-  // is null if this node doesn't probe; then the cluster's verdicts on paths are sent.
-  void take(Now now, const Status& status, const Tables& tables, const sdwan::Samples* samples,
-            Streams& streams);
+  // Call it at deadline(): takes samples, and wakes the readers. `now.wall` is the cluster's time.
+  void take(Now now, const Status& status, api::BundledService& bundled, Streams& streams);
   [[nodiscard]] Instant deadline() const { return readers_.empty() ? Instant::never() : next_; }
 
  private:
@@ -33,7 +30,6 @@ class Measurements {
   uint64_t number_ = 0;              // of the latest samples
   std::set<ConnId> readers_;
   Instant next_;
-  PathKey next_path_;  // with more than limits::kSampledPathsMax, the paths take turns
 };
 
 class MeasurementReader final : public MessageSource {

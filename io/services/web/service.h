@@ -10,7 +10,7 @@ namespace patronus::api {
 
 struct WebService : View {
   web::Pages pages;
-  Events events = {};
+  Events events;
   Measurements measurements = {};
 };
 

@@ -107,8 +107,7 @@ void describe(const Command& command, const std::vector<std::string>& wanted, co
   }
   if (const std::string* ns = namespace_of(command.op))
     return note(*ns, operation_name(command), is_system_namespace(*ns) ? Undo{} : Undo{"namespace", *ns});
-  const bool is_restored =
-      std::holds_alternative<TableOp>(command.op) || std::holds_alternative<RestoreOp>(command.op);
+  const bool is_restored = edits_named_rows(command.op) || std::holds_alternative<RestoreOp>(command.op);
   note("", operation_name(command), {is_restored ? "everything" : "", ""});
 }
 

@@ -8,7 +8,6 @@
 #include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/state/rows.h"
-#include "core/state/tables/tables.h"
 #include "io/base/time_text.h"
 #include "io/storage/file.h"
 #include "io/storage/limits.h"
@@ -63,7 +62,6 @@ Error Database::undo(const Error& error) {
 
 void Database::abandon() {
   changed_.clear();
-  sites_.clear();
   if (in_transaction()) (void)rollback_.step();
 }
 
@@ -95,16 +93,14 @@ int Database::find(std::string_view key, std::optional<std::string>& value) {
   return SQLITE_OK;
 }
 
-// Deletes the readable row before its state row changes or is deleted; the commit writes it again. It must
-// happen now, since another site may take over a site's name in the same transaction.
-int Database::forget(std::string_view key, std::string_view old_value) {
-  if (static_cast<RowKind>(key.front()) == RowKind::kSite) sites_.emplace(key.substr(1));
-  std::optional<SqlRow> row;
-  if (old_value.empty() || !sql_row_of(key, old_value, row) || !row) return SQLITE_OK;
-  sqlite::Statement& statement = delete_[static_cast<size_t>(row->table)];
-  statement.bind(1, row->columns.front());
-  const int code = statement.step();
-  return code == SQLITE_DONE ? SQLITE_OK : code;
+void Database::note_change(std::string_view key) {
+  const auto kind = static_cast<RowKind>(key.front());
+  for (size_t i = 0; i < readable_sql_tables().size(); ++i) {
+    const SqlTable& table = readable_sql_tables()[i];
+    if (kind == table.source) changed_.emplace(i, key);
+    if (kind == table.joined)
+      changed_.emplace(i, row_key(table.source, key.substr(1, key.find('\0', 1) - 1)));
+  }
 }
 
 Result<> Database::put(const Row& row) {
@@ -118,11 +114,10 @@ Result<> Database::put(const Row& row) {
   next_digest_ += row_digest(row.key, value);
   if (old && !all_) next_digest_ -= row_digest(row.key, *old);
   if (old == value) return {};
-  if (const int code = forget(row.key, old.value_or(""))) return error("write", code);
   put_row_.bind_blob(1, row.key);
   put_row_.bind_blob(2, value);
   if (const int code = put_row_.step(); code != SQLITE_DONE) return error("write", code);
-  changed_.emplace(row.key);
+  note_change(row.key);
   return {};
 }
 
@@ -131,10 +126,9 @@ Result<> Database::erase(std::string_view key) {
   if (const int code = find(key, old)) return error("read", code);
   if (!old) return {};
   if (!all_) next_digest_ -= row_digest(key, *old);
-  if (const int code = forget(key, *old)) return error("write", code);
   delete_row_.bind_blob(1, key);
   if (const int code = delete_row_.step(); code != SQLITE_DONE) return error("write", code);
-  changed_.emplace(key);
+  note_change(key);
   return {};
 }
 
@@ -147,49 +141,37 @@ Result<> Database::drop_unseen() {
   return {};
 }
 
-int Database::insert(SqlTable table, const Columns& columns) {
-  sqlite::Statement& statement = insert_[static_cast<size_t>(table)];
+int Database::insert(size_t table, const Columns& columns) {
+  sqlite::Statement& statement = insert_[table];
   for (size_t i = 0; i < columns.size(); ++i) statement.bind(static_cast<int>(i + 1), columns[i]);
   const int code = statement.step();
   return code == SQLITE_DONE ? SQLITE_OK : code;
 }
 
 Result<> Database::derive() {
-  for (const std::string& key : changed_) {
+  // All old rows go first, since a row may take over the unique name of another.
+  for (const auto& [table, key] : changed_) {
+    const sqlite::Value first = readable_sql_tables()[table].first_column_of(key);
+    delete_[table].bind(1, first);
+    if (const int code = delete_[table].step(); code != SQLITE_DONE) return error("write", code);
+  }
+  int read_code = SQLITE_OK;
+  const FindRow find_row = [&](const std::string& key) {
     std::optional<std::string> value;
-    if (const int code = find(key, value)) return error("read", code);
-    if (static_cast<RowKind>(key.front()) == RowKind::kEndpointState)
-      sites_.insert(key.substr(1, key.find('\0', 1) - 1));
-    if (!value) continue;
-    std::optional<SqlRow> row;
-    if (!sql_row_of(key, *value, row)) return Error::corrupt("invalid row in " + path_);
-    if (!row) continue;
-    if (const int code = insert(row->table, row->columns)) return error("write", code);
-  }
-  for (const std::string& site : sites_) TRY(derive_endpoints(site));
-  changed_.clear();
-  sites_.clear();
-  return {};
-}
-
-Result<> Database::derive_endpoints(const std::string& id) {
-  delete_endpoints_.bind_text(1, id);
-  if (const int code = delete_endpoints_.step(); code != SQLITE_DONE) return error("write", code);
-  const std::string key = SiteTable::key_of(id);
-  std::optional<std::string> value;
-  if (const int code = find(key, value)) return error("read", code);
-  if (!value) return {};
-  const std::optional<Site> site = decode_site_row(key, *value);
-  if (!site) return Error::corrupt("invalid site record in " + path_);
-  for (size_t i = 0; i < site->fields.endpoints.size(); ++i) {
-    const std::string place = EndpointTable::key_of({id, site->fields.endpoints[i].address});
-    if (const int code = find(place, value)) return error("read", code);
-    Columns columns = columns_of(*site, i);
-    if (value) {
-      if (const auto state = decode_endpoint_row(place, *value)) add_state(columns, state->second);
+    if (read_code == SQLITE_OK) read_code = find(key, value);
+    return value;
+  };
+  for (const auto& [table, key] : changed_) {
+    const std::optional<std::string> value = find_row(key);
+    const auto rows =
+        value ? readable_sql_tables()[table].rows_of(key, *value, find_row) : std::vector<Columns>();
+    if (read_code != SQLITE_OK) return error("read", read_code);
+    if (!rows) return Error::corrupt("invalid row in " + path_);
+    for (const Columns& columns : *rows) {
+      if (const int code = insert(table, columns)) return error("write", code);
     }
-    if (const int code = insert(SqlTable::kEndpoints, columns)) return error("write", code);
   }
+  changed_.clear();
   return {};
 }
 

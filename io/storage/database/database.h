@@ -15,16 +15,24 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/result.h"
 #include "core/node/effect.h"
-#include "io/storage/database/table_columns.h"
+#include "io/storage/bundled_storage.h"
 #include "io/storage/sqlite.h"
 
 namespace patronus {
 
 inline constexpr int kPageBytes = 4'096;
+inline constexpr int kDatabaseVersion = 1;               // PRAGMA user_version
+inline constexpr int kDatabaseApplication = 0x5054524e;  // PRAGMA application_id: PTRN
+
+// schema.cpp. Those of the bundled application, and the audit log.
+[[nodiscard]] const std::vector<SqlTable>& readable_sql_tables();
+// SQL that creates all tables in an empty database.
+[[nodiscard]] std::string database_schema();
 
 // The kinds of its errors:
 //   kCorrupt      The content isn't what was written, or another file has replaced the one that was opened.
@@ -85,12 +93,11 @@ class Database {
   // Reads a row's value; empty if there is none. Returns SQLITE_OK or an error code, like all functions here
   // that return int.
   [[nodiscard]] int find(std::string_view key, std::optional<std::string>& value);
-  [[nodiscard]] int forget(std::string_view key, std::string_view old_value);
+  void note_change(std::string_view key);
   Result<> drop_unseen();
   // Updates the readable tables for the changed rows.
   Result<> derive();
-  Result<> derive_endpoints(const std::string& site);
-  [[nodiscard]] int insert(SqlTable table, const Columns& columns);
+  [[nodiscard]] int insert(size_t table, const Columns& columns);
   Result<> put_meta(std::string_view key, const sqlite::Value& value);
   Result<> shorten_wal();
   Result<> read_header(std::string& header, uint64_t& size) const;
@@ -111,15 +118,15 @@ class Database {
   // The current transaction.
   bool all_ = false;
   uint64_t next_digest_ = 0;
-  std::set<std::string, std::less<>> changed_;  // rows whose readable tables need an update
-  std::set<std::string, std::less<>> sites_;    // sites whose endpoints need an update
+  std::set<std::pair<size_t, std::string>>
+      changed_;  // readable tables, and their sources that need an update
 
   sqlite::Statement begin_, commit_, rollback_;
   sqlite::Statement find_row_, put_row_, delete_row_;
   sqlite::Statement see_, forget_seen_, unseen_;
-  sqlite::Statement put_meta_, delete_endpoints_;
-  std::array<sqlite::Statement, kSqlTables> insert_;
-  std::array<sqlite::Statement, kSqlTables> delete_;
+  sqlite::Statement put_meta_;
+  std::vector<sqlite::Statement> insert_;  // for each readable table, like the next
+  std::vector<sqlite::Statement> delete_;
 };
 
 // Turns SQLite's error code into an error. Some codes mean a full disk if the disk of `path` has little free

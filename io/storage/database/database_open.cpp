@@ -57,8 +57,6 @@ constexpr const char* kSettings =
     "MEMORY;"
     "PRAGMA trusted_schema = OFF; CREATE TEMP TABLE seen(key BLOB PRIMARY KEY) WITHOUT ROWID;";
 
-constexpr const char* kFirstColumn[kSqlTables] = {"id", "site_id", "id", "id", "revision"};
-
 }  // namespace
 
 std::optional<Database::Identity> Database::identity_of(const std::string& path) {
@@ -178,21 +176,20 @@ Result<> Database::prepare() {
        "INSERT INTO meta VALUES(?, ?) ON CONFLICT(key) DO UPDATE SET value = excluded.value WHERE value IS "
        "NOT "
        "excluded.value"},
-      {&delete_endpoints_, "DELETE FROM endpoints WHERE site_id = ?"},
   };
   for (const auto& [statement, sql] : fixed) {
     if (const int code = statement->prepare(connection_.get(), sql)) return error("read", code);
   }
-  for (size_t i = 0; i < kSqlTables; ++i) {
-    const auto table = static_cast<SqlTable>(i);
-    const std::string name(sql_table_name(table));
+  for (const SqlTable& table : readable_sql_tables()) {
+    const std::string name(table.name);
     std::string values = "?";
-    for (size_t column = 1; column < sql_column_count(table); ++column) values += ", ?";
-    if (const int code =
-            insert_[i].prepare(connection_.get(), "INSERT INTO " + name + " VALUES(" + values + ")"))
+    for (size_t column = 1; column < table.column_count; ++column) values += ", ?";
+    if (const int code = insert_.emplace_back().prepare(connection_.get(),
+                                                        "INSERT INTO " + name + " VALUES(" + values + ")"))
       return error("read", code);
-    const std::string where = " WHERE " + std::string(kFirstColumn[i]) + " = ?";
-    if (const int code = delete_[i].prepare(connection_.get(), "DELETE FROM " + name + where))
+    const std::string where =
+        " WHERE " + std::string(table.columns.substr(0, table.columns.find(' '))) + " = ?";
+    if (const int code = delete_.emplace_back().prepare(connection_.get(), "DELETE FROM " + name + where))
       return error("read", code);
   }
   return {};

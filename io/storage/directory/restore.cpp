@@ -38,8 +38,8 @@ SnapshotSummary summary_of(const Base& base, const Store& store) {
   summary.cluster = base.configuration->cluster_id;
   summary.term = base.term;
   summary.wall_ms = base.stamp.wall_ms;
-  summary.sites = store.tables().sites().size();
-  summary.policies = store.tables().policies().size();
+  summary.sites = store.bundled_rows(RowKind::kSite);
+  summary.policies = store.bundled_rows(RowKind::kPolicy);
   summary.keys = store.keys();
   summary.users = store.accounts().user_count();
   summary.sessions = store.accounts().session_count();

@@ -6,35 +6,27 @@
 
 #include "core/state/kv/access_keys.h"
 #include "core/state/kv/key_rows.h"
+#include "core/state/restore/restored_tables.h"
 #include "core/state/store.h"
 
 namespace patronus {
 namespace {
 
-std::set<std::string> sites_without_a_later_key(const StateContent& snapshot, const Tables& later) {
-  std::set<std::string> ids;
-  for (const auto& [key, value] : snapshot.rows) {
-    const std::optional<Site> then = decode_site_row(key, value);
-    const Site* now = then ? later.site(then->id) : nullptr;
-    if (now != nullptr && now->fields.key_generation <= then->fields.key_generation) ids.insert(now->id);
+Result<RestoredTables> tables_in(const StateRows& rows, Index applied) {
+  RestoredTables tables;
+  for (const auto& [key, value] : rows) {
+    if (auto fault = tables.load_row(key, value, applied)) return Error::corrupt(std::move(*fault));
   }
-  return ids;
+  return tables;
 }
 
-// For a row of the snapshot, which may be older than the sites and policies of the database.
-bool is_outdated_table_row(std::string_view key, const Tables& later,
-                           const std::set<std::string>& same_keys) {
-  switch (static_cast<RowKind>(key.front())) {
-    case RowKind::kSelection:
-      return !later.pair_by_key(key.substr(1));
-    case RowKind::kSiteAgent:  // one that is revoked or replaced leaves its site with a new probe key
-      return !same_keys.contains(std::string(key.substr(1)));
-    case RowKind::kSiteInvitation:  // it may have been used or withdrawn
-    case RowKind::kPairRoutes:      // agents report them again
-      return true;
-    default:
-      return false;
-  }
+// For a row of the snapshot, which may be older than the tables of the database.
+bool is_outdated_table_row(std::string_view key, const RestoredTables& earlier, const RestoredTables& later) {
+  bool is_outdated = false;
+  each_bundled(later.components, [&]<typename Component>(const Component& component) {
+    is_outdated = is_outdated || component.outdates(key, std::get<Component>(earlier.components));
+  });
+  return is_outdated;
 }
 
 Base base_of(const DatabaseContent& database, const std::optional<StateContent>& snapshot,
@@ -126,23 +118,19 @@ Result<StateContent> merge_states(DatabaseContent&& database, std::optional<Stat
   }
   std::sort(merged.rows.begin(), merged.rows.end());
   std::set<std::string> configured;
-  Tables tables;
   for (const auto& [key, value] : merged.rows) {
     if (is_settings_row(key)) configured.insert(key);
-    const auto kind = static_cast<RowKind>(key.front());
-    if (kind != RowKind::kSite && kind != RowKind::kPolicy) continue;
-    if (auto fault = tables.load_row(key, value, {merged.end.base.index}))
-      return Error::corrupt(std::move(*fault));
   }
   if (snapshot) {
     for (const auto& [key, application] : owned_namespaces(merged.rows)) configured.insert(key);
     add_private_settings(snapshot->rows);
-    const std::set<std::string> same_keys = sites_without_a_later_key(*snapshot, tables);
+    const RestoredTables earlier = TRY(tables_in(snapshot->rows, merged.end.base.index));
+    const RestoredTables later = TRY(tables_in(merged.rows, merged.end.base.index));
     for (auto& row : snapshot->rows) {
       const auto kind = static_cast<RowKind>(row.first.front());
       // Between snapshot and database, the cluster may have been upgraded.
       const bool is_outdated =
-          (kind == RowKind::kChange && has_histories) || is_outdated_table_row(row.first, tables, same_keys);
+          (kind == RowKind::kChange && has_histories) || is_outdated_table_row(row.first, earlier, later);
       // The keys of a namespace that was removed since then return, and must be as private as they were.
       const bool is_needed = is_settings_row(row.first) && !configured.contains(row.first);
       if (is_needed || (!is_in_database(row.first) && kind != RowKind::kSession && !is_outdated))

@@ -9,7 +9,6 @@
 #include "core/state/accounts/account_ops.h"
 #include "core/state/accounts/session.h"
 #include "core/state/rows.h"
-#include "core/state/tables/limits.h"
 
 namespace patronus::first_release {
 namespace {
@@ -78,7 +77,7 @@ Converted audit_record(std::string_view value) {
   Reader in(value);
   (void)in.i64();
   (void)in.bytes(limits::kAccountIdBytesMax);
-  const std::string_view action = in.bytes(limits::kTableNameBytesMax);
+  const std::string_view action = in.bytes(limits::kAuditActionBytesMax);
   UserRole role = UserRole::kAdmin;
   if (action.starts_with("site.") || action.starts_with("policy.")) role = UserRole::kOperator;
   if (action.starts_with("session.") || action == "user.password") role = UserRole::kViewer;

@@ -74,7 +74,7 @@ Result<> RestoreSource::add(std::string_view key, std::string_view value) {
   if (is_key_row(key)) return add_key(key, value);
   if (collections_.contains(ElementName::of(key).collection)) return put({kStagedElements, key, {}, value});
   if (!is_whole() || !is_staged_table_row(key)) return {};
-  if (auto fault = tables_.load_row(key, value, {decoder_.end()->base.index})) return Error::corrupt(*fault);
+  if (auto fault = tables_.load_row(key, value, decoder_.end()->base.index)) return Error::corrupt(*fault);
   return put({kStagedTables, key, {}, value});
 }
 
@@ -208,8 +208,6 @@ SnapshotContent RestoreSource::content() const {
   content.snapshot = decoder_.snapshot();
   content.cluster = base.configuration->cluster_id;
   content.keys = keys_;
-  content.sites = tables_.sites().size();
-  content.policies = tables_.policies().size();
   content.rows = sum_.rows;
   content.rows_hash = sum_.hash;
   content.wall_ms = base.stamp.wall_ms;
@@ -224,11 +222,14 @@ SnapshotContent RestoreSource::content() const {
   content.quota = own_quota();
   if (!target_.application.empty())
     content.application_namespaces = namespaces_in(registry_, target_.application);
-  for (const auto& [id, site] : tables_.sites()) {
-    if (!target_.sites || std::ranges::binary_search(*target_.sites, id)) continue;
+  const auto count = [&](const NamedRow& row) {
+    ++(row.kind == RowKind::kSite ? content.sites : content.policies);
+    if (row.kind != RowKind::kSite || !target_.sites || std::ranges::binary_search(*target_.sites, row.id))
+      return;
     if (++content.returning_sites <= limits::kLeftOutNamespacesMax)
-      content.returning_site_names.push_back(site.fields.name);
-  }
+      content.returning_site_names.emplace_back(row.name);
+  };
+  each_bundled(tables_.components, [&](const auto& component) { component.for_each_named_row(count); });
   return content;
 }
 

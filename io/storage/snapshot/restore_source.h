@@ -16,9 +16,9 @@
 #include "core/base/limits.h"
 #include "core/base/result.h"
 #include "core/state/kv/key_rows.h"
+#include "core/state/restore/restored_tables.h"
 #include "core/state/restore/staged_rows.h"
 #include "core/state/rights/registry.h"
-#include "core/state/tables/tables.h"
 #include "io/storage/snapshot/format.h"
 #include "io/storage/snapshot/snapshot_file.h"
 
@@ -78,7 +78,7 @@ class RestoreSource {
   std::map<std::string, Index, std::less<>> cleared_;  // namespaces whose keys are deleted up to a revision
   std::set<uint64_t> collections_;                     // whose keys are staged
   Registry registry_;  // its applications and tokens, if the target names an application
-  Tables tables_;      // checks that the staged rows of tables fit together
+  RestoredTables tables_;  // checks that the staged rows of tables fit together
 };
 
 }  // namespace patronus

@@ -152,7 +152,7 @@ std::map<std::string, std::string> DatabaseFile::expected_meta() const {
           {"schema", "1"}};
 }
 
-void DatabaseFile::compare(const Rows& rows, const Tables* tables) {
+void DatabaseFile::compare(const Rows& rows, const StateView* tables) {
   finish_write();
   if (!written_) return;
   const SqlReader reader = open_reader(path_, SQLITE_OPEN_READONLY);

@@ -8,7 +8,8 @@
 #include <string>
 #include <utility>
 
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
+#include "core/state/state_view.h"
 #include "io/storage/database/database_writer.h"
 #include "sim/world/files/bell.h"
 #include "sim/world/tape.h"
@@ -31,7 +32,7 @@ class DatabaseFile {
   void lose(bool is_damaged);
   // Throws a violation if the file has other rows, or tables that say something else. Null: `tables` are not
   // known now.
-  void compare(const Rows& rows, const Tables* tables);
+  void compare(const Rows& rows, const StateView* tables);
 
  private:
   void open(bool is_damaged);

@@ -96,7 +96,7 @@ void Files::save_snapshot(const SnapshotInfo& info, const std::string& bytes) {
 void Files::committed(const Database& database, const Store& state) {
   // Comparing everything takes longer than writing.
   if (++transactions_ % 32 != 1) return;
-  database_.compare(database.rows(), state.applied() == database.index() ? &state.tables() : nullptr);
+  database_.compare(database.rows(), state.applied() == database.index() ? &state : nullptr);
 }
 
 void Files::stop(const Disk& disk) {

@@ -14,7 +14,7 @@
 #include "core/state/kv/access_keys.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/rights/application.h"
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 #include "io/storage/directory/bootstrap_note.h"
 #include "io/storage/directory/restore.h"
 #include "io/storage/snapshot/format.h"

@@ -97,7 +97,8 @@ void add_site(const Tables& tables, const Site& site, std::vector<std::string>& 
 
 }  // namespace
 
-std::vector<std::string> readable_tables(const Tables& tables) {
+std::vector<std::string> readable_tables(const StateView& state) {
+  const Tables& tables = state.tables();
   std::vector<std::string> lines;
   for (const auto& [id, site] : tables.sites()) add_site(tables, site, lines);
   for (const auto& [id, policy] : tables.policies()) {
@@ -118,7 +119,7 @@ std::vector<std::string> readable_tables(const Tables& tables) {
                   fraction_text(verdict.jitter_us / 1e3), fraction_text(verdict.loss_ppm / 1e4),
                   whole_text(verdict.score), rfc3339(state->since_wall_ms)}));
   }
-  for (const auto& [index, record] : tables.audit()) {
+  for (const auto& [index, record] : state.audit()) {
     lines.push_back(table_line("audit", {whole_text(index.value), rfc3339(record.wall_ms), record.user,
                                          record.action, record.object, record.detail_text()}));
   }

@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "core/state/tables/tables.h"
+#include "core/state/state_view.h"
 
 namespace patronus::sim {
 
 // Each row of each table as a line of text: the table's name, then the columns. In alphabetical order.
-[[nodiscard]] std::vector<std::string> readable_tables(const Tables& tables);
+[[nodiscard]] std::vector<std::string> readable_tables(const StateView& state);
 // The same as the database has it.
 [[nodiscard]] std::vector<std::string> readable_tables(sqlite3* database);
 

@@ -20,7 +20,7 @@ class NamespaceRights : public test::Tenants {
   Outcome lease(const LeaseOp& op, const Authority& who) { return write(op, who).outcome; }
   Texts audited() const {
     Texts texts;
-    for (const auto& [index, record] : store.tables().audit()) {
+    for (const auto& [index, record] : store.audit()) {
       if (record.action == kKeysWritten) texts.push_back(record.user + " " + record.object);
     }
     return texts;

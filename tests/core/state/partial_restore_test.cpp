@@ -165,7 +165,7 @@ TEST_P(SomeNamespaces, AreCountedAndAuditedAndNoSessionEnds) {
   EXPECT_EQ(run(ops), Outcome::kOk);
   EXPECT_EQ(store.staging().last()->counts, (RestoreCounts{3, 1, 1, 0}));
   EXPECT_EQ(store.accounts().session_count(), 1U);
-  EXPECT_EQ(store.tables().audit().rbegin()->second.detail, "4 rows of a, b as c");
+  EXPECT_EQ(store.audit().rbegin()->second.detail, "4 rows of a, b as c");
   EXPECT_EQ(changes_in("a", watched), Texts{"compacted"});
   EXPECT_EQ(changes_in("b", watched), Texts{"later"});
   EXPECT_EQ(store.get("a", "changed")->mod_revision, store.staging().last()->revision);

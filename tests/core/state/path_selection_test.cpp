@@ -1,12 +1,12 @@
 // When a policy leaves its path, what is recorded about it, and how long it was within its limits.
-#include "core/state/tables/path_selection.h"
+#include "core/state/sdwan/path_selection.h"
 #include "core/base/archive.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 
 namespace patronus::path_selection_test {
 namespace {

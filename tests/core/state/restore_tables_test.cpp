@@ -106,7 +106,7 @@ RC_GTEST_PROP(RestoreTables, MakesThemThoseOfTheSnapshot, (uint64_t seed)) {
   expect_entities(had.sites(), wanted.tables().sites(), now.sites(), cluster.store.applied(),
                   cluster.store.version() >= protocol::kClosedAccess);
   expect_entities(had.policies(), wanted.tables().policies(), now.policies(), cluster.store.applied());
-  RC_ASSERT(now.entity_bytes() == wanted.tables().entity_bytes());
+  RC_ASSERT(now.restored_bytes() == wanted.tables().restored_bytes());
   RC_ASSERT(now.endpoint_count() == wanted.tables().endpoint_count());
   // Paths are derived from policies. Known results for a path are kept if it is still probed.
   const auto is_probed = [&](const PathKey& key) {

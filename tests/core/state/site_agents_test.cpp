@@ -1,5 +1,5 @@
 // Invitations claim each site once, revocations last, and rows go with their sites and pairs.
-#include "core/state/tables/site_agents.h"
+#include "core/state/sdwan/site_agents.h"
 
 #include <gtest/gtest.h>
 

@@ -40,7 +40,7 @@ class SiteRouting : public testing::Test, public RestartedState {
   WriteResult run(TableOp op) { return write(std::move(op)); }
   [[nodiscard]] const Tables& tables() const { return store.tables(); }
   [[nodiscard]] const SiteContent& hub() const { return tables().site("hub")->fields; }
-  [[nodiscard]] std::string last_audit() const { return tables().audit().rbegin()->second.detail_text(); }
+  [[nodiscard]] std::string last_audit() const { return store.audit().rbegin()->second.detail_text(); }
   // Their ids are s00000 and so on.
   WriteResult import_shops(size_t count, size_t lines) {
     ImportSitesOp op{"s00000", {}};

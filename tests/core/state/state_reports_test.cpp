@@ -104,7 +104,7 @@ class StateReports : public WithAndWithoutRestarts {
       for (const AuditCase& one : cases) {
         pass(1);
         write(one.op, authority);
-        const AuditRecord& last = store.tables().audit().rbegin()->second;
+        const AuditRecord& last = store.audit().rbegin()->second;
         const bool is_new = last.index == store.applied();
         EXPECT_EQ(is_new ? last.action + "|" + last.object + "|" + last.detail : "", one.record);
         EXPECT_TRUE(!is_new || (last.wall_ms == now.wall_ms && last.role == one.kind &&
@@ -142,7 +142,7 @@ TEST_P(StateReports, AFullAuditLogDropsTheMostNumerousKind) {
   lower(Ceiling::kAuditRecords, 4);
   for (const char* id : {"a", "b", "c", "d", "e"}) write(OpenSessionOp{id, "root", 1, 1, 1, "", ""});
   std::string objects;
-  for (const auto& [index, record] : store.tables().audit()) objects += record.object + " ";
+  for (const auto& [index, record] : store.audit()) objects += record.object + " ";
   EXPECT_EQ(objects, "root c d e ");
 }
 

@@ -1,5 +1,5 @@
 // Operations on the dashboard's tables: which succeed and which are refused, the same on every node.
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 
 #include <gtest/gtest.h>
 
@@ -179,11 +179,12 @@ TEST_F(TablesTest, ResultsCountOnlyForExistingEndpointsAndPaths) {
 }
 
 TEST_F(TablesTest, AuditKeepsTheLatest) {
+  AuditLog log;
   for (uint64_t i = 1; i <= limits::kAuditKept + 5; ++i)
-    tables.note({Index{i}, 1, "u", "site.create", std::string(1'000, 'x'), std::string(1'000, 'x')});
-  EXPECT_EQ(tables.audit().size(), limits::kAuditKept);
-  EXPECT_EQ(tables.audit().begin()->first, Index{6});
-  EXPECT_EQ(tables.audit().rbegin()->second.object.size(), limits::kAuditObjectBytesMax);
+    log.add({Index{i}, 1, "u", "site.create", std::string(1'000, 'x'), std::string(1'000, 'x')});
+  EXPECT_EQ(log.records().size(), limits::kAuditKept);
+  EXPECT_EQ(log.records().begin()->first, Index{6});
+  EXPECT_EQ(log.records().rbegin()->second.object.size(), limits::kAuditObjectBytesMax);
 }
 
 UserRole role_of(std::string_view action) {
@@ -193,31 +194,33 @@ UserRole role_of(std::string_view action) {
 
 // Fills the audit log twice with `flood` records after a few administrative actions. Returns the number of
 // records of each kind.
-std::array<size_t, 3> kinds_after_flood(Tables& tables, const std::string& flood) {
+std::array<size_t, 3> kinds_after_flood(AuditLog& log, const std::string& flood) {
   uint64_t index = 0;
   const auto note = [&](const std::string& action) {
-    tables.note({Index{++index}, 1, "u", action, "o", "", role_of(action)});
+    log.add({Index{++index}, 1, "u", action, "o", "", role_of(action)});
   };
   for (const char* action : {"user.create", "node.remove", "session.open", "site.create"}) note(action);
   for (uint64_t i = 0; i < 2 * limits::kAuditKept; ++i) note(flood);
   std::array<size_t, 3> kinds{};
-  for (const auto& [at, record] : tables.audit()) ++kinds.at(static_cast<size_t>(record.role) - 1);
-  EXPECT_EQ(tables.audit().size(), limits::kAuditKept);
+  for (const auto& [at, record] : log.records()) ++kinds.at(static_cast<size_t>(record.role) - 1);
+  EXPECT_EQ(log.records().size(), limits::kAuditKept);
   return kinds;
 }
 
 TEST_F(TablesTest, NobodyPushesAdministratorsActionsOutOfTheAuditLog) {
-  EXPECT_EQ(kinds_after_flood(tables, "session.open"), (std::array<size_t, 3>{limits::kAuditKept - 3, 1, 2}));
+  AuditLog log;
+  EXPECT_EQ(kinds_after_flood(log, "session.open"), (std::array<size_t, 3>{limits::kAuditKept - 3, 1, 2}));
 }
 
 TEST_F(TablesTest, EachKindOfAuditRecordKeepsAThird) {
+  AuditLog log;
   uint64_t index = 0;
   for (const char* action : {"user.update", "site.update", "session.open"}) {
     for (uint64_t i = 0; i < limits::kAuditKept; ++i)
-      tables.note({Index{++index}, 1, "u", action, "o", "", role_of(action)});
+      log.add({Index{++index}, 1, "u", action, "o", "", role_of(action)});
   }
   std::array<size_t, 3> kinds{};
-  for (const auto& [at, record] : tables.audit()) ++kinds.at(static_cast<size_t>(record.role) - 1);
+  for (const auto& [at, record] : log.records()) ++kinds.at(static_cast<size_t>(record.role) - 1);
   for (const size_t kind : kinds) EXPECT_GE(kind, limits::kAuditKept / 3);
 }
 
@@ -272,7 +275,7 @@ TEST(TablesAudit, RecordsWhoDidWhat) {
   EXPECT_EQ(write(AccountOp{EndSessionsOp{"u", "", "s"}}).number, 0U) << "which leaves no record";
   std::vector<std::string> actions;
   std::vector<AuditRecord> records;
-  for (const auto& [index, record] : store.tables().audit()) {
+  for (const auto& [index, record] : store.audit()) {
     actions.push_back(record.action + " " + record.object);
     records.push_back(record);
   }

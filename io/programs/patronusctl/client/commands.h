@@ -32,10 +32,8 @@ void add_login_command(const Verb& top);
 void add_namespace_commands(const Verb& top);
 void add_notify_commands(const Verb& top);
 void add_audit_commands(const Verb& top);
-// policy, path
-void add_policy_commands(const Verb& top);
-// probe-responder, site probe-key
-void add_probe_commands(const Verb& top);
+// The bundled application: site, policy, path, alarm, probe-responder
+void add_sdwan_commands(const Verb& top);
 // etcd import, export
 void add_etcd_commands(const Verb& top);
 // redis import, export
@@ -74,11 +72,6 @@ void add_setup_commands(const Verb& top);
 void add_recover_user_command(const Verb& top);
 // state export, import. The verb `state` must exist.
 void add_state_file_commands(const Verb& top);
-// site join, agent, leave. The verb `site` must exist.
-void add_site_machine_commands(const Verb& top);
-// site, alarm. The verb `site` must exist.
-void add_site_commands(const Verb& top);
-void add_agent_admin_commands(const Verb& top);
 // backup run and its child processes
 void add_local_backup_commands(const Verb& backup);
 // backup kit, drill

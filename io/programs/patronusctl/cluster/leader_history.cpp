@@ -6,7 +6,7 @@
 
 #include "io/base/time_text.h"
 #include "io/contract/cluster/history.h"
-#include "io/contract/sdwan/timeseries.h"
+#include "io/contract/cluster/timeseries.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/client/verbs.h"
 

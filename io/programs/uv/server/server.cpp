@@ -54,7 +54,6 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
   options.boot.is_replica = config.is_replica;
   options.boot.auto_join = config.auto_join;
   options.boot.protocol = version_to_speak(config, recovered, state);
-  options.boot.probes = true;
   options.boot.pace.interval = config.checkpoint_interval;
   options.boot.retention.bytes_max = config.log_retained_bytes;
   options.boot.retention.tail_bytes = std::min(limits::kLogTailBytes, config.log_retained_bytes / 2);
@@ -103,7 +102,8 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
 }  // namespace
 
 Server::Server(const Config& config, Certificates&& certificates, OpenedData&& data,
-               std::optional<DatabaseLock>&& database, uint64_t seed, std::string version)
+               std::optional<DatabaseLock>&& database, uint64_t seed, std::string version,
+               const BundledWorker::Kind& worker)
     : config_(config),
       directory_(std::move(data.directory)),
       own_files_(directory_.path, first_segment(directory_.recovered), directory_.recovered.position.segment),
@@ -178,12 +178,15 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
   options.boot.forces_new_cluster = data.forces_new_cluster;
   if (data.founds_first && options.boot.founding_nodes == 0) options.boot.founding_nodes = 1;
   options.joins = std::move(certificates.joins);
+  options.boot.worker = worker.name;
   options.boot.has_database = database_ != nullptr;
   options.clients.connections = descriptors.connections;
   driver_ = std::make_unique<Driver>(std::move(options), ports);
-  prober_ = std::make_unique<Prober>(
-      loop_.get(), config_.live.values.probe_interval, config_.live.values.probe_rate,
-      [this] { return now(); }, *driver_, [this] { needs_flush_ = true; });
+  worker_ =
+      !worker.make
+          ? std::make_unique<BundledWorker>()
+          : worker.make({loop_.get(), *driver_, [this] { return now(); }, [this] { needs_flush_ = true; }},
+                        config_.live.values);
   use_certificates(std::move(certificates));
   watch_files();
   if (!database_) return;
@@ -217,7 +220,7 @@ int Server::run() {
     // First, since the driver begins to apply the log, and systemd limits the time of a start.
     start_service();
     driver_->start();
-    prober_->start();
+    worker_->start();
     loop_.run();
   }
   end_service();
@@ -226,7 +229,7 @@ int Server::run() {
   if (begins_again_) end_signals();
   watchdog_.rest();
   // First destroy the objects with threads, since their notifications use the loop.
-  prober_.reset();
+  worker_.reset();
   archive_.reset();
   writer_.reset();
   commits_.reset();

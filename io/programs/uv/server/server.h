@@ -10,6 +10,7 @@
 #include "io/programs/driver/driver.h"
 #include "io/programs/uv/archive_workers.h"
 #include "io/programs/uv/backup_mailbox.h"
+#include "io/programs/uv/bundled_worker.h"
 #include "io/programs/uv/certificate_reloader.h"
 #include "io/programs/uv/certificates.h"
 #include "io/programs/uv/commit_writer.h"
@@ -18,7 +19,6 @@
 #include "io/programs/uv/net/tls_streams.h"
 #include "io/programs/uv/node_settings.h"
 #include "io/programs/uv/note_file.h"
-#include "io/programs/uv/prober.h"
 #include "io/programs/uv/script_processes.h"
 #include "io/programs/uv/service_notifier.h"
 #include "io/programs/uv/watchdog.h"
@@ -43,7 +43,8 @@ class Server final : private Ports, private TlsStreams::Listener {
  public:
   // `database` is empty if the node has no dashboard database.
   Server(const Config& config, Certificates&& certificates, OpenedData&& data,
-         std::optional<DatabaseLock>&& database, uint64_t seed, std::string version);
+         std::optional<DatabaseLock>&& database, uint64_t seed, std::string version,
+         const BundledWorker::Kind& worker);
   ~Server() override = default;
 
   // SIGHUP reads the settings from there again. Call it before run().
@@ -240,7 +241,7 @@ class Server final : private Ports, private TlsStreams::Listener {
   std::unique_ptr<HistoryWorker> history_;
   std::optional<Instant> last_record_;  // in the history
   std::unique_ptr<Driver> driver_;
-  std::unique_ptr<Prober> prober_;
+  std::unique_ptr<BundledWorker> worker_;
   Instant timer_at_ = Instant::never();
   bool needs_flush_ = false;
   bool draining_ = false;

@@ -83,7 +83,7 @@ void Server::take_settings(const NodeSettings& read) {
     for (const std::string& one : driver_->secrets().fingerprints())
       names += (names.empty() ? "" : ", ") + one;
     log_line(LogLevel::kInfo, "reload", "cluster secret fingerprints on this node: " + names);
-    prober_->derive_keys_again();
+    worker_->secrets_changed();
   }
   std::vector<std::string> pending = restart_only_changes(config_, read.config);
   for (const std::string& variable : pending)
@@ -93,7 +93,7 @@ void Server::take_settings(const NodeSettings& read) {
 
 void Server::settings_changed(const LiveSettings& settings) {
   set_log_level(settings.log_level);
-  prober_->set_pace(settings.probe_interval, settings.probe_rate);
+  worker_->settings_changed(settings);
   take_listener_settings(settings);
 }
 

@@ -8,7 +8,7 @@
 #include <tuple>
 #include <utility>
 
-#include "core/state/tables/path_selection.h"
+#include "core/state/sdwan/path_selection.h"
 #include "io/contract/sdwan/maintenance_windows.h"
 #include "io/services/sdwan/probes/reasons.h"
 

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 
 namespace patronus::sdwan {
 

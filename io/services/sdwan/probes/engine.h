@@ -12,11 +12,11 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 #include "io/base/values/address.h"
-#include "io/node/metrics/probe_figures.h"
 #include "io/protocols/auth/crypto.h"
 #include "io/protocols/auth/hmac.h"
+#include "io/services/sdwan/probes/figures.h"
 #include "io/services/sdwan/probes/follow_ups.h"
 #include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/probes/names.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/state/tables/site_agents.h"
+#include "core/state/sdwan/site_agents.h"
 #include "io/services/sdwan/probes/engine.h"
 
 namespace patronus::sdwan {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/state/tables/path_selection.h"
+#include "core/state/sdwan/path_selection.h"
 #include "io/services/sdwan/probes/engine.h"
 #include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/probes/metering.h"

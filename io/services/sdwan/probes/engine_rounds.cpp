@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "core/state/tables/path_selection.h"
+#include "core/state/sdwan/path_selection.h"
 #include "io/services/sdwan/probes/engine.h"
 #include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/probes/metering.h"

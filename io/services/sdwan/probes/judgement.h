@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "core/base/limits.h"
-#include "core/state/tables/table_ops.h"
+#include "core/state/sdwan/table_ops.h"
 #include "io/services/sdwan/probes/limits.h"
 
 namespace patronus::sdwan {

@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "core/base/limits.h"
-#include "core/state/tables/limits.h"
+#include "core/state/sdwan/limits.h"
 
 namespace patronus::limits {
 
@@ -55,6 +55,9 @@ inline constexpr size_t kProbeDatagramBytesMax = 512;
 inline constexpr int kProbeSocketBytes = 1 << 20;  // for responses that haven't been read yet
 
 // Alarms and metrics.
+inline constexpr Duration kSiteHoldDown =
+    3s;  // before it is an event; probes have taken some seconds already
+inline constexpr size_t kSampledPathsMax = 4'096;  // for /ws/metrics, each second
 inline constexpr size_t kAlarmFindingsMax = 20;
 inline constexpr int64_t kRouteDiffersAfterMs = 30'000;
 inline constexpr size_t kMeasuredObjects = 500;  // sites, paths, policies and alarms with metrics, each

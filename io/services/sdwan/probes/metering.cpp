@@ -4,8 +4,8 @@
 #include <set>
 #include <string>
 
-#include "core/state/tables/path_selection.h"
-#include "core/state/tables/site_agents.h"
+#include "core/state/sdwan/path_selection.h"
+#include "core/state/sdwan/site_agents.h"
 #include "io/base/text.h"
 #include "io/services/sdwan/probes/probe.h"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 
 namespace patronus::sdwan {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/base/work.h"
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 
 namespace patronus::sdwan {
 

@@ -29,7 +29,7 @@
 #include <string_view>
 
 #include "core/base/limits.h"
-#include "core/state/tables/limits.h"
+#include "core/state/sdwan/limits.h"
 #include "io/protocols/auth/hmac.h"
 
 namespace patronus::probe {

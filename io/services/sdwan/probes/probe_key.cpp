@@ -1,6 +1,6 @@
 #include "io/services/sdwan/probes/probe_key.h"
 
-#include "core/state/tables/probe_keys.h"
+#include "core/state/sdwan/tables.h"
 #include "io/base/json/base64.h"
 #include "io/contract/codec.h"
 #include "io/contract/sdwan/sites.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 #include "io/protocols/auth/crypto.h"
 #include "io/protocols/auth/hmac.h"
 

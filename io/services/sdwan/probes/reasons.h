@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 
-#include "core/state/tables/path_selection.h"
-#include "core/state/tables/site_agents.h"
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/path_selection.h"
+#include "core/state/sdwan/site_agents.h"
+#include "core/state/sdwan/tables.h"
 
 namespace patronus::sdwan {
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "core/base/haste.h"
-#include "core/state/tables/site_agents.h"
+#include "core/state/sdwan/site_agents.h"
 #include "io/contract/sdwan/maintenance_windows.h"
 #include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/probes/reasons.h"

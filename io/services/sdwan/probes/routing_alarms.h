@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/raft/entry.h"
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 #include "io/services/sdwan/probes/alarms.h"
 #include "io/services/sdwan/probes/overlaps.h"
 

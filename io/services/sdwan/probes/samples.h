@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "core/state/tables/table_ops.h"
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/table_ops.h"
+#include "core/state/sdwan/tables.h"
 #include "io/base/json/writer.h"
 
 namespace patronus::sdwan {

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 
 namespace patronus::sdwan {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 #include "io/services/sdwan/probes/judgement.h"
 #include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/probes/samples.h"

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "core/base/random.h"
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 #include "io/protocols/auth/crypto.h"
 #include "io/services/sdwan/probes/target.h"
 

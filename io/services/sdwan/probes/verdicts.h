@@ -9,7 +9,7 @@
 #include <span>
 
 #include "core/base/time.h"
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 #include "io/services/sdwan/probes/judgement.h"
 
 namespace patronus::sdwan {

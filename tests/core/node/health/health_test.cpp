@@ -124,7 +124,7 @@ TEST(NodeHealth, FailsWhenItsEngineFallsSilent) {
   boot.incarnation = Incarnation{7};
   boot.election_timeout = 500ms;
   boot.heartbeat_interval = 100ms;
-  boot.probes = true;
+  boot.worker = "sdwan";
   Node node(std::move(boot), "test", at(0));
   Effects effects;
   node.start(at(0), effects);

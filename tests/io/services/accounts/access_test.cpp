@@ -119,7 +119,7 @@ TEST_F(AccessTest, ACorrectionOfTheTimeEndsNoSession) {
   EXPECT_LT(seconds(), right + 5);
   EXPECT_EQ(ask(of_wrong_time), 401) << "it is refreshed";
   EXPECT_EQ(ask(token(key_, kLife)), 200) << "the session is there";
-  const auto& audit = (*node_).store().tables().audit();
+  const auto& audit = (*node_).store().audit();
   EXPECT_EQ(audit.rbegin()->second.action, "time.correct");
 }
 

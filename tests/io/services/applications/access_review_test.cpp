@@ -128,7 +128,7 @@ TEST_F(AccessReview, TheAuditLogHasEachChangeWithNames) {
 }
 
 TEST_F(AccessReview, LoginsDisplaceNoOtherRecords) {
-  const auto& records = (*api_.node).store().tables().audit();
+  const auto& records = (*api_.node).store().audit();
   const size_t others = records.size();
   for (size_t count = 0; count < limits::kAuditLoginsKept + 10; ++count)
     api_.write(UseApplicationOp{"o", "wiki", "wiki.example.org", "", "", true});

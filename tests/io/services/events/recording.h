@@ -37,14 +37,14 @@ class Recording : public testing::Test {
   }
   // With the node's own alarms, and its own findings besides findings_.
   std::optional<BatchOp> look(events::Recorder& recorder) {
-    const events::Surveyor own = api::surveyor_of(api_.services().cluster, api_.node.now());
+    events::Surveyor own = api::surveyor_of(api_.services().cluster, api_.node.now());
     const auto all_findings = [&] {
       events::Survey survey = findings_;
       for (contract::ClusterEvent& one : own.findings().problems) survey.problems.push_back(std::move(one));
       return survey;
     };
     return recorder.look({state(), api_.node.now().mono, wall_ms(), std::chrono::seconds(1), true, true},
-                         {all_findings, own.alarms});
+                         {all_findings, own.alarms, std::move(own.context), own.rows});
   }
   void run(int seconds) {
     for (int i = 0; i < seconds; ++i) {

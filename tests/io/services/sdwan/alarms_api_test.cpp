@@ -8,6 +8,7 @@
 #include "io/base/json/members.h"
 #include "io/services/sdwan/probes/alarms.h"
 #include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/service.h"
 #include "tests/io/services/api_node.h"
 
 namespace patronus::api::alarms_api_test {
@@ -139,7 +140,7 @@ TEST_F(AlarmsApi, AreFindingsThatLeaveTheClustersHealthAlone) {
 }
 
 TEST_F(AlarmsApi, ALeaderThatHearsNoSiteIsAnAlarm) {
-  api_.services().view.metrics.probes = sdwan::Figures{.is_cut_off = true};
+  static_cast<api::SdwanService&>(*api_.services().bundled).probes = sdwan::Figures{.is_cut_off = true};
   ASSERT_EQ(alarms().size(), 1U);
   EXPECT_TRUE(alarms().front().starts_with("critical probes_cut_off: the leader "));
 }

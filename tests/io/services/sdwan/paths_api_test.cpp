@@ -7,6 +7,7 @@
 #include "io/base/json/members.h"
 #include "io/base/time_text.h"
 #include "io/services/sdwan/probes/probe_key.h"
+#include "io/services/sdwan/service.h"
 #include "tests/io/services/api_node.h"
 
 namespace patronus::api::paths_api_test {
@@ -188,7 +189,7 @@ struct TwoSamples : sdwan::Samples {
 
 TEST_F(PathsApi, SamplesAreShownForTheMinutesThatAreAskedFor) {
   const TwoSamples samples;
-  api_.services().network.samples = &samples;
+  static_cast<api::SdwanService&>(*api_.services().bundled).samples = &samples;
   const int64_t now_ms = (*api_.node).cluster_stamp(api_.node.now()).wall_ms;
   for (const auto& [query, minutes] : {std::pair{"", 10}, {"?minutes=1", 1}, {"?minutes=60", 60}}) {
     const picojson::value shown = get("paths/" + path_id(path(1)) + "/metrics" + query).get("samples");
@@ -196,7 +197,7 @@ TEST_F(PathsApi, SamplesAreShownForTheMinutesThatAreAskedFor) {
               rfc3339(now_ms - int64_t{minutes} * 60'000) + " 12.5 0.25 2.5 77 ");
     EXPECT_EQ(members(shown.get(1), {"latency_ms", "jitter_ms", "packet_loss_pct"}), "- - 100 ");
   }
-  api_.services().network.samples = nullptr;
+  static_cast<api::SdwanService&>(*api_.services().bundled).samples = nullptr;
 }
 
 // Otherwise clients that write all the time would keep verdicts out of the log.

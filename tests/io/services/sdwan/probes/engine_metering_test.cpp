@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/state/tables/path_selection.h"
+#include "core/state/sdwan/path_selection.h"
 #include "io/services/sdwan/probes/metering.h"
 #include "tests/io/services/sdwan/probes/engine_fixture.h"
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/base/random.h"
-#include "core/state/tables/policy_routes.h"
+#include "core/state/sdwan/policy_routes.h"
 
 namespace patronus::sdwan::overlaps_test {
 namespace {

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/state/tables/tables.h"
+#include "core/state/sdwan/tables.h"
 #include "io/services/sdwan/probes/engine.h"
 #include "io/services/sdwan/probes/probe_key.h"
 #include "io/services/sdwan/probes/responder.h"

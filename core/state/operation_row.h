@@ -1,0 +1,48 @@
+// What each operation of the log declares about itself, in a row of operation_table.h.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/state/result.h"
+#include "core/state/rights/role.h"
+
+namespace patronus {
+
+// What the audit log says about an operation. nullopt: nothing.
+struct AuditedAction {
+  std::string action;  // such as site.create
+  std::string object;
+  std::string detail;
+  std::string user;  // who did it, if Command::authority is empty
+};
+using Audited = std::optional<AuditedAction>;
+inline Audited audited(std::string action, std::string object, std::string detail = {},
+                       std::string user = {}) {
+  return AuditedAction{std::move(action), std::move(object), std::move(detail), std::move(user)};
+}
+
+// What changes no data that a restore could bring back, such as the renewal of a lease.
+inline constexpr std::string_view kNotListed;
+inline constexpr std::nullptr_t kNeverAudited = nullptr;
+
+template <typename Op>
+struct Operation {
+  using Audit = Audited (*)(const Op&, const WriteResult&);
+  // No parameter has a default, so that a new row decides each.
+  constexpr Operation(UserRole needed, std::string_view name, Audit record)
+      : role(needed), listed_as(name), audit(record) {}
+
+  UserRole role;  // that a user needs; the system needs none
+  std::string_view listed_as;
+  Audit audit;
+};
+
+// See edits_named_rows().
+template <typename Op>
+inline constexpr bool kEditsNamedRows = false;
+
+}  // namespace patronus

@@ -1,0 +1,281 @@
+// patronusctl site and alarm.
+#include "io/programs/patronusctl/client/commands.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "io/base/text.h"
+#include "io/base/time_text.h"
+#include "io/contract/sdwan/site_texts.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/sdwan/commands/agent_commands.h"
+#include "io/programs/sdwan/commands/site_options.h"
+#include "io/programs/sdwan/commands/tables.h"
+#include "io/protocols/sheets/cells.h"
+
+namespace patronus::ctl {
+namespace {
+
+struct SitesChosen {
+  std::string tag;
+  std::string find;
+  std::string status;
+  std::string address;
+};
+
+struct SiteListGiven {
+  SitesChosen chosen;
+  std::optional<std::string> name;
+  std::string sort = "name";
+};
+
+struct SiteGiven {
+  std::string site;
+  SiteOptions fields;
+  // Of `site set`.
+  std::vector<std::string> sites;
+  SitesChosen chosen;
+  bool all = false;
+  bool dry_run = false;
+};
+
+// Such as "a, b, c and 997 more".
+std::string some_of(std::vector<std::string> names) {
+  constexpr size_t kNamesShown = 20;
+  const size_t more = names.size() - std::min(names.size(), kNamesShown);
+  names.resize(names.size() - more);
+  return shown(names) + (more > 0 ? " and " + shown(more) + " more" : "");
+}
+
+// Sorted by name.
+std::vector<TableItem> chosen_sites(Cluster& cluster, const SitesChosen& chosen,
+                                    const std::string& name = {}) {
+  auto list =
+      to(contract::kListSites).query("name", name).query("find", chosen.find).query("tag", chosen.tag);
+  return items_by_name(cluster,
+                       list.query("status", ascii_lower(chosen.status)).query("address", chosen.address));
+}
+
+int list_sites(Cluster& cluster, const SiteListGiven& given) {
+  std::vector<std::pair<contract::SiteView, TableItem>> found;
+  for (TableItem& item : chosen_sites(cluster, given.chosen, given.name.value_or(""))) {
+    auto site = contract::from_json<contract::SiteView>(item.json);
+    if (given.name != "") found.emplace_back(std::move(site), std::move(item));
+  }
+  // What needs attention comes first; the names of the three statuses happen to sort that way backwards.
+  if (given.sort == "status")
+    std::ranges::stable_sort(found, std::greater{}, [](const auto& one) { return one.first.status; });
+  if (given.sort == "last-seen")
+    std::ranges::stable_sort(found, {}, [](const auto& one) { return one.first.last_seen.unix_ms; });
+  std::vector<TableItem> items;
+  Table rows;
+  for (auto& [site, item] : found) {
+    rows.push_back({site.id, site.name, site.status + (site.in_maintenance ? " (maintenance)" : ""),
+                    line_addresses(site.endpoints), shown(site.last_seen), shown(site.tags)});
+    items.push_back(std::move(item));
+  }
+  return print_items(cluster, items, {"SITE", "NAME", "STATUS", "UPLINKS", "LAST SEEN", "TAGS"}, rows);
+}
+
+void add_maintenance_rows(const contract::SiteView& site, Rows& facts) {
+  const auto text_of = [](const contract::MaintenanceView& window) {
+    return std::string(
+        trimmed(rfc3339(window.from.unix_ms) + " to " + shown(window.until) + " " + window.reason));
+  };
+  if (site.in_maintenance) facts.emplace_back("in_maintenance", "yes");
+  if (site.maintenance) facts.emplace_back("maintenance", text_of(*site.maintenance));
+  if (site.recurring_maintenance)
+    facts.emplace_back("recurring_maintenance", typed::recurrence_text(*site.recurring_maintenance));
+  if (site.next_maintenance) facts.emplace_back("next_maintenance", text_of(*site.next_maintenance));
+  if (!site.maintenance_problem.empty()) print_warning(site.maintenance_problem);
+}
+
+int show_site(Cluster& cluster, const SiteGiven& given) {
+  const TableItem found = find_entity(cluster, kSiteKind, given.site);
+  if (cluster.format() == Format::kJson) {
+    print_line(found.json);
+    return kOk;
+  }
+  const auto site = contract::from_json<contract::SiteView>(found.json);
+  Rows facts{{"id", site.id},
+             {"name", site.name},
+             {"status", site.status},
+             {"last_seen", shown(site.last_seen)},
+             {"key_generation", shown(site.key_generation)},
+             {"created_at", shown(site.created_at)},
+             {"mod_revision", shown(site.mod_revision)},
+             {"latitude", decimal_of(site.latitude)},
+             {"longitude", decimal_of(site.longitude)},
+             {"tags", shown(site.tags)},
+             {"networks", shown(site.networks)}};
+  add_maintenance_rows(site, facts);
+  facts.emplace_back("agent", agent_line(cluster, site.id));
+  print_rows(facts);
+  Table rows;
+  for (const contract::LineView& one : site.endpoints) {
+    const char* reachable = one.reachable.value_or(false) ? "true" : "false";
+    rows.push_back({one.address, one.interface_type, one.cost_unknown ? "-" : decimal_of(one.cost_per_gb),
+                    one.reachable.has_value() ? reachable : "-", shown(one.gateway), shown(one.interface)});
+  }
+  if (rows.empty()) return kOk;
+  print_line("");
+  print_table({"UPLINK", "TYPE", "COST PER GB", "REACHABLE", "GATEWAY", "INTERFACE"}, rows);
+  return kOk;
+}
+
+bool may_take_paths(Cluster& cluster, const contract::SiteView& site) {
+  std::vector<std::string> names;
+  for (const auto& one :
+       items_of(cluster, to(contract::kListPolicies).query("limit", "1000"), OnFailure::kSilence)) {
+    if (one.fields.source_site == site.id || one.fields.destination_site == site.id ||
+        std::ranges::count(site.tags, one.fields.source_tag) > 0)
+      names.push_back(one.fields.name);
+  }
+  return names.empty() || may_go_on(cluster, "remove paths from these policies: " + some_of(names));
+}
+
+// Asks if sites would lose a tag that is the source of a policy.
+bool may_remove_tags(Cluster& cluster, const std::vector<std::string>& removed) {
+  if (removed.empty()) return true;
+  std::vector<std::string> names;
+  for (const auto& one :
+       items_of(cluster, to(contract::kListPolicies).query("limit", "1000"), OnFailure::kSilence)) {
+    if (std::ranges::count(removed, one.fields.source_tag) > 0) names.push_back(one.fields.name);
+  }
+  return names.empty() || may_go_on(cluster, "remove sites from these policies: " + some_of(names));
+}
+
+int add_site(Cluster& cluster, const SiteGiven& given) {
+  const contract::WantedSite site = changed_site({.name = sheets::cleaned(given.site)}, given.fields);
+  return put_entity(cluster, kSiteKind, to(contract::kCreateSite).with(site));
+}
+
+int set_one_site(Cluster& cluster, const std::string& name, const SiteGiven& given) {
+  const auto before = contract::from_json<contract::SiteView>(find_entity(cluster, kSiteKind, name).json);
+  const contract::WantedSite site = changed_site(before, given.fields);
+  if (given.dry_run) return print_plan(cluster, "update site " + before.name);
+  if (!given.fields.removed_endpoints.empty() && !may_take_paths(cluster, before)) return kUsage;
+  std::vector<std::string> lost = before.tags;
+  std::erase_if(
+      lost, [&](const std::string& tag) { return !site.tags || std::ranges::count(*site.tags, tag) > 0; });
+  if (!may_remove_tags(cluster, lost)) return kUsage;
+  return put_entity(cluster, kSiteKind, to(contract::kPutSite, before.id).with(site), before.mod_revision);
+}
+
+int set_many_sites(Cluster& cluster, const SiteGiven& given) {
+  if (given.fields.concerns_one_site()) {
+    throw Stop{kUsage,
+               "only --add-tags, --remove-tags and maintenance can be set for multiple sites at once; "
+               "specify a single site or import a file"};
+  }
+  contract::SitesChange change = change_of_many(given.fields);
+  std::vector<std::string> names = change.sites = given.sites;
+  if (given.sites.empty()) {
+    for (const TableItem& site : chosen_sites(cluster, given.chosen)) {
+      change.sites.push_back(site.id);
+      names.push_back(site.name);
+    }
+  }
+  if (names.empty())
+    throw Stop{kError, "no matching sites found; to see site names and tags, run patronusctl site list"};
+  if (given.dry_run) return print_plan(cluster, "update " + some_of(names));
+  if (!may_remove_tags(cluster, change.remove_tags)) return kUsage;
+  const auto done = call(cluster, to(contract::kChangeSites).with(change).once());
+  return tell(cluster, done,
+              "sites: " + shown(done->changed) + " changed, " + shown(done->unchanged) + " unchanged");
+}
+
+int set_sites(Cluster& cluster, const SiteGiven& typed_in) {
+  SiteGiven given = typed_in;
+  const bool has_choice =
+      given.all || !given.chosen.tag.empty() || !sheets::cleaned(given.chosen.find).empty();
+  // These options take all arguments that follow them, also the site in "site set --uplink LINE Bern".
+  for (std::vector<std::string>* list : {&given.fields.endpoints, &given.fields.removed_endpoints}) {
+    if (has_choice || !given.sites.empty() || list->size() < 2) continue;
+    given.sites.push_back(list->back());
+    list->pop_back();
+  }
+  if (has_choice == !given.sites.empty())
+    throw Stop{kUsage, "either specify sites by name or select them with --tag, --find or --all"};
+  if (given.fields.is_empty()) throw Stop{kUsage, "no changes specified; see patronusctl site set --help"};
+  return given.sites.size() == 1 ? set_one_site(cluster, given.sites.front(), given)
+                                 : set_many_sites(cluster, given);
+}
+
+int list_alarms(Cluster& cluster) {
+  const auto alarms = diagnose(cluster, to(contract::kListAlarms).query("limit", "1000"));
+  Table rows;
+  for (const contract::AlarmView& one : alarms->items)
+    rows.push_back({one.severity, shown(one.since), one.text});
+  if (!rows.empty() && cluster.format() != Format::kJson) print_table({"SEVERITY", "SINCE", "ALARM"}, rows);
+  return tell(
+      cluster, alarms,
+      "alarms: " + shown(alarms->total) + "; sites in maintenance: " + shown(alarms->sites_in_maintenance));
+}
+
+}  // namespace
+
+void add_site_commands(const Verb& top) {
+  auto& given = top.keep<SiteGiven>();
+  auto& list = top.keep<SiteListGiven>();
+  const Verb site = top.group("site");
+  site.add(
+      "list", "List sites, optionally filtered.", {list_sites, list},
+      {{"--find", list.chosen.find, "filter by text in the site name (case-insensitive)"},
+       {"--name", list.name, "filter by exact name"},
+       {"--tag", list.chosen.tag, "filter by tag"},
+       Option("--status", list.chosen.status, "filter by status")
+           .one_of(contract::kSiteStatusFilter.choices)
+           .in_any_case(),
+       {"--address", list.chosen.address,
+        "filter by an IP address or network that matches the site's uplinks or networks"},
+       Option("--sort", list.sort, "sort order; status and last-seen list sites that need attention first")
+           .one_of("name status last-seen")
+           .with_default()});
+  site.add("show", "Show a site and its uplinks.", {show_site, given},
+           {{"ID", given.site, "site name or ID"}});
+  add_site_options(site.add("add", "Create a site.", {add_site, given}, {{"NAME", given.site}}),
+                   given.fields);
+  const Verb set = site.add(
+      "set",
+      "Update a site, or the tags and maintenance of multiple sites. Unspecified settings are left "
+      "unchanged.",
+      {set_sites, given},
+      {Option("ID", given.sites, "one or more site names or IDs").required(false),
+       {"--tag", given.chosen.tag, "select all sites with this tag"},
+       {"--find", given.chosen.find, "select all sites whose name contains this text"},
+       Option("--all", given.all, "select all sites").excludes("--tag --find"),
+       {"--dry-run", given.dry_run, "show which sites would be changed"},
+       {"--name", given.fields.name, "new site name"},
+       {"--add-tags", given.fields.added_tags, "comma-separated tags to add; existing tags are kept"},
+       {"--remove-tags", given.fields.removed_tags, "comma-separated tags to remove"},
+       {"--remove-uplink", given.fields.removed_endpoints,
+        "address of an uplink to remove; may be repeated"}});
+  add_site_options(set, given.fields);
+  add_shared_table_verbs(site, kSiteKind);
+
+  top.group("alarm", "View alarms for sites, uplinks and policies.")
+      .add_diagnostic("list", "List alarms, most severe first, with one alarm per cause.", list_alarms);
+}
+
+// Each is in the file of its verbs.
+void add_probe_commands(const Verb& top);
+void add_agent_admin_commands(const Verb& top);
+void add_site_machine_commands(const Verb& top);
+void add_policy_commands(const Verb& top);
+
+void add_sdwan_commands(const Verb& top) {
+  add_probe_commands(top);
+  add_site_commands(top);
+  add_agent_admin_commands(top);
+  add_site_machine_commands(top);
+  add_policy_commands(top);
+}
+
+}  // namespace patronus::ctl

@@ -1,0 +1,214 @@
+#include "io/programs/sdwan/commands/site_options.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+#include "core/base/result.h"
+#include "io/base/text.h"
+#include "io/base/time_text.h"
+#include "io/base/values/duration.h"
+#include "io/contract/sdwan/site_texts.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/client/verbs.h"
+#include "io/protocols/sheets/cells.h"
+
+namespace patronus::ctl {
+namespace {
+
+constexpr uint16_t kUsualUplinkPort = 7700;
+
+template <typename T>
+T typed_option(const std::string& option, Result<T> read) {
+  if (T* value = read.if_ok()) return std::move(*value);
+  throw Stop{kUsage, option + ": " + read.message()};
+}
+
+// The parts of an --uplink.
+struct LineOption {
+  std::vector<std::string> unnamed;  // address, type and cost
+  std::optional<std::string> gateway = {};
+  std::optional<std::string> interface = {};
+};
+
+LineOption line_option(const std::string& text) {
+  LineOption line;
+  for (size_t at = 0; at <= text.size();) {
+    const size_t end = std::min(text.find(',', at), text.size());
+    const std::string part = text.substr(at, end - at);
+    at = end + 1;
+    const size_t equals = part.find('=');
+    const std::string key = ascii_lower(trimmed(std::string_view(part).substr(0, equals)));
+    if (equals == std::string::npos) {
+      // A cost may have a comma.
+      (line.unnamed.size() < 3 ? line.unnamed.emplace_back() : line.unnamed.back() += ',') += part;
+    } else if (key == "gateway" || key == "via") {
+      line.gateway = typed_option("--uplink gateway", typed::gateway_in(part.substr(equals + 1)));
+    } else if (key == "interface" || key == "dev") {
+      line.interface = typed::interface_in(part.substr(equals + 1));
+    } else {
+      throw Stop{kUsage, "unknown --uplink parameter '" + key + "': expected gateway= or interface="};
+    }
+  }
+  if (line.unnamed.empty()) throw Stop{kUsage, "--uplink '" + text + "' is missing an address"};
+  return line;
+}
+
+std::string line_address(const std::string& text, const SiteOptions& given) {
+  const std::string address = sheets::cleaned(text);
+  const uint16_t port = given.default_port
+                            ? typed_option("--default-port", typed::port_in(*given.default_port))
+                            : kUsualUplinkPort;
+  return typed::with_port(address, port).value_or(address);
+}
+
+void change_endpoints(const SiteOptions& given, std::vector<contract::WantedLine>& endpoints) {
+  const auto find = [&](const std::string& address) {
+    return std::ranges::find(endpoints, address, &contract::WantedLine::address);
+  };
+  for (const std::string& text : given.removed_endpoints) {
+    const auto removed = find(line_address(text, given));
+    if (removed == endpoints.end())
+      throw Stop{kUsage,
+                 "the site has no uplink " + text + "; current uplinks: " + line_addresses(endpoints)};
+    endpoints.erase(removed);
+  }
+  typed::OneCurrency currency;
+  for (const std::string& text : given.endpoints) {
+    const LineOption line = line_option(text);
+    const std::string address = line_address(line.unnamed[0], given);
+    const bool is_new = find(address) == endpoints.end();
+    if (line.unnamed.size() == 1 && (is_new || (!line.gateway && !line.interface)))
+      throw Stop{kUsage, "--uplink '" + text + "' is missing the uplink type; for example, use " + address +
+                             ",fiber"};
+    contract::WantedLine& endpoint =
+        is_new ? endpoints.emplace_back(contract::WantedLine{address}) : *find(address);
+    if (line.gateway) endpoint.gateway = line.gateway;
+    if (line.interface) endpoint.interface = line.interface;
+    if (line.unnamed.size() < 2) continue;
+    const std::string type = sheets::cleaned(line.unnamed[1]);
+    endpoint.interface_type = typed::interface_type_in(type);
+    if (endpoint.interface_type != type)
+      print_warning("uplink type " + sheets::shown(type) + " is stored as " + endpoint.interface_type);
+    if (line.unnamed.size() < 3) continue;
+    if (const auto mixed = currency.check(line.unnamed[2]).failure())
+      throw Stop{kUsage, "--uplink cost: " + mixed->message};
+    endpoint.cost_per_gb.emplace(typed_option("--uplink cost", typed::cost_in(line.unnamed[2])));
+  }
+}
+
+std::optional<std::vector<std::string>> changed_tags(const std::vector<std::string>& before,
+                                                     const SiteOptions& given) {
+  if (!given.tags && given.added_tags.empty() && given.removed_tags.empty()) return std::nullopt;
+  std::vector<std::string> tags = given.tags ? typed::tags_in(*given.tags) : before;
+  for (const std::string& tag : typed::tags_in(given.removed_tags)) std::erase(tags, tag);
+  for (std::string& tag : typed::tags_in(given.added_tags)) {
+    if (std::ranges::count(tags, tag) == 0) tags.push_back(std::move(tag));
+  }
+  return tags;
+}
+
+std::optional<contract::WantedMaintenance> single_window(const SiteOptions& given) {
+  if (*given.maintenance == "off") return std::nullopt;
+  const std::optional<int64_t> from =
+      given.maintenance_from.empty() ? wall_now_ms() : parse_time(given.maintenance_from);
+  // A number alone could mean hours as well as seconds.
+  const bool has_unit = given.maintenance->find_first_not_of("0123456789. ") != std::string::npos;
+  const std::optional<Duration> length = has_unit ? parse_duration(*given.maintenance) : std::nullopt;
+  const std::optional<int64_t> until =
+      length ? std::optional(from.value_or(0) + in_ms(*length)) : parse_time(*given.maintenance);
+  if (!until && typed::recurrence_in(*given.maintenance).ok())
+    throw Stop{
+        kUsage,
+        "--maintenance sets a single window; for a schedule, use --recurring-maintenance with --time-zone"};
+  if (!from || !until)
+    throw Stop{kUsage,
+               std::string(from ? "--maintenance must be off, a duration such as 2h, or" : "--from must be") +
+                   " a timestamp with a time zone, such as 2030-01-31T22:00:00+01:00"};
+  contract::WantedMaintenance window{.until = {*until}, .reason = given.reason};
+  if (!given.maintenance_from.empty()) window.from = contract::Time{*from};
+  return window;
+}
+
+// `zone` is the one that the site has; it may be empty.
+std::optional<contract::RecurringMaintenance> recurring_window(const SiteOptions& given,
+                                                               const std::string& zone) {
+  if (*given.recurrence == "off") return std::nullopt;
+  Recurrence recurrence = typed_option("--recurring-maintenance", typed::recurrence_in(*given.recurrence));
+  recurrence.zone = given.time_zone.empty() ? zone : given.time_zone;
+  recurrence.reason = given.reason;
+  if (recurrence.zone.empty())
+    throw Stop{kUsage, "--recurring-maintenance requires --time-zone, such as Europe/Zurich or UTC"};
+  return typed::recurrence_view(recurrence);
+}
+
+void change_maintenance(const SiteOptions& given, const std::string& zone, auto& request) {
+  if (given.maintenance) request.maintenance.emplace(single_window(given));
+  if (given.recurrence) request.recurring_maintenance.emplace(recurring_window(given, zone));
+  if (!given.reason.empty() && !given.maintenance && !given.recurrence)
+    throw Stop{kUsage, "--reason requires --maintenance or --recurring-maintenance"};
+  if (!given.time_zone.empty() && !given.recurrence)
+    throw Stop{kUsage,
+               "--time-zone requires --recurring-maintenance; for a single window, include the UTC offset in "
+               "the timestamp"};
+}
+
+}  // namespace
+
+void add_site_options(const Verb& verb, SiteOptions& given) {
+  verb.with(
+      {Option("--uplink", given.endpoints,
+              "uplink, as ADDRESS,KIND or ADDRESS,KIND,COST, such as 192.0.2.1:7700,lte,0.5; COST may "
+              "be unknown. Use auto@DEVICE as the ADDRESS of an uplink without a static address. For "
+              "routing, add ,gateway=IP or ,interface=DEVICE; an empty value removes it. May be "
+              "repeated. An existing uplink with the same address is updated"),
+       {"--default-port", given.default_port, "port for uplink addresses that do not include one [7700]"},
+       {"--networks", given.networks,
+        "the networks behind the site, such as 10.1.0.0/24,10.2.0.0/16; or none"},
+       {"--tags", given.tags, "comma-separated tags, such as europe,hub; '' removes all tags"},
+       Option("--latitude", given.latitude, "in degrees, such as 46.95; or none").needs("--longitude"),
+       Option("--longitude", given.longitude, "in degrees, such as 7.45; or none").needs("--latitude"),
+       {"--maintenance", given.maintenance,
+        "silence the site's alarms for a duration such as 2h, or until a given time; or off"},
+       Option("--from", given.maintenance_from, "maintenance start time [now]").needs("--maintenance"),
+       {"--recurring-maintenance", given.recurrence,
+        "silence the site's alarms on a schedule: 'sun 02:00-04:00', 'mon-fri 23:00-01:00', 'first sat "
+        "22:00 for 4h'; or off"},
+       {"--time-zone", given.time_zone, "time zone for recurring maintenance, such as Europe/Zurich"},
+       {"--reason", given.reason, "the reason for the maintenance"}});
+}
+
+contract::WantedSite changed_site(const contract::SiteView& before, const SiteOptions& given) {
+  contract::WantedSite site{given.name ? sheets::cleaned(*given.name) : before.name};
+  for (const contract::LineView& line : before.endpoints) {
+    site.endpoints.push_back({line.address, line.interface_type, line.cost_per_gb});
+    if (line.cost_unknown) site.endpoints.back().cost_per_gb.emplace();
+  }
+  change_endpoints(given, site.endpoints);
+  site.tags = changed_tags(before.tags, given);
+  if (given.networks) {
+    site.networks.emplace();
+    for (const Network& network : typed_option("--networks", typed::networks_in(*given.networks)))
+      site.networks->push_back(network.text());
+  }
+  if (given.latitude)
+    site.latitude.emplace(
+        typed_option("--latitude", typed::degrees_in(*given.latitude, typed::Axis::kLatitude)));
+  if (given.longitude)
+    site.longitude.emplace(
+        typed_option("--longitude", typed::degrees_in(*given.longitude, typed::Axis::kLongitude)));
+  change_maintenance(given, before.recurring_maintenance ? before.recurring_maintenance->time_zone : "",
+                     site);
+  return site;
+}
+
+contract::SitesChange change_of_many(const SiteOptions& given) {
+  contract::SitesChange change{{}, typed::tags_in(given.added_tags), typed::tags_in(given.removed_tags)};
+  change_maintenance(given, "", change);
+  return change;
+}
+
+}  // namespace patronus::ctl

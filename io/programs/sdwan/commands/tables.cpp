@@ -1,0 +1,276 @@
+#include "io/programs/sdwan/commands/tables.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "core/base/result.h"
+#include "core/base/types.h"
+#include "io/base/limits.h"
+#include "io/base/text.h"
+#include "io/programs/patronusctl/base/counted.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/client/consequences.h"
+#include "io/protocols/sheets/cells.h"
+
+namespace patronus::ctl {
+namespace {
+
+struct TableFileGiven {
+  TableKind kind;
+  std::string entity;
+  std::string file;
+  std::string format;
+  bool dry_run = false;
+  std::string sheet;
+  std::string default_port;
+  std::vector<std::string> columns;
+  bool adds_lines = false;
+};
+
+std::string titled(const TableKind& kind, const std::string& name) {
+  return kind.noun + " " + shell_quoted(name);
+}
+
+void stop_if_in_use(Cluster& cluster, const std::string& site) {
+  for (const TableItem& item :
+       items_by_name(cluster, to(contract::kListPolicies).query("consistency", "linearizable"))) {
+    const auto policy = contract::from_json<contract::PolicyView>(item.json).fields;
+    if (policy.source_site != site && policy.destination_site != site) continue;
+    throw Stop{kConflict, titled(kPolicyKind, policy.name) +
+                              " uses this site; update or remove all policies that use it first"};
+  }
+}
+
+int remove_entity(Cluster& cluster, const TableFileGiven& given) {
+  const TableItem entity = find_entity(cluster, given.kind, given.entity);
+  if (given.kind.noun == "site") stop_if_in_use(cluster, entity.id);
+  const std::string title = titled(given.kind, entity.name);
+  if (given.dry_run) return print_plan(cluster, "remove " + title);
+  if (!may_go_on(cluster, "remove " + title)) return kError;
+  call(cluster, to(given.kind.remove, entity.id).once());
+  return print_done(cluster, "removed", "removed " + title);
+}
+
+void print_columns(const contract::TableImport& preview) {
+  Table rows;
+  for (const contract::ImportColumn& column : preview.columns)
+    rows.push_back(
+        {column.heading, column.meaning.empty() ? "(ignored)" : column.meaning, shown(column.samples)});
+  if (rows.empty()) return;
+  print_table({"COLUMN", "READ AS", "SAMPLES"}, rows);
+  print_line(
+      "To confirm a column or map it differently, use --column 'HEADING=MEANING'; the meaning none ignores "
+      "it.");
+  print_line("");
+}
+
+using ImportRequest = Request<contract::TableImport, contract::Nothing>;
+
+int explain_file(Cluster& cluster, const HttpReply& reply, ImportRequest request) {
+  const contract::Problem problem = problem_of(reply);
+  if (problem.code != "invalid_file") return explain(reply);
+  if (cluster.format() == Format::kJson) {
+    print_line(reply.body);
+  } else {
+    print_columns(*attempt(cluster, request.query("only_columns", "1").repeatable()));
+    flush_output();
+  }
+  for (const contract::WrongField& error : problem.errors) print_error(error.field + " " + error.reason);
+  throw Stop{kError, problem.detail};
+}
+
+void print_import_details(const contract::TableImport& done) {
+  print_columns(done);
+  flush_output();
+  for (const std::string& note : done.notes) print_warning(note);
+  Table rows;
+  for (const contract::ImportChange& change : done.changes)
+    rows.push_back({change.action, change.name, shown(change.fields), change.text.value_or("-")});
+  if (done.dry_run && !rows.empty()) print_table({"ACTION", "NAME", "FIELDS", "VALUES"}, rows);
+}
+
+// The changes of a preview that remove a line or a limit.
+Steps removals_in(const TableKind& kind, const contract::TableImport& preview) {
+  Steps steps;
+  for (const contract::ImportChange& change : preview.changes) {
+    if (steps.size() < preview.removals)
+      steps.push_back("update " + titled(kind, change.name) + ": " + shown(change.text));
+  }
+  if (steps.size() < preview.removals)
+    steps.push_back("make " + counted(preview.removals - steps.size(), "similar change"));
+  return steps;
+}
+
+int import_table(Cluster& cluster, const TableFileGiven& given) {
+  auto request = to(given.kind.import_file).query("dry_run", given.dry_run ? "1" : "");
+  std::string columns;
+  for (const std::string& choice : given.columns) columns += (columns.empty() ? "" : "\n") + choice;
+  request.query("sheet", given.sheet)
+      .query("columns", columns)
+      .query("default_port", given.default_port)
+      .query("add", given.adds_lines ? "1" : "");
+  request.body = content_of(read_input(given.file, limits::kHttpFileBytesMax));
+  request.content_type = "application/octet-stream";
+  if (!given.dry_run && !cluster.yes()) {
+    auto trial = request;
+    const auto preview = attempt(cluster, trial.query("dry_run", "1").repeatable());
+    if (!is_success(preview)) return explain_file(cluster, preview, request);
+    if (!may_take_steps(cluster, removals_in(given.kind, *preview))) return kUsage;
+  }
+  const auto done = attempt(cluster, ImportRequest(request).once());
+  if (!is_success(done)) return explain_file(cluster, done, request);
+  if (cluster.format() != Format::kJson) print_import_details(*done);
+  const std::string tense = done->dry_run ? " would be" : "";
+  return tell(cluster, done,
+              given.kind.plural + ": " + shown(done->created) + tense + " created, " + shown(done->changed) +
+                  tense + " changed, " + shown(done->unchanged) + " unchanged");
+}
+
+// An empty export, such as that of a wrong cluster, must not replace an earlier export.
+void stop_if_emptying(const Cluster& cluster, const TableFileGiven& given, std::string_view exported) {
+  // Each row is one line. CSV also has a header line, and JSON an opening and a closing line.
+  if (cluster.yes() || std::ranges::count(exported, '\n') > (exported.starts_with('{') ? 2 : 1)) return;
+  std::error_code error;
+  if (std::filesystem::file_size(given.file, error) <= exported.size() || error) return;
+  throw Stop{kError, "this cluster has no " + given.kind.plural + ", so " + given.file +
+                         " was not replaced; use --yes to replace it with an empty export"};
+}
+
+int export_table(Cluster& cluster, const TableFileGiven& given) {
+  const std::string name = ascii_lower(given.file);
+  std::string format = given.format;
+  if (format.empty() && (name.ends_with(".json") || (name == "-" && cluster.format() == Format::kJson)))
+    format = "json";
+  if (format.empty() && (name.ends_with(".csv") || name == "-")) format = "csv";
+  if (format.empty())
+    throw Stop{kUsage,
+               "'" + given.file + "' does not have a .csv or .json extension; rename it or use --format"};
+  const HttpReply reply = successful(cluster.ask(to(given.kind.export_file).query("format", format)));
+  if (given.file == "-") {
+    print_data(reply.body);
+    return kOk;
+  }
+  stop_if_emptying(cluster, given, reply.body);
+  or_stop(write_file(given.file, reply.body, kPublic, IfThere::kReplace));
+  return print_done(cluster, "exported", "exported " + given.kind.plural + " to " + given.file);
+}
+
+}  // namespace
+
+std::vector<TableItem> items_by_name(Cluster& cluster, Question list) {
+  Request<contract::List<contract::Json>, contract::Nothing> request{std::move(list)};
+  std::vector<TableItem> items;
+  for (contract::Json& item : items_of(cluster, request.query("limit", "1000")))
+    items.emplace_back(std::move(item.text));
+  std::ranges::stable_sort(items, {}, &TableItem::order);
+  return items;
+}
+
+TableItem find_entity(Cluster& cluster, const TableKind& kind, const std::string& text) {
+  // Other texts would lead to other routes.
+  if (!text.empty() && is_alphanumeric(text, "-_") && text != "import" && text != "export" &&
+      text != "change") {
+    const HttpReply reply = cluster.ask(to(kind.get, text));
+    if (reply.status != 404) return TableItem(json_of(successful(reply)).serialize());
+  }
+  // The name as it was typed, then without stray spaces and in another form of Unicode.
+  for (const std::string& name : {text, sheets::cleaned(text)}) {
+    const auto named = to(kind.list).query("consistency", "linearizable").query("name", name);
+    for (TableItem& item : items_by_name(cluster, named)) {
+      if (item.name == name) return std::move(item);
+    }
+  }
+  throw Stop{kError, kind.noun + " '" + text + "' not found; see patronusctl " + kind.noun + " list"};
+}
+
+std::map<std::string, std::string> names_of_sites(Cluster& cluster) {
+  std::map<std::string, std::string> names;
+  if (cluster.format() == Format::kJson) return names;
+  try {
+    for (const auto& site : items_of(cluster, to(contract::kListSites).query("limit", "1000")))
+      names.emplace(site.id, site.name);
+  } catch (const Stop&) {
+    return {};  // the reason is printed, and ids will do
+  }
+  return names;
+}
+
+std::string name_in(const std::map<std::string, std::string>& names, const std::string& id) {
+  const auto at = names.find(id);
+  return at == names.end() ? id : at->second;
+}
+
+int print_items(const Cluster& cluster, const std::vector<TableItem>& items,
+                const std::vector<std::string>& names, const Table& rows) {
+  if (cluster.format() == Format::kJson) {
+    contract::List<contract::Json> all;
+    for (const TableItem& item : items) all.items.push_back({item.json});
+    print_line(contract::to_json(all));
+  } else {
+    print_table(names, rows);
+  }
+  return kOk;
+}
+
+std::string decimal_of(std::optional<double> value) {
+  if (!value) return "-";
+  std::array<char, 32> text{};
+  (void)std::snprintf(text.data(), text.size(), "%.13g", *value);
+  return text.data();
+}
+
+std::optional<double> number_argument(const std::string& option, const std::string& text,
+                                      std::string_view unit, bool has_thousands, std::string_view none) {
+  if (text == none) return std::nullopt;
+  const Result<double> read = sheets::NumberColumn(unit, has_thousands).read(text);
+  if (const double* number = read.if_ok()) return *number;
+  throw Stop{kUsage, option + ": " + read.message()};
+}
+
+int put_entity(Cluster& cluster, const TableKind& kind, Question write, std::optional<Index> replaced) {
+  if (replaced) write.headers.push_back("If-Match: \"" + shown(*replaced) + "\"");
+  apply_once(write);
+  const Answer<contract::NamedEntity> entity(successful(cluster.ask(write)));
+  return tell(cluster, entity,
+              (replaced ? "updated " : "created ") + titled(kind, shown(entity->name)) +
+                  (replaced ? "" : " with ID " + entity->id));
+}
+
+void add_shared_table_verbs(const Verb& group, const TableKind& kind) {
+  auto& given = group.keep<TableFileGiven>();
+  given.kind = kind;
+  group.add("remove", "Remove a " + kind.noun + ".", {remove_entity, given},
+            {{"ID", given.entity, "name or ID"}, {"--dry-run", given.dry_run, "show what would be removed"}});
+  const Verb importing =
+      group.add("import",
+                "Create and update " + kind.plural +
+                    " from a file, matched by name. If any row is invalid, nothing is changed. Entries not "
+                    "in the file are kept. To see the columns, run `" +
+                    kind.noun + " export -`.",
+                {import_table, given},
+                {{"FILE", given.file, "CSV, JSON or .xlsx; - for standard input"},
+                 {"--dry-run", given.dry_run, "show what would change"},
+                 {"--sheet", given.sheet,
+                  "worksheet to read from an .xlsx file [the sheet with the best-matching header]"},
+                 Option("--column", given.columns,
+                        "map or confirm a column, such as 'WAN=address'; 'Cost=none' ignores the column")
+                     .repeated()
+                     .type_name("HEADING=MEANING")});
+  if (kind.noun == "site") {
+    importing.with({{"--add", given.adds_lines,
+                     "keep uplinks that are not in the file, and do not clear values for empty cells"},
+                    {"--default-port", given.default_port, "port for addresses that do not include one"}});
+  }
+  group.add(
+      "export", "Export all " + kind.plural + " to a file.", {export_table, given},
+      {{"FILE", given.file, "output file ending in .csv or .json; - for standard output"},
+       Option("--format", given.format, "csv or json, regardless of the file extension").one_of("csv json")});
+}
+
+}  // namespace patronus::ctl

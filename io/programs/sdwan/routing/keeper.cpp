@@ -1,0 +1,158 @@
+#include "io/programs/sdwan/routing/keeper.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace patronus::ctl::routing {
+
+// Cuts between characters of UTF-8.
+std::string as_agent_message(std::string text) {
+  // The cluster records spaces instead, and the agent repeats a report until the record is equal.
+  std::ranges::replace_if(
+      text, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }, ' ');
+  if (text.size() <= limits::kAgentMessageBytesMax) return text;
+  size_t end = limits::kAgentMessageBytesMax - 3;
+  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U) --end;
+  return text.substr(0, end) + "...";
+}
+
+CheckPace::Duration CheckPace::interval_after(Duration check_time) {
+  constexpr int kIntervalPerCheckTime = 50;
+  recent_[checks_++ % recent_.size()] = check_time;
+  return std::clamp(kIntervalPerCheckTime * std::ranges::min(recent_), kIntervalMin, kIntervalMax);
+}
+
+void RouteKeeper::follow(Wanted wanted, MachineNetworks machine) {
+  std::map<PairKey, size_t> index;
+  std::set<size_t> switched;
+  for (size_t i = 0; i < wanted.pairs.size(); ++i) {
+    WantedPair& pair = wanted.pairs[i];
+    index.emplace(pair.key, i);
+    const auto known = index_.find(pair.key);
+    if (known == index_.end()) continue;
+    const WantedPair& before = wanted_.pairs[known->second];
+    if (!pair.path) pair.path = before.path;
+    if (pair.path != before.path || switched_.contains(known->second)) switched.insert(i);
+  }
+  machine_ = std::move(machine);
+  take_layout(lay_out(wanted, machine_), wanted);
+  wanted_ = std::move(wanted);
+  index_ = std::move(index);
+  switched_ = std::move(switched);
+  std::erase_if(told_, [&](const auto& told) { return !index_.contains(told.first); });
+}
+
+// `layout` is that of `wanted`, while index_ still belongs to layout_.
+void RouteKeeper::take_layout(RouteLayout layout, const Wanted& wanted) {
+  size_t routes = 0;
+  for (size_t i = 0; i < wanted.pairs.size(); ++i) {
+    const std::vector<Network>& networks = layout.shares[i].networks;
+    if (networks.empty()) continue;
+    routes += networks.size();
+    const auto known = index_.find(wanted.pairs[i].key);
+    if (known == index_.end() || layout_.shares[known->second].networks != networks) needs_complete_ = true;
+  }
+  size_t routes_before = 0;
+  for (const PairShare& share : layout_.shares) routes_before += share.networks.size();
+  if (routes != routes_before || layout.exceptions != layout_.exceptions) needs_complete_ = true;
+  layout_ = std::move(layout);
+  needs_all_outcomes_ = true;
+}
+
+bool RouteKeeper::switch_path(const PairKey& pair, PathInUse path) {
+  const auto known = index_.find(pair);
+  if (known == index_.end() || wanted_.pairs[known->second].path == path) return false;
+  WantedPair& switching = wanted_.pairs[known->second];
+  const bool is_first = !std::exchange(switching.path, std::move(path));
+  switched_.insert(known->second);
+  return is_first && switching.uses_tunnels;
+}
+
+void RouteKeeper::set_machine(MachineNetworks machine) {
+  if (machine == machine_) return;
+  machine_ = std::move(machine);
+  take_layout(lay_out(wanted_, machine_), wanted_);
+}
+
+void RouteKeeper::check() {
+  if (target_.repairs() || !error_.empty() || !route_errors_.empty()) needs_complete_ = true;
+}
+
+bool RouteKeeper::has_unresolved_name() const {
+  return machine_.has_unresolved_cluster || wanted_.has_unresolved_peer;
+}
+
+RouteBatch RouteKeeper::next_batch() const {
+  RouteBatch batch{wanted_.site, wanted_.site_name,
+                   needs_complete_ || (!error_.empty() && !switched_.empty())};
+  const auto add = [&](size_t i) {
+    for (const Network& network : layout_.shares[i].networks)
+      batch.routes.push_back({network, &wanted_.pairs[i]});
+  };
+  if (batch.is_complete) {
+    for (size_t i = 0; i < wanted_.pairs.size(); ++i) add(i);
+    batch.exceptions.assign(layout_.exceptions.begin(), layout_.exceptions.end());
+    batch.keeps_address_exceptions = has_unresolved_name() && !batch.routes.empty();
+  } else {
+    for (const size_t i : switched_) add(i);
+  }
+  return batch;
+}
+
+Outcome RouteKeeper::outcome_of(size_t pair) const {
+  if (mode_ == RoutingMode::kOff) return {RouteState::kRoutingOff};
+  const PairShare& share = layout_.shares[pair];
+  const auto& path = wanted_.pairs[pair].path;
+  if (share.networks.empty())
+    return {share.is_restricted ? RouteState::kNotAllowed : RouteState::kNothingToRoute, "", share.note};
+  if (!path) return {RouteState::kNothingToRoute, "", "no usable path; keeping the current routes"};
+  if (!error_.empty()) return {RouteState::kFailed, "", error_};
+  for (const Network& network : share.networks) {
+    const auto error = route_errors_.find(network);
+    if (error != route_errors_.end()) return {RouteState::kFailed, "", network.text() + ": " + error->second};
+  }
+  return {mode_ == RoutingMode::kDryRun ? RouteState::kDryRun : RouteState::kApplied, path->id, share.note};
+}
+
+RouterProgress RouteKeeper::apply() {
+  RouterProgress progress;
+  if (has_kept_exceptions_ && !has_unresolved_name()) needs_complete_ = true;
+  const RouteBatch batch = next_batch();
+  if (batch.is_complete) has_kept_exceptions_ = batch.keeps_address_exceptions;
+  if (mode_ != RoutingMode::kOff && (batch.is_complete || !batch.routes.empty())) {
+    BatchResult result = target_.apply(batch);
+    progress.log = std::move(result.log);
+    if (!result.error.empty() && result.error != error_)
+      progress.log.push_back("can't apply routes: " + result.error);
+    if (batch.is_complete || result.error != error_) needs_all_outcomes_ = true;
+    error_ = std::move(result.error);
+    if (batch.is_complete) route_errors_.clear();
+    for (const PairRoute& route : batch.routes) route_errors_.erase(route.network);
+    route_errors_.merge(result.route_errors);
+  }
+  const auto tell = [&](size_t i) {
+    const WantedPair& pair = wanted_.pairs[i];
+    Outcome outcome = outcome_of(i);
+    outcome.message = as_agent_message(std::move(outcome.message));
+    const auto [told, is_new] = told_.try_emplace(pair.key, outcome);
+    if (!is_new && told->second == outcome) return;
+    const bool is_trouble = outcome.state == RouteState::kFailed
+                                ? error_.empty()
+                                : layout_.shares[i].is_restricted || layout_.shares[i].hides_route;
+    if (is_trouble && mode_ != RoutingMode::kOff && (is_new || told->second.message != outcome.message))
+      progress.log.push_back("policy " + pair.policy_name + " to " + pair.peer_name + ": " + outcome.message);
+    told->second = outcome;
+    progress.outcomes.push_back({pair.key, std::move(outcome)});
+  };
+  if (needs_all_outcomes_) {
+    for (size_t i = 0; i < wanted_.pairs.size(); ++i) tell(i);
+  } else {
+    for (const size_t i : switched_) tell(i);
+  }
+  needs_complete_ = needs_all_outcomes_ = false;
+  switched_.clear();
+  return progress;
+}
+
+}  // namespace patronus::ctl::routing

@@ -1,0 +1,172 @@
+#include "io/programs/sdwan/routing/kernel_table.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <string_view>
+
+#include "core/state/sdwan/table_ops.h"
+#include "io/base/text.h"
+
+namespace patronus::ctl::routing {
+
+Result<NextHop> next_hop_of(const Network& network, const PathInUse& path,
+                            const std::vector<Interface>& interfaces) {
+  if (path.is_blocked) return NextHop{.is_block = true};
+  if (!path.tunnel.empty()) return NextHop{"", path.tunnel};
+  const std::string line = "uplink " + path.line;
+  if (!is_plain_device_name(path.interface))
+    return Error::invalid("the interface name of " + line + " is not supported by the ip command");
+  if (!path.gateway.empty()) {
+    const auto gateway = Network::parse_address(path.gateway);
+    if (!gateway) return Error::invalid("the gateway of " + line + " is not a valid IP address");
+    if (network.is_v6 && !gateway->is_v6)
+      return Error::invalid("an IPv6 network can't be routed over the IPv4 gateway of " + line);
+    if (!gateway->is_v6) return NextHop{gateway->address_text(), path.interface};
+    // Linux would look an IPv6 gateway up in the agent's table, and take an exception there for "no route".
+    if (!path.interface.empty()) return NextHop{gateway->address_text(), path.interface, true};
+    const Interface* beside = interface_beside(interfaces, *gateway);
+    if (beside == nullptr || Network::parse("fe80::/10")->contains(*gateway) ||
+        !is_plain_device_name(beside->name))
+      return Error::invalid("can't determine the interface for the gateway of " + line +
+                            "; set the uplink's interface explicitly");
+    return NextHop{gateway->address_text(), beside->name, true};
+  }
+  if (path.interface.empty())
+    return Error::invalid(line + " has neither a gateway nor an interface; set one of them for this site");
+  const auto peer = Network::parse_address(path.peer_address);
+  if (!peer && is_automatic(path.peer_line)) return NextHop{"", path.interface};
+  if (!peer)
+    return Error::invalid("the host name of peer uplink " + path.peer_line + " has not been resolved yet");
+  if (peer->is_v6 != network.is_v6) return NextHop{"", path.interface};
+  return NextHop{peer->address_text(), path.interface, true};
+}
+
+std::string KernelTable::in_own_table() const { return " table " + std::to_string(options_.table_number); }
+
+std::string KernelTable::read_family(bool is_v6) {
+  const ProgramResult routes = ip_.list("route show" + in_own_table(), is_v6);
+  if (!routes.error.empty()) return failure_of(routes);
+  const ProgramResult rules = ip_.list(std::string(kListRules) + in_own_table(), is_v6);
+  if (!rules.error.empty()) return failure_of(rules);
+
+  std::erase_if(present_, [&](const auto& route) { return route.first.is_v6 == is_v6; });
+  for (const ListedRoute& route : routes_in(routes.output, is_v6)) {
+    if (route.metric == kOwnMetric) present_.emplace(route.network, route.hop);
+  }
+  rules_[is_v6] = rules_in(rules.output);
+  return "";
+}
+
+std::map<size_t, std::string> KernelTable::run_commands(const std::vector<std::string>& commands, bool is_v6,
+                                                        BatchResult& result) {
+  std::map<size_t, std::string> errors;
+  if (!options_.dry_run) errors = ip_.run_batch(commands, is_v6, result.error);
+  const std::string before = std::string(options_.dry_run ? "dry run: " : "") + (is_v6 ? "ip -6 " : "ip ");
+  for (size_t i = 0; i < commands.size(); ++i) {
+    if (!errors.contains(i)) result.log.push_back(before + commands[i]);
+  }
+  return errors;
+}
+
+void KernelTable::replace_routes(const Hops& routes, BatchResult& result) {
+  std::vector<const Hops::value_type*> changed;
+  std::vector<std::string> commands;
+  for (const auto& route : routes) {
+    const auto present = present_.find(route.first);
+    if (present != present_.end() && is_same_hop(present->second, route.second)) continue;
+    changed.push_back(&route);
+    commands.push_back("route replace " + route_arguments(route.first, route.second) + in_own_table() +
+                       " protocol " + std::string(kOwnProtocol) + " metric " + std::to_string(kOwnMetric));
+  }
+  const auto errors = run_commands(commands, false, result);
+  for (size_t i = 0; i < changed.size(); ++i) {
+    if (const auto error = errors.find(i); error != errors.end()) {
+      result.route_errors[changed[i]->first] = error->second;
+    } else {
+      present_[changed[i]->first] = changed[i]->second;
+    }
+  }
+}
+
+void KernelTable::remove_others(const RouteBatch& batch, BatchResult& result) {
+  std::set<Network> wanted(batch.exceptions.begin(), batch.exceptions.end());
+  for (const PairRoute& route : batch.routes) wanted.insert(route.network);
+  std::vector<std::string> commands;
+  // A wide route comes before the exceptions within it, so they are never uncovered.
+  std::erase_if(present_, [&](const auto& route) {
+    const bool is_address_exception = !route.second.is_block && route.second.device.empty() &&
+                                      route.second.gateway.empty() &&
+                                      route.first.length == route.first.full_length();
+    if (wanted.contains(route.first) || (batch.keeps_address_exceptions && is_address_exception))
+      return false;
+    commands.push_back("route delete " + route.first.text() + in_own_table() + " metric " +
+                       std::to_string(kOwnMetric));
+    return true;
+  });
+  for (const auto& [index, error] : run_commands(commands, false, result)) {
+    // Linux itself removes the routes of an interface that goes down.
+    if (!error.contains("No such process")) result.error = "can't remove a route: " + error;
+  }
+}
+
+std::string KernelTable::set_rule(bool is_v6, BatchResult& result) {
+  // IPv4 networks come first.
+  const bool is_needed =
+      !present_.empty() && (is_v6 ? present_.rbegin()->first.is_v6 : !present_.begin()->first.is_v6);
+  const ListedRule wanted{options_.rule_priority, options_.table_number, std::string(kOwnProtocol)};
+  const auto is_wanted = [&](const ListedRule& rule) {
+    return is_needed && rule.priority == wanted.priority && !rule.is_exposed();
+  };
+  std::vector<ListedRule>& rules = rules_[is_v6];
+  std::vector<std::string> commands;
+  if (is_needed && std::ranges::none_of(rules, is_wanted))
+    commands.push_back("rule add priority " + std::to_string(wanted.priority) + in_own_table() +
+                       " protocol " + wanted.protocol);
+  for (const ListedRule& other : rules) {
+    if (!is_wanted(other)) commands.push_back(other.deletion());
+  }
+  const auto errors = run_commands(commands, is_v6, result);
+  if (!errors.empty()) return "can't change the routing rule: " + errors.begin()->second;
+  rules.assign(is_needed ? 1 : 0, wanted);
+  return "";
+}
+
+BatchResult KernelTable::apply(const RouteBatch& batch) {
+  BatchResult result;
+  if (batch.is_complete && (repairs() || !has_read_)) {
+    for (const bool is_v6 : {false, true}) {
+      if (std::string error = read_family(is_v6); !error.empty()) return {.error = std::move(error)};
+    }
+    has_read_ = true;
+  }
+  // The exceptions come first, so that the route to the cluster is not changed for a moment either.
+  Hops exceptions;
+  for (const Network& network : batch.exceptions) exceptions[network] = {};
+  replace_routes(exceptions, result);
+  if (!result.route_errors.empty())
+    return {"can't preserve the route to " + result.route_errors.begin()->first.text() + ": " +
+                result.route_errors.begin()->second,
+            {},
+            std::move(result.log)};
+
+  const std::vector<Interface> interfaces = interfaces_here();
+  Hops routes;
+  for (const PairRoute& route : batch.routes) {
+    if (!route.pair->path) continue;
+    auto hop = next_hop_of(route.network, *route.pair->path, interfaces);
+    if (!hop.ok()) {
+      result.route_errors[route.network] = hop.message();
+    } else {
+      routes[route.network] = std::move(*hop);
+    }
+  }
+  replace_routes(routes, result);
+  if (batch.is_complete && result.error.empty()) remove_others(batch, result);
+  for (const bool is_v6 : {false, true}) {
+    if (result.error.empty()) result.error = set_rule(is_v6, result);
+  }
+  return result;
+}
+
+}  // namespace patronus::ctl::routing

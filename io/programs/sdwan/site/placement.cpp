@@ -1,0 +1,69 @@
+#include "io/programs/sdwan/site/placement.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "core/state/sdwan/table_ops.h"
+#include "io/programs/sdwan/site/tunnel_plan.h"
+
+namespace patronus::ctl::agent {
+namespace {
+
+// With the device's address, the operator's rules by source apply. If it has several, the router may forward
+// to any of them.
+Placement behind_nat(const Address& any, const std::string& device, const std::vector<Interface>& here) {
+  std::vector<std::string> ips;
+  for (const Interface& one : here) {
+    const std::string ip = one.address.address_text();
+    if (one.name == device && one.address.is_v6 == (any.host == "::") && !ip.starts_with("fe80:"))
+      ips.push_back(ip);
+  }
+  return {ips.size() == 1 ? Address{ips.front(), any.port} : any, device};
+}
+
+// IPv4 comes first.
+Result<Placement> at_own_address(const std::string& device, const std::vector<Interface>& here) {
+  for (const bool is_v6 : {false, true}) {
+    for (const Interface& one : here) {
+      const std::string ip = one.address.address_text();
+      if (one.name == device && one.address.is_v6 == is_v6 && !ip.starts_with("fe80:") &&
+          !ip.starts_with("169.254."))
+        return Placement{{ip, kAutomaticLinePort}, device};
+    }
+  }
+  return Error::invalid("interface " + device + " is missing or has no address");
+}
+
+}  // namespace
+
+Result<Placement> place_line(const contract::PlannedLine& line, const std::string& ip, bool is_only_line,
+                             const std::vector<Interface>& here) {
+  if (is_automatic(line.address)) return at_own_address(line.address.substr(kAutomaticLine.size()), here);
+  const std::optional<Address> endpoint = parse_address(line.address);
+  if (!endpoint) return Error::invalid("invalid address: expected HOST:PORT");
+  const Address own{ip, endpoint->port};
+  if (own.is_loopback()) return Placement{own};
+  // Routers keep addresses on the loopback device, through which nothing arrives.
+  if (const Interface* holder = interface_with(here, ip))
+    return Placement{own, holder->name == "lo" ? "" : holder->name};
+
+  // The address is that of a router with NAT, or the line is down.
+  const Address any{ip.contains(':') ? "::" : "0.0.0.0", own.port};
+  const std::optional<Network> gateway = Network::parse(line.gateway);
+  if (!line.interface.empty()) {
+    const bool is_ready =
+        std::ranges::any_of(here, [&](const auto& one) { return one.name == line.interface; });
+    if (!is_ready) return Error::invalid("interface " + line.interface + " is missing or has no address");
+    return behind_nat(any, line.interface, here);
+  }
+  if (const Interface* beside = gateway ? interface_beside(here, *gateway) : nullptr)
+    return behind_nat(any, beside->name, here);
+  if (gateway) return Error::invalid("no interface is on the same network as gateway " + line.gateway);
+  if (is_only_line) return Placement{any};
+  if (ip.empty()) return Error::invalid("the host name has not been resolved");
+  return Error::invalid(
+      "the address is not assigned to this machine; if it is behind NAT, set the uplink's interface or "
+      "gateway");
+}
+
+}  // namespace patronus::ctl::agent

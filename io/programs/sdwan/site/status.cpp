@@ -1,0 +1,95 @@
+#include "io/programs/sdwan/site/status.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/contract/codec.h"
+#include "io/programs/patronusctl/base/stop.h"
+
+namespace patronus::ctl::agent {
+namespace {
+
+struct SiteStatus {
+  std::string site = {};
+  std::string name = {};
+  bool is_running = false;
+  RunState state = {};
+
+  contract::Object table() {
+    return {{"site", site},
+            {"name", name},
+            {"is_running", is_running},
+            {"is_revoked", state.is_revoked},
+            {"cluster", state.cluster, contract::kOrNull},
+            {"routing", state.routing},
+            {"problems", state.problems},
+            {"lines", state.lines},
+            {"tunnels", state.tunnels},
+            {"pairs", state.pairs},
+            {"pair_count", state.pair_count}};
+  }
+};
+
+std::string or_dash(const std::string& text) { return text.empty() ? "-" : text; }
+
+void print_section(const std::vector<std::string>& names, const Table& rows) {
+  if (rows.empty()) return;
+  print_line("");
+  print_table(names, rows);
+}
+
+void print_site_status(const SiteStatus& status) {
+  const RunState& state = status.state;
+  Rows head{{"site", status.name},
+            {"agent", status.is_running  ? "running"
+                      : state.is_revoked ? "revoked"
+                                         : "not running; showing the last known state"},
+            {"cluster", state.cluster.empty() ? "unreachable; using the last known plan" : state.cluster},
+            {"routing", routing::describe(state.routing)}};
+  for (const std::string& problem : state.problems) head.emplace_back("problem", problem);
+  print_rows(head);
+  Table lines;
+  for (const LineState& line : state.lines)
+    lines.push_back({line.address,
+                     !line.works   ? "-"
+                     : *line.works ? "up"
+                                   : "down",
+                     or_dash(line.gateway), line.text});
+  print_section({"UPLINK", "STATE", "GATEWAY", "DETAILS"}, lines);
+  Table tunnels;
+  for (const routing::TunnelState& tunnel : state.tunnels)
+    tunnels.push_back(
+        {tunnel.device, tunnel.peer, or_dash(tunnel.endpoint), tunnel.has_handshake ? "yes" : "never"});
+  print_section({"TUNNEL", "PEER", "ENDPOINT", "HANDSHAKE"}, tunnels);
+  Table pairs;
+  for (const PairState& pair : state.pairs) {
+    std::string networks;
+    for (const std::string& network : pair.networks) networks += (networks.empty() ? "" : ", ") + network;
+    pairs.push_back(
+        {pair.policy, pair.peer, or_dash(networks), or_dash(pair.path), pair.state, or_dash(pair.reason)});
+  }
+  std::ranges::sort(pairs);
+  print_section({"POLICY", "PEER", "NETWORKS", "PATH", "STATE", "REASON"}, pairs);
+  if (state.pair_count > pairs.size())
+    print_line("and " + std::to_string(state.pair_count - pairs.size()) + " more pairs");
+}
+
+}  // namespace
+
+int show_site_status(const Directory& directory, Format format) {
+  const std::optional<Enrolment> self = read_enrolment(directory.enrolment_file());
+  if (!self)
+    throw Stop{kError,
+               "this machine has not joined a site; run " + directory.command("join") + " INVITATION"};
+  const SiteStatus status{self->site, self->site_name, !directory.try_lock(), directory.state()};
+  if (format == Format::kJson) {
+    print_line(contract::to_json(status));
+  } else {
+    print_site_status(status);
+  }
+  return status.is_running ? kOk : kError;
+}
+
+}  // namespace patronus::ctl::agent

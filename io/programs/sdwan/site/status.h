@@ -1,0 +1,12 @@
+// patronusctl site status, which reads only the files of this machine's agent.
+#pragma once
+
+#include "io/programs/patronusctl/base/output.h"
+#include "io/programs/sdwan/site/directory.h"
+
+namespace patronus::ctl::agent {
+
+// Returns the exit code. Throws Stop.
+int show_site_status(const Directory& directory, Format format);
+
+}  // namespace patronus::ctl::agent
