@@ -41,6 +41,12 @@ if(NOT HAS_STANDARD_LIBRARY OR (CMAKE_CXX_COMPILER_ID MATCHES Clang AND CMAKE_CX
     "${CMAKE_CXX_COMPILER} ${CMAKE_CXX_COMPILER_VERSION}. See deploy/docs/reference/installation.md#compilers.")
 endif()
 
+option(PATRONUS_CLIENT_ONLY "Build and install only the C++ library; another project that includes this one always gets that" OFF)
+if(PATRONUS_CLIENT_ONLY OR NOT PROJECT_IS_TOP_LEVEL)
+  add_subdirectory(io/client)
+  return()
+endif()
+
 find_program(CCACHE ccache)
 if(CCACHE)
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})

@@ -68,6 +68,9 @@ patronus_library(objects storage/archive/* WITHOUT "target|${ARCHIVE_FILES}"
 patronus_library(contract contract/* contract/*/* services/sdwan/probes/*
   PUBLIC patronus_auth patronus_json patronus_io_base patronus_sheets patronus_time_zones)
 
+# ---- client
+patronus_library(client client/* PRIVATE OpenSSL::SSL PUBLIC patronus_contract patronus_curl)
+
 # ---- node
 patronus_library(scripts node/scripts/* PRIVATE lib::lua-cjson lib::lua-bitop lib::lua OpenSSL::Crypto patronus_redis PUBLIC patronus_core)
 # A confined process can't write a profile, so the compiler would take this code for unused and make it small rather than fast.
@@ -136,7 +139,7 @@ patronus_library(dev programs/dev/*
 # patronusctl without its main(), so that tests can use it.
 patronus_library(ctl programs/patronusctl/* programs/patronusctl/*/* programs/agents/*/* programs/sdwan/*/* WITHOUT main
   PRIVATE patronus_process patronus_curl patronus_redis lib::libpq ${CMAKE_DL_LIBS}
-  PUBLIC lib::cli11 patronus_backup patronus_dev patronus_grpc patronus_node_settings patronus_recovery patronus_sheets)
+  PUBLIC lib::cli11 patronus_backup patronus_client patronus_dev patronus_grpc patronus_node_settings patronus_recovery patronus_sheets)
 
 # patronus_program(name main libraries...). With PATRONUS_ARCHIVES, the target NAME-static links the same objects to static/NAME.
 function(patronus_program NAME MAIN)
@@ -170,6 +173,7 @@ patronus_prefer(patronus_io_base patronus_json patronus_http patronus_auth patro
 
 patronus_precompile(cold_service_headers patronus_services patronus_backup patronus_dev patronus_node_settings patronus_objects patronus_offsite
   patronus_records patronus_recovery patronusd_main)
+patronus_precompile(cold_standard_headers patronus_client)
 patronus_precompile(cold_ctl_headers patronus_ctl patronusctl_main)
 
 # The commands of patronusctl are a quarter of all code, and mostly wait for nodes. For production they are compiled once, for size.

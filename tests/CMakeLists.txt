@@ -53,6 +53,7 @@ set_source_files_properties(io/storage/archive/archive_fixtures_test.cpp
   PROPERTIES COMPILE_DEFINITIONS PATRONUS_FIXTURES="${CMAKE_CURRENT_SOURCE_DIR}/fixtures")
 patronus_tests(io/contract test_headers patronus_contract)
 set_source_files_properties(io/contract/sizing_test.cpp PROPERTIES COMPILE_DEFINITIONS PATRONUS_DEPLOY="${PROJECT_SOURCE_DIR}/deploy")
+patronus_tests(io/client test_headers patronus_client)
 patronus_tests(io/node test_driver_headers ${SERVED})
 patronus_tests(io/services test_driver_headers ${SERVED} patronus_backup patronus_recovery patronus_sim_authenticator patronus_sim_grpc)
 set_source_files_properties(io/services/older_responses_test.cpp

@@ -25,7 +25,7 @@ MAY_KNOW = {
 # The folders of io that use the network or start processes. The simulator may include the others: they do no I/O, or are the
 # storage, whose files it compares with its own disks. It may also include all limits, and the archive's tasks with the interface that
 # they have to a target.
-NOT_FOR_SIM = {"agents", "archive", "curl", "dev", "offsite", "patronusctl", "tls", "uv"}
+NOT_FOR_SIM = {"agents", "archive", "client", "curl", "dev", "offsite", "patronusctl", "tls", "uv"}
 FOR_SIM = {"io/storage/archive/objects.h", "io/storage/archive/tasks.h"}
 INCLUDE = re.compile(r'\s*#\s*include\s*([<"])([^>"]+)[>"]')
 FORBIDDEN_WORDS = re.compile(r"\b(steady_clock|system_clock|high_resolution_clock|random_device|unordered_\w+|"

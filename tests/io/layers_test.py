@@ -9,7 +9,7 @@ import re
 import sys
 from typing import Iterator
 
-LAYERS = ["base", "protocols", "storage", "contract", "node", "services", "programs"]
+LAYERS = ["base", "protocols", "storage", "contract", "client", "node", "services", "programs"]
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)

@@ -18,10 +18,8 @@
 namespace patronus::ctl::postgres {
 namespace {
 
-constexpr int kRenewalsPerTtl = 5;
-
 Connection for_renewals(Connection connection, Duration ttl) {
-  connection.timeout = format_duration(ttl / kRenewalsPerTtl);
+  connection.timeout = format_duration(client::renewal_timeout(ttl));
   return connection;
 }
 
@@ -30,7 +28,11 @@ Connection for_renewals(Connection connection, Duration ttl) {
 ExportLock::ExportLock(const Connection& connection, std::chrono::seconds ttl)
     : connection_(for_renewals(connection, ttl)),
       ttl_(ttl),
-      renewer_([this](const std::stop_token& stop) { renew_until(stop); }) {}
+      renewer_(std::make_unique<Cluster>(connection_), ttl, {}, [this](client::Router& router) {
+        // A failure needs no handling here: if the lease ends, the next marker is refused.
+        if (const std::string id = lease(); !id.empty()) (void)client::renew_lease(router, id);
+        return client::Renewal::kDone;
+      }) {}
 
 std::string ExportLock::lease() {
   const std::scoped_lock guard(mutex_);
@@ -86,7 +88,7 @@ bool ExportLock::end_lease(const std::string& lease) const {
   // A client of its own, since another thread may call this.
   Cluster cluster(connection_);
   cluster.end_by(std::chrono::steady_clock::now() + limits::kExportReleaseTimeout);
-  const HttpReply reply = cluster.ask(to(contract::kEndLease, lease).repeatable());
+  const HttpReply reply = cluster.ask(client::end_of_lease(lease));
   return reply.status == 204 || reply.status == 404;
 }
 
@@ -99,20 +101,6 @@ void ExportLock::release_and_exit(int code) {
   mutex_.lock();
   (void)end_lease(lease_);
   std::_Exit(code);
-}
-
-// A failed renewal needs no handling here: if the lease ends, the next marker is refused.
-void ExportLock::renew_until(const std::stop_token& stop) {
-  Cluster cluster(connection_);
-  const std::stop_callback cancel(stop, [&] { cluster.end_by(std::chrono::steady_clock::now()); });
-  std::unique_lock guard(mutex_);
-  while (!stopped_.wait_for(guard, stop, Duration(ttl_) / kRenewalsPerTtl,
-                            [&] { return stop.stop_requested(); })) {
-    const std::string lease = lease_;
-    guard.unlock();
-    if (!lease.empty()) (void)cluster.ask(to(contract::kRenewLease, lease).repeatable());
-    guard.lock();
-  }
 }
 
 }  // namespace patronus::ctl::postgres

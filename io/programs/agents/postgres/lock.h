@@ -2,15 +2,13 @@
 #pragma once
 
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
 #include <mutex>
 #include <optional>
-#include <stop_token>
 #include <string>
-#include <thread>
 
 #include "core/base/time.h"
+#include "io/client/leases.h"
 #include "io/programs/agents/postgres/source.h"
 #include "io/programs/patronusctl/client/cluster.h"
 
@@ -37,7 +35,6 @@ class ExportLock {
   std::string lease();
   void forget_lease();
   [[nodiscard]] bool end_lease(const std::string& lease) const;
-  void renew_until(const std::stop_token& stop);
 
   Connection connection_;  // with a timeout that leaves time for another attempt within the ttl
   std::chrono::seconds ttl_;
@@ -45,8 +42,7 @@ class ExportLock {
   uint64_t token_ = 0;
   std::mutex mutex_;
   std::string lease_;  // guarded by mutex_; empty if there is none
-  std::condition_variable_any stopped_;
-  std::jthread renewer_;
+  client::Renewer renewer_;
 };
 
 }  // namespace patronus::ctl::postgres

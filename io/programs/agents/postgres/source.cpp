@@ -11,9 +11,9 @@
 #include "io/base/json/members.h"
 #include "io/base/limits.h"
 #include "io/base/percent.h"
+#include "io/client/event_stream.h"
 #include "io/contract/keys/keys.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
-#include "io/programs/patronusctl/client/event_stream.h"
 #include "io/programs/patronusctl/client/verbs.h"
 
 namespace patronus::ctl::postgres {
@@ -28,7 +28,8 @@ Question watch_request(const std::set<std::string>& namespaces, uint64_t seen, c
   return to(contract::kWatchLists).with(wanted).repeatable();
 }
 
-void take_event(const WatchEvent& event, const std::set<std::string>& namespaces, const TakeChange& take) {
+void take_event(const client::WatchEvent& event, const std::set<std::string>& namespaces,
+                const TakeChange& take) {
   if (event.name != "put" && event.name != "delete") return;
   const auto parsed = json::parse(event.data, {.bytes_max = limits::kCtlAnswerBytesMax});
   const auto* item = std::get_if<picojson::value>(&parsed);
@@ -40,9 +41,9 @@ void take_event(const WatchEvent& event, const std::set<std::string>& namespaces
 // One stream. It advances `seen`, and ends at the marker unless the node ends it before.
 HttpReply watch_until(Cluster& cluster, const std::set<std::string>& namespaces, uint64_t& seen,
                       const Marker& marker, const TakeChange& take) {
-  EventStream stream([&](uint64_t revision, const std::vector<WatchEvent>& events) {
+  client::EventStream stream([&](uint64_t revision, const std::vector<client::WatchEvent>& events) {
     if (revision <= marker.revision) {
-      for (const WatchEvent& event : events) take_event(event, namespaces, take);
+      for (const client::WatchEvent& event : events) take_event(event, namespaces, take);
     }
     seen = std::clamp(revision, seen, marker.revision);
   });

@@ -65,7 +65,7 @@ void print_user_access(const contract::UserAccessReport& report) {
 
 int show_user_access(Cluster& cluster, const std::string& user) {
   const std::string id = user_id(cluster, user);
-  contract::UserAccessReport report = *call(cluster, to(contract::kGetUserAccess, id));
+  contract::UserAccessReport report = call(cluster, to(contract::kGetUserAccess, id)).result;
   while (!report.cursor.empty()) {
     const auto page = call(cluster, to(contract::kGetUserAccess, id).query("cursor", report.cursor));
     std::ranges::copy(page->items, std::back_inserter(report.items));

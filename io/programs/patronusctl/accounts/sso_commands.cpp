@@ -193,7 +193,7 @@ std::vector<std::string> groups_copied_by(const contract::SsoFields& settings) {
 // The given rules replace the present ones.
 bool may_stop_copying(Cluster& cluster, const SsoChange& change) {
   if (!change.copied_groups) return true;
-  std::vector<std::string> left = groups_copied_by(*attempt(cluster, to(contract::kGetSso)));
+  std::vector<std::string> left = groups_copied_by(attempt(cluster, to(contract::kGetSso)).result);
   for (const std::string& kept : groups_copied_by(change)) std::erase(left, kept);
   return left.empty() || may_go_on(cluster, "remove the provider's users from these groups: " + shown(left));
 }

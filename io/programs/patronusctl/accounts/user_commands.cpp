@@ -116,7 +116,7 @@ int reset_user(Cluster& cluster, const UserGiven& given) {
 using CreatedTokens = std::vector<contract::ListedToken>;
 
 CreatedTokens tokens_created_by(Cluster& cluster, const std::string& id) {
-  return call(cluster, to(contract::kGetUserAccess, id).query("limit", "1"))->created_tokens;
+  return call(cluster, to(contract::kGetUserAccess, id).query("limit", "1")).result.created_tokens;
 }
 
 void tell_tokens(const std::string& before, const CreatedTokens& tokens, const auto& is_wanted) {

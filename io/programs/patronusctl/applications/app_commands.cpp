@@ -91,7 +91,8 @@ void take_options(const AppGiven& given, contract::ApplicationSettings& settings
 }
 
 void warn_of_large_quota(Cluster& cluster, std::optional<uint64_t> quota) {
-  const std::optional<uint64_t> of_cluster = quota ? status_of(cluster)->state_quota_bytes : std::nullopt;
+  const std::optional<uint64_t> of_cluster =
+      quota ? status_of(cluster).result.state_quota_bytes : std::nullopt;
   if (!of_cluster || *quota <= *of_cluster) return;
   print_warning(
       "the cluster-wide quota is only " + shown_size(of_cluster) +
@@ -120,7 +121,8 @@ Steps losses_of_application(Cluster& cluster, const contract::Application& befor
   const bool evicts = after.eviction != Eviction::kNone;
   std::optional<uint64_t> quota = after.quota_bytes;
   if (!quota && evicts) {
-    if (const auto whole = status_of(cluster)->state_quota_bytes) quota = *whole / limits::kEvictingShare;
+    if (const auto whole = status_of(cluster).result.state_quota_bytes)
+      quota = *whole / limits::kEvictingShare;
   }
   const bool has_changed = before.quota_bytes != after.quota_bytes || before.eviction != after.eviction;
   if (has_changed && quota && before.usage.counted_bytes > *quota) {

@@ -95,7 +95,7 @@ int print_rules(const Cluster& cluster, contract::Application application, const
 }
 
 int list_rules(Cluster& cluster, const RuleGiven& given) {
-  return print_rules(cluster, *call(cluster, to(contract::kGetApplication, given.name)), given);
+  return print_rules(cluster, call(cluster, to(contract::kGetApplication, given.name)).result, given);
 }
 
 int add_rule(Cluster& cluster, const RuleGiven& given) {
@@ -133,8 +133,9 @@ int remove_rule(Cluster& cluster, const RuleGiven& given) {
     if (removed == 0) throw Stop{kError, "no rule found for " + path + "; see app rule list " + given.name};
   };
   if (!given.dry_run)
-    return print_rules(cluster, *update(cluster, to(contract::kPutApplication, given.name), change), given);
-  contract::Application application = *call(cluster, to(contract::kGetApplication, given.name));
+    return print_rules(cluster, update(cluster, to(contract::kPutApplication, given.name), change).result,
+                       given);
+  contract::Application application = call(cluster, to(contract::kGetApplication, given.name)).result;
   change(application);
   return print_plan(cluster, "remove the rule for " + path + " from application " + given.name);
 }

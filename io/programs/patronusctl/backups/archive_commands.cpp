@@ -89,7 +89,7 @@ contract::WantedTargets wanted_targets(Cluster& cluster, const SetGiven& given) 
   for (const std::string& url : given.targets) list += url + " ";
   const std::vector<std::string> urls = list_items(list);
   (void)or_stop(api::targets_after({}, urls, false), "", kUsage);
-  const contract::StoredTargets before = *call(cluster, to(contract::kGetBackupTargets));
+  const contract::StoredTargets before = call(cluster, to(contract::kGetBackupTargets)).result;
   std::vector<backup::Target> stored;
   stored.reserve(before.targets.size());
   for (const contract::StoredTargetView& view : before.targets)
@@ -169,7 +169,7 @@ int set_targets(Cluster& cluster, const SetGiven& given) {
     print_line("  " + target.url + " with a retention of " +
                spell_duration(or_stop(backup::parse_target(target.url)).retention));
   }
-  if (attempt(cluster, to(contract::kGetKit))->made_at.unix_ms != 0) return code;
+  if (attempt(cluster, to(contract::kGetKit)).result.made_at.unix_ms != 0) return code;
   print_line("");
   print_line("If all nodes are lost, restoring cluster " + stored->cluster_id +
              " requires the targets, their access keys and the cluster secret.");
@@ -219,8 +219,8 @@ contract::ReplayStatus replay_on_node(Cluster& cluster, const std::string& targe
                                       const archive::Point& point) {
   const contract::ReplayRequest body{point.at_ms ? rfc3339(*point.at_ms) : "",
                                      point.revision.value_or(Index{}).value, target};
-  const contract::ReplayStatus begun = *call(cluster, to(contract::kBeginReplay).with(body));
-  const std::string address = call(cluster, to(contract::kGetNode, begun.node))->address;
+  const contract::ReplayStatus begun = call(cluster, to(contract::kBeginReplay).with(body)).result;
+  const std::string address = call(cluster, to(contract::kGetNode, begun.node)).result.address;
   auto heard = std::chrono::steady_clock::now();
   for (ProgressTimer timer;;) {
     std::this_thread::sleep_for(kArchivePoll);
@@ -249,7 +249,7 @@ int resume_archives(Cluster& cluster) {
 }  // namespace
 
 void warn_of_outdated_kit(Cluster& cluster) {
-  const std::string reason = attempt(cluster, to(contract::kGetKit))->outdated;
+  const std::string reason = attempt(cluster, to(contract::kGetKit)).result.outdated;
   if (!reason.empty())
     print_warning("the recovery kit is OUTDATED: " + reason + ". Renew it now: patronusctl backup kit FILE");
 }
@@ -262,7 +262,8 @@ int restore_archive_into_cluster(Cluster& cluster, const RestoreRequest& request
     restore.snapshot_id = replayed.id;
     return restore_into_cluster(cluster, restore);
   }
-  const ClusterId running = backup::parse_cluster_id(status_of(cluster)->cluster_id).value_or(ClusterId{});
+  const ClusterId running =
+      backup::parse_cluster_id(status_of(cluster).result.cluster_id).value_or(ClusterId{});
   const Scratch scratch;
   restore.file = scratch.path() + "/state.snapshot";
   (void)RestorePipeline(kit_for(request), request, running).fetch(restore.file, scratch.path());

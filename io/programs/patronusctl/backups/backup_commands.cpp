@@ -46,7 +46,7 @@ using BackupAnswer = Answer<contract::BackupStatus>;
 
 // The named node, or all nodes.
 std::vector<contract::NodeView> nodes_of(Cluster& cluster, const std::string& only) {
-  std::vector<contract::NodeView> nodes = call(cluster, to(contract::kListNodes))->nodes;
+  std::vector<contract::NodeView> nodes = call(cluster, to(contract::kListNodes)).result.nodes;
   std::erase_if(nodes, [&](const contract::NodeView& node) { return !only.empty() && node.id != only; });
   if (nodes.empty())
     throw Stop{kUsage, only.empty() ? "the cluster has no nodes" : "node " + only + " not found"};

@@ -71,7 +71,7 @@ int unpack_kit(const KitGiven& given, Format format) {
 // A kit that is overwritten may have the only copy of earlier secrets, so the new one takes them over.
 void check_earlier_kit(Cluster& cluster, const KitGiven& given, const contract::KitStatus& needs,
                        const recovery::Kit& earlier) {
-  const contract::SecretStatus known = *call(cluster, to(contract::kGetSecrets));
+  const contract::SecretStatus known = call(cluster, to(contract::kGetSecrets)).result;
   const auto is_known = [&](const std::string& name) {
     return name == known.active || name == known.previous || std::ranges::count(known.retired, name) > 0;
   };
@@ -85,7 +85,7 @@ int make_kit(const Connection& connection, const KitGiven& given) {
   if (given.file == "-") throw Stop{kUsage, "specify a file name for the recovery kit"};
   Cluster cluster(connection);
   or_stop(cluster.usable(), "", kUsage);
-  const contract::KitStatus needs = *call(cluster, to(contract::kGetKit));
+  const contract::KitStatus needs = call(cluster, to(contract::kGetKit)).result;
   if (needs.targets.empty())
     throw Stop{kConflict, "the cluster has no backups yet; enable them with patronusctl backup set TARGET"};
   KitSources sources{given.authority, given.secret_file, {}};
@@ -213,7 +213,7 @@ int record_drill(const Connection& connection, const recovery::Kit& kit, const K
   }
   Cluster cluster(connection);
   if (cluster.usable().ok() && !cluster.token().empty() &&
-      is_drilled(*attempt(cluster, to(contract::kGetKit)), kit, given, report)) {
+      is_drilled(attempt(cluster, to(contract::kGetKit)).result, kit, given, report)) {
     const auto answer = attempt(cluster, to(contract::kRecordDrill).with(content).once());
     report.recorded = is_success(answer);
     if (answer.status == 409) {

@@ -48,7 +48,7 @@ class Restoring {
     // The first node that answers is used for everything, since the snapshot is uploaded there.
     node_ = given_.node;
     if (node_.empty()) node_ = call(cluster_, to(contract::kListSnapshots)).header("x-patronus-node");
-    address_ = call(cluster_, to(contract::kGetNode, node_))->address;
+    address_ = call(cluster_, to(contract::kGetNode, node_)).result.address;
     if (!given_.file.empty()) bring(snapshot.bytes, version >= protocol::kTemporarySnapshots);
     const Answer<contract::RestorePlan> plan(successful(ask(post(true))));
     if (for_people()) print_plan(*plan);

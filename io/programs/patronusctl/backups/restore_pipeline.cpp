@@ -258,7 +258,7 @@ void RestorePipeline::refuse_if_answering(const std::set<std::string>& endpoints
   const std::vector<HttpReply> replies =
       HttpClient("", kOriginalTimeout).ask_all(asked, question, [](const HttpReply&) { return false; });
   for (size_t i = 0; i < replies.size(); ++i) {
-    const std::string id = Answer<contract::ClusterStatus>(replies[i])->cluster_id;
+    const std::string id = Answer<contract::ClusterStatus>(replies[i]).result.cluster_id;
     if (std::ranges::none_of(line_, [&](const Generation& one) { return one.id.hex() == id; })) continue;
     throw Stop{kConflict,
                kNotLost + ("a node of " + id) + " is responding at " + asked[i] +

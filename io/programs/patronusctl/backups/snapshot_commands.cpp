@@ -170,7 +170,7 @@ SnapshotSummary download_snapshot(Cluster& cluster, const std::string& path, con
   request.patience = kSnapshotAnswer;
   const auto made = call(cluster, request);
   const std::string node(made.header("x-patronus-node"));
-  const std::string address = call(cluster, to(contract::kGetNode, node))->address;
+  const std::string address = call(cluster, to(contract::kGetNode, node)).result.address;
   File file = or_stop(File::open(path, O_RDWR | O_CREAT | O_TRUNC));
   fetch(cluster, node, address, made->id, made->bytes, file);
   return or_stop(check_snapshot(path, look));

@@ -5,9 +5,7 @@
 #include <thread>
 #include <vector>
 
-#include "core/base/assert.h"
 #include "io/base/limits.h"
-#include "io/base/percent.h"
 #include "io/programs/patronusctl/base/limits.h"
 
 namespace patronus::ctl {
@@ -37,40 +35,6 @@ picojson::object parsed_members(const std::string& text) {
 }
 
 }  // namespace
-
-Question question_to(http::Method method, std::string_view path,
-                     std::initializer_list<std::string_view> names) {
-  static constexpr std::string_view kMethods[] = {"GET", "HEAD", "PUT", "POST", "DELETE", "PATCH"};
-  Question question;
-  question.is_for_node = true;
-  question.method = kMethods[static_cast<size_t>(method)];
-  for (const std::string_view name : names) {
-    PATRONUS_ASSERT(path.contains('{'), "each name has a parameter");
-    question.path.append(path.substr(0, path.find('{'))).append(percent_encoded(name));
-    path.remove_prefix(path.find('}') + 1);
-  }
-  PATRONUS_ASSERT(!path.contains('{'), "each parameter has a name");
-  question.path += path;
-  return question;
-}
-
-void add_parameter(Question& question, std::string_view name, std::string_view value) {
-  if (value.empty()) return;
-  question.path += question.path.contains('?') ? '&' : '?';
-  question.path.append(name).append("=").append(percent_encoded(value));
-}
-
-void apply_once(Question& question) {
-  std::random_device device;
-  std::string header = "Idempotency-Key: ctl-";
-  for (int i = 0; i < 4; ++i) header += std::to_string(device()) + "-";
-  question.headers.push_back(std::move(header));
-  question.is_safe_to_repeat = true;
-}
-
-contract::Problem problem_of(const HttpReply& reply) {
-  return contract::from_json<contract::Problem>(reply.body);
-}
 
 HttpReply successful(HttpReply reply) {
   if (!is_success(reply)) throw Stop{explain(reply)};

@@ -4,22 +4,22 @@
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
-#include <set>
 #include <system_error>
 
-#include "io/base/json/json.h"
 #include "io/base/limits.h"
 #include "io/base/percent.h"
-#include "io/base/values/address.h"
 #include "io/base/values/duration.h"
-#include "io/base/values/url.h"
 #include "io/contract/accounts/sessions.h"
+#include "io/contract/cluster/cluster_status.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/limits.h"
 #include "io/programs/patronusctl/certificates/revoked_nodes.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/development_node.h"
+#include "io/programs/patronusctl/client/known_members.h"
+#include "io/protocols/auth/openssl_crypto.h"
+#include "io/protocols/auth/tokens/recovery_token.h"
 
 namespace patronus::ctl {
 namespace {
@@ -37,20 +37,6 @@ bool is_unknown_to_node(const contract::Problem& problem) {
 
 }  // namespace
 
-Result<> complete_endpoint(std::string& endpoint) {
-  while (endpoint.ends_with('/')) endpoint.pop_back();
-  if (endpoint.starts_with(':')) endpoint = "127.0.0.1" + endpoint;
-  if (Url(endpoint).scheme.empty()) endpoint = "https://" + endpoint;
-  const Url url(endpoint);
-  const bool plain = url.scheme == "http";
-  const std::optional<Address> address = url.bare_address(443);
-  if (!address || (!plain && url.scheme != "https"))
-    return Error::invalid("invalid --endpoint '" + endpoint + "': expected https://host:port");
-  if (plain && !address->is_loopback())
-    return Error::invalid("--endpoint '" + endpoint + "' would send the token unencrypted; use https://");
-  return {};
-}
-
 std::string refresh_cookie_of(const HttpReply& reply) {
   constexpr std::string_view kName = "patronus_refresh=";
   for (const auto& [name, value] : reply.headers) {
@@ -66,8 +52,8 @@ Duration Connection::request_timeout() const {
 }
 
 Cluster::Cluster(const Connection& connection)
-    : endpoints_(connection.endpoints),
-      has_typed_endpoints_(!connection.endpoints.empty()),
+    : Router(connection.endpoints),
+      remembers_members_(connection.endpoints.empty()),
       ca_(connection.ca),
       token_(connection.token),
       token_is_given_(!connection.token.empty()),
@@ -111,7 +97,8 @@ Cluster::Cluster(const Connection& connection)
     if (usable_.ok()) usable_ = revoked.error();
     revoked = RevokedNodes();
   }
-  http_.emplace(ca_, in_range ? *timeout : limits::kRequestTimeoutDefault, std::move(*revoked));
+  http_.emplace(
+      http_settings(ca_, in_range ? *timeout : limits::kRequestTimeoutDefault, std::move(*revoked)));
 }
 
 bool Cluster::is_of(const StoredSession& session) const {
@@ -129,61 +116,6 @@ Question Cluster::with_identity(Question question) const {
   question.headers.emplace_back("User-Agent: patronusctl");
   if (question.with_token && !token_.empty()) question.headers.push_back("Authorization: Bearer " + token_);
   return question;
-}
-
-HttpReply Cluster::ask_at(const std::string& endpoint, const Question& question) {
-  HttpReply reply = http_->ask(endpoint, with_identity(question));
-  if (reply.status == 0) reply.error = failure_at(endpoint, reply);
-  return reply;
-}
-
-HttpReply Cluster::ask_in_turn(const Question& question) {
-  if (!outlook_ && endpoints_.size() > 1) outlook_ = look_around();
-  const bool repeats = question.method == "GET" || question.is_safe_to_repeat;
-  std::vector<std::string> endpoints = outlook_ ? outlook_->endpoints : endpoints_;
-  std::set<std::string> asked;
-  std::string errors;
-  HttpReply last;
-  for (auto endpoint = endpoints.begin(); endpoint != endpoints.end();) {
-    if (!asked.insert(*endpoint).second) {
-      ++endpoint;
-      continue;
-    }
-    HttpReply reply = ask_at(*endpoint++, question);
-    if (reply.was_streamed) {
-      // Only the caller knows where the stream must go on. This node may hang, so look around again.
-      outlook_.reset();
-      return reply;
-    }
-    if (reply.status == 0) {
-      errors += (errors.empty() ? "" : "; ") + reply.error;
-      const bool may_have_been_done = reply.was_sent && !repeats;
-      if (last.status == 0) last = std::move(reply);
-      last.error = errors;
-      if (may_have_been_done) {
-        last.error += "; the request may have been applied, so it was not retried on another endpoint";
-        return last;
-      }
-      if (endpoint == endpoints.end() && !outlook_ && !fallback_members().empty()) {
-        outlook_ = look_around();
-        endpoints = outlook_->endpoints;
-        endpoint = endpoints.begin();
-      }
-      continue;
-    }
-    // A proxy's 503 lacks these fields, and a missing one must not count as false.
-    const picojson::value problem = json_of(reply);
-    const bool elsewhere = reply.status == 503 && problem.contains("retryable") &&
-                           (repeats || text_of(problem, "maybe_applied") == "false");
-    if (!elsewhere) return reply;
-    last = std::move(reply);
-    // The node has already waited for a leader. So try another one only if that has a leader.
-    outlook_ = look_around();
-    if (!outlook_->has_leader) return last;
-    endpoints = outlook_->endpoints;
-    endpoint = endpoints.begin();
-  }
-  return last;
 }
 
 HttpReply Cluster::ask_as_user(const Question& question, const std::function<HttpReply()>& ask) {
@@ -204,10 +136,6 @@ HttpReply Cluster::ask_as_user(const Question& question, const std::function<Htt
 
 HttpReply Cluster::ask(const Question& question) {
   return ask_as_user(question, [&] { return ask_in_turn(question); });
-}
-
-std::string Cluster::endpoint_at(const std::string& address) const {
-  return Url(endpoints_.front()).scheme + "://" + address;
 }
 
 HttpReply Cluster::ask_node(const std::string& address, const Question& question) {
@@ -256,12 +184,65 @@ std::optional<HttpReply> Cluster::renew_session() {
   return std::nullopt;
 }
 
-picojson::value json_of(const HttpReply& reply) {
-  std::variant<picojson::value, json::Error> parsed =
-      json::parse(reply.body, {.bytes_max = limits::kCtlAnswerBytesMax});
-  auto* value = std::get_if<picojson::value>(&parsed);
-  if (value != nullptr && value->is<picojson::object>()) return std::move(*value);
-  return picojson::value(picojson::object());
+Question Cluster::status_request() const { return diagnostic(to(contract::kGetStatus)); }
+
+Question Cluster::diagnostic(Question question) const {
+  question.with_token = false;
+  if (!proof_.empty()) {
+    question.headers.push_back("Authorization: " + proof_);
+  } else if (!token_.empty() && !is_expired()) {
+    question.headers.push_back("Authorization: Bearer " + token_);
+  }
+  return question;
+}
+
+std::vector<std::string> Cluster::fallback_members() const {
+  return remembers_members_ ? known_members(endpoints_, ca_) : std::vector<std::string>();
+}
+
+// Without TLS nothing proves that an address still belongs to this cluster.
+void Cluster::found_members(const std::vector<std::string>& members) {
+  if (remembers_members_ && endpoints_.front().starts_with("https://"))
+    remember_members({endpoints_, ca_, members});
+}
+
+void Cluster::learn_members(const std::string& token) {
+  token_ = token;
+  session_.reset();
+  remembers_members_ = true;
+  note_members(ask_in_turn(to(contract::kGetStatus)));
+}
+
+HttpReply Cluster::ask_status() {
+  const auto look_with = [this](std::string proof) {
+    is_refused_ = false;
+    proof_ = std::move(proof);
+    outlook_ = look_around();
+  };
+  const auto session_proof = [this] { return "Session " + session_->refresh_token; };
+  look_with(is_expired() ? session_proof() : "");
+  // The nodes may take a token for expired that this machine doesn't.
+  const bool needs_renewal = !token_is_given_ && session_ && (is_expired() || is_refused_);
+  if (needs_renewal && outlook_->has_leader) {
+    const std::optional<HttpReply> failed = renew_session();
+    is_refused_ = failed && failed->status == 401;
+    if (!failed) look_with("");
+  } else if (needs_renewal && proof_.empty()) {
+    look_with(session_proof());
+  }
+  // A script must notice that its token is refused, unless nobody can get another one.
+  const bool keeps_refusal = token_is_given_ && outlook_->has_leader;
+  const auto status = contract::from_json<contract::ClusterStatus>(outlook_->status.body);
+  if (outlook_->status.status == 200 && !status.is_complete() && !cluster_secret_.empty() && !keeps_refusal) {
+    auth::OpensslCrypto crypto(cluster_secret_);
+    look_with("Recovery " + auth::recovery_token(status.cluster_id, crypto));
+  }
+  return outlook_->status;
+}
+
+HttpReply Cluster::ask_diagnostic(const Question& question) {
+  HttpReply status = ask_status();
+  return status.status == 0 ? std::move(status) : ask_in_turn(diagnostic(question));
 }
 
 int explain(const HttpReply& reply) {

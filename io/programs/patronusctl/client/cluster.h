@@ -1,7 +1,6 @@
-// Sends requests to a cluster: selects an endpoint and uses the current login.
+// The library's router with the user's options and login.
 #pragma once
 
-#include <chrono>
 #include <functional>
 #include <optional>
 #include <string>
@@ -9,6 +8,7 @@
 
 #include "core/base/result.h"
 #include "io/base/json/members.h"
+#include "io/client/router.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/client/http_client.h"
 #include "io/programs/patronusctl/client/session_file.h"
@@ -33,16 +33,15 @@ struct Connection {
   [[nodiscard]] Duration request_timeout() const;
 };
 
-class Cluster {
+class Cluster final : public client::Router {
  public:
   explicit Cluster(const Connection& connection);
 
   // Fails if the connection's settings are wrong.
   const Result<>& usable() const { return usable_; }
 
-  // Sends the request to an endpoint that has a leader, if there is one. Tries another one if that one can't
-  // be reached, or answers 503 and did nothing. Renews an expired access token first.
-  [[nodiscard]] HttpReply ask(const Question& question);
+  // Renews an expired access token first.
+  [[nodiscard]] HttpReply ask(const Question& question) override;
   // The cluster's status from the endpoint that knows most. Asks all at once. If none has a leader, it also
   // asks the nodes that they name. Without a valid access token it shows the session or the cluster secret;
   // without those this is the public status.
@@ -57,19 +56,13 @@ class Cluster {
   }
   // Empty unless the user has named one.
   const std::string& secret_file() const { return secret_file_; }
-  // The URL of a node's address, with the scheme of the endpoints.
-  [[nodiscard]] std::string endpoint_at(const std::string& address) const;
   // Asks exactly one node, by its address; a drain, for example, is only for that node.
   [[nodiscard]] HttpReply ask_node(const std::string& address, const Question& question);
 
   // Sends a request about one node through any other. If that fails, it asks the node at its address.
   [[nodiscard]] HttpReply ask_about(const std::string& node, const std::string& address, Question question);
 
-  // All requests end by this time, as if no node had answered. Another thread may call it.
-  void end_by(std::chrono::steady_clock::time_point time) { http_->end_by(time); }
-
-  const std::vector<std::string>& endpoints() const { return endpoints_; }
-  // Those, and after ask_status() the members that it has tried because they gave no leader.
+  // The endpoints, and after ask_status() the members that it has tried because they gave no leader.
   const std::vector<std::string>& tried_endpoints() const {
     return outlook_ ? outlook_->endpoints : endpoints_;
   }
@@ -89,51 +82,32 @@ class Cluster {
   // True if the session belongs to these endpoints: it was started at them, or they are verified by the same
   // authority. Its tokens are never sent elsewhere.
   bool is_of(const StoredSession& session) const;
-  Question with_identity(Question question) const;
-  HttpReply ask_at(const std::string& endpoint, const Question& question);
-  HttpReply ask_in_turn(const Question& question);
+  Question with_identity(Question question) const override;
+  Question status_request() const override;
+  std::vector<std::string> fallback_members() const override;
+  void found_members(const std::vector<std::string>& members) override;
   // Calls `ask`, and renews the session before or after it if necessary.
   HttpReply ask_as_user(const Question& question, const std::function<HttpReply()>& ask);
   bool is_expired() const;
   // Returns nullopt, or the response that refused the renewal.
   std::optional<HttpReply> renew_session();
 
-  // The cluster as seen from here.
-  struct Outlook {
-    HttpReply status;
-    std::vector<std::string> endpoints;  // those that know most first
-    bool has_leader = false;
-  };
-  Outlook look_around();
-  // The members that may stand in for the endpoints, as they were last seen.
-  std::vector<std::string> fallback_members() const;
-  void remember_members_in(const HttpReply& status) const;
-  std::vector<HttpReply> ask_for_status(const std::vector<std::string>& endpoints);
-
   Result<> usable_;
-  std::vector<std::string> endpoints_;
-  bool has_typed_endpoints_;
+  bool remembers_members_;  // not for endpoints that the user has typed, except at a login
   std::string ca_;
   std::string token_;
   bool token_is_given_ = false;
   Format format_;
   bool yes_ = false;
-  bool is_refused_ = false;
   std::string cluster_secret_;  // may be empty
   std::string secret_file_;
   std::string proof_;  // the Authorization of diagnostic requests, if it isn't the access token
   std::optional<StoredSession> session_;
-  std::optional<HttpClient> http_;
-  std::optional<Outlook> outlook_;
 };
 
-// Checks an endpoint and completes it: "host:port" means HTTPS. Plain HTTP is
-// allowed only on loopback, since others could read the token.
-Result<> complete_endpoint(std::string& endpoint);
+using client::complete_endpoint, client::json_of;
 // The refresh token in the response's cookie; may be empty.
 [[nodiscard]] std::string refresh_cookie_of(const HttpReply& reply);
-// The body as a JSON object; an empty object if it isn't one.
-[[nodiscard]] picojson::value json_of(const HttpReply& reply);
 using json::array_of;
 using json::text_of;
 // Prints the meaning of an error response and a remedy to standard error. Returns the exit code.

@@ -38,7 +38,7 @@ Steps losses_of_namespace(Cluster& cluster, const contract::Namespace& before,
   const std::string space = "namespace " + before.name;
   Steps steps;
   if (was.quota_bytes != will.quota_bytes || was.eviction != will.eviction)
-    add_loss_of_keys(after, status_of(cluster)->state_quota_bytes, steps);
+    add_loss_of_keys(after, status_of(cluster).result.state_quota_bytes, steps);
   const uint64_t history = will.history_bytes.value_or(limits::kChangeLogBytesMax);
   if (was.history_bytes != will.history_bytes && before.usage.history_bytes > history)
     steps.push_back("truncate the history of " + space + " from " + rounded_size(before.usage.history_bytes) +
@@ -52,7 +52,7 @@ Steps losses_by_quota(Cluster& cluster, uint64_t quota_bytes) {
   for (const auto& space : items_of(cluster, to(contract::kListNamespaces), OnFailure::kSilence)) {
     if (!space.settings.quota_bytes) add_loss_of_keys(space, quota_bytes, steps);
   }
-  if (const auto used = status_of(cluster)->state_bytes; used > quota_bytes)
+  if (const auto used = status_of(cluster).result.state_bytes; used > quota_bytes)
     steps.push_back("reject writes that grow the state, which already uses " + rounded_size(*used));
   return steps;
 }

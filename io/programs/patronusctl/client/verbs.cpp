@@ -24,7 +24,7 @@ std::string how_to_see_more(bool can_log_in) {
 }
 
 int explain_diagnostic(Cluster& cluster, const HttpReply& reply) {
-  if (reply.status != 401 || accepts_logins(*status_of(cluster))) return explain(reply);
+  if (reply.status != 401 || accepts_logins(status_of(cluster).result)) return explain(reply);
   print_error("not logged in; " + how_to_see_more(false));
   return kNotAllowed;
 }
@@ -38,7 +38,7 @@ Answer<contract::ClusterStatus> status_of(Cluster& cluster) {
 }
 
 protocol::Version require_supported_version(Cluster& cluster) {
-  const uint64_t version = status_of(cluster)->cluster_version.value_or(protocol::kNewest);
+  const uint64_t version = status_of(cluster).result.cluster_version.value_or(protocol::kNewest);
   if (version < protocol::kPrevious) {
     throw Stop{kConflict, "the cluster is at version " + shown(version) +
                               ", but this command requires version " + shown(protocol::kPrevious) +

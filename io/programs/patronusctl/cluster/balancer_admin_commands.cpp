@@ -95,7 +95,7 @@ int set_front(Cluster& cluster, const FrontGiven& given) {
   if (trimmed(given.host.value_or("-")).empty() || trimmed(given.virtual_address.value_or("-")).empty())
     throw Stop{kUsage, "empty value; to remove a setting, use patronusctl balancer unset"};
   if (given.virtual_address) {
-    const std::string present = call(cluster, to(contract::kListBalancers))->virtual_address;
+    const std::string present = call(cluster, to(contract::kListBalancers)).result.virtual_address;
     const bool replaces = !present.empty() && present != trimmed(*given.virtual_address);
     if (replaces && !may_go_on(cluster, "replace the virtual IP address " + present +
                                             ", which clients may still be using"))
@@ -104,7 +104,7 @@ int set_front(Cluster& cluster, const FrontGiven& given) {
   contract::BalancerSettingsChange change{given.host, std::nullopt, given.virtual_address};
   if (!given.names.empty()) {
     std::vector<std::string>& names =
-        change.names.emplace(call(cluster, to(contract::kListBalancers))->names);
+        change.names.emplace(call(cluster, to(contract::kListBalancers)).result.names);
     for (const std::string& name : given.names) {
       if (std::ranges::count(names, name) == 0) names.push_back(name);
     }

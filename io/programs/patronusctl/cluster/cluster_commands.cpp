@@ -163,7 +163,7 @@ int print_after(Cluster& cluster, const std::function<bool(const contract::Clust
 
 int set_draining(Cluster& cluster, const ClusterGiven& given, bool on) {
   const std::string& id = given.node;
-  const std::string address = call(cluster, to(contract::kGetNode, id))->address;
+  const std::string address = call(cluster, to(contract::kGetNode, id)).result.address;
   print_stake(cluster, "before");
   if (given.dry_run)
     return print_plan(cluster, (on ? "drain node " : "undrain node ") + id + " at " + address);

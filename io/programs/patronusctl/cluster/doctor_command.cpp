@@ -211,7 +211,7 @@ std::string as_typed(const std::string& text, const Connection& connection, cons
 // The nodes work out the alarms of the network themselves.
 std::vector<Finding> alarms_of(Cluster& cluster) {
   const HttpReply reply = cluster.ask_diagnostic(to(findings::kGetFindings));
-  std::vector<Finding> alarms = Answer<findings::FindingList>(reply)->findings;
+  std::vector<Finding> alarms = Answer<findings::FindingList>(reply).result.findings;
   std::erase_if(alarms, [](const Finding& one) { return one.alarm.empty(); });
   return alarms;
 }

@@ -41,20 +41,21 @@ ThisMachine look_at_machine() {
 
 Installation gather_installation(Cluster& cluster) {
   Installation all{.users = items_of(cluster, to(contract::kListUsers))};
-  all.status = *call(cluster, to(contract::kGetStatus));
-  all.balancers = *call(cluster, to(contract::kListBalancers));
-  all.notifications = *call(cluster, to(contract::kGetNotifications));
-  all.factor_roles = call(cluster, to(contract::kGetConfig))->value(kFactorRolesSetting).value_or("");
-  all.backups.push_back(*call(cluster, to(contract::kGetBackupStatus)));
+  all.status = call(cluster, to(contract::kGetStatus)).result;
+  all.balancers = call(cluster, to(contract::kListBalancers)).result;
+  all.notifications = call(cluster, to(contract::kGetNotifications)).result;
+  all.factor_roles = call(cluster, to(contract::kGetConfig)).result.value(kFactorRolesSetting).value_or("");
+  all.backups.push_back(call(cluster, to(contract::kGetBackupStatus)).result);
   for (const contract::NodeView& node : all.status.nodes) {
     if (!node.healthy || node.is_replica() || node.id == all.backups.front().node) continue;
     const Answer<contract::BackupStatus> answer(
         cluster.ask_node(node.address, to(contract::kGetBackupStatus)));
     if (is_success(answer)) all.backups.push_back(*answer);
   }
-  all.kit = *call(cluster, to(contract::kGetKit));
+  all.kit = call(cluster, to(contract::kGetKit)).result;
   all.first_node = findings::first_node(all.status, [&](const NodeId& id) -> std::optional<bool> {
-    const std::optional<contract::NodeReport> report = attempt(cluster, to(contract::kGetNode, id))->report;
+    const std::optional<contract::NodeReport> report =
+        attempt(cluster, to(contract::kGetNode, id)).result.report;
     return report ? std::optional(report->is_first_node) : std::nullopt;
   });
   all.machine = look_at_machine();

@@ -63,7 +63,7 @@ class Replacement {
   [[nodiscard]] AuthorityProgress ask(const Request<AuthorityProgress, Body>& request) const {
     Cluster cluster(connection_);
     or_stop(Result<>(cluster.usable()), "", kUsage);
-    return *call(cluster, request);
+    return call(cluster, request).result;
   }
 
   [[nodiscard]] std::string own_authorities() const { return Cluster(connection_).ca(); }

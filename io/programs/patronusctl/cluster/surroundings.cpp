@@ -21,12 +21,12 @@ std::string plain_job(const std::string& name, const std::string& about,
 }
 
 int render_haproxy(Cluster& cluster) {
-  print_bytes(haproxy_nodes(members_in(call(cluster, to(contract::kListNodes))->nodes)));
+  print_bytes(haproxy_nodes(members_in(call(cluster, to(contract::kListNodes)).result.nodes)));
   return kOk;
 }
 
 int render_prometheus(Cluster& cluster, const PrometheusPeers& given) {
-  const NodeAddresses nodes = members_in(call(cluster, to(contract::kListNodes))->nodes);
+  const NodeAddresses nodes = members_in(call(cluster, to(contract::kListNodes)).result.nodes);
   print_bytes(prometheus_config(nodes, given));
   return kOk;
 }

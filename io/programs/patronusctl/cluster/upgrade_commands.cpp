@@ -60,7 +60,7 @@ int finish_upgrade(Cluster& cluster) {
   if (!may_go_on(cluster, "finish the upgrade, after which nodes can no longer be downgraded")) return kUsage;
   HttpReply reply = cluster.ask(to(contract::kFinishUpgrade).repeatable());
   const auto until = std::chrono::steady_clock::now() + kRisePatience;
-  while (reply.status == 200 && !has_risen(*Answer<Upgrade>(reply))) {
+  while (reply.status == 200 && !has_risen(Answer<Upgrade>(reply).result)) {
     if (std::chrono::steady_clock::now() > until) {
       (void)print_upgrade(cluster, reply);
       throw Stop{kError,

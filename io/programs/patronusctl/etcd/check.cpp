@@ -174,7 +174,7 @@ CheckReport check_import(Cluster& cluster, const MoveTarget& target, EtcdSide& e
   report.ok("revisions",
             "revisions will be higher than etcd's, so clients that resume a watch will relist their keys");
   if (survey.has_kubernetes &&
-      !call(cluster, to(contract::kGetNamespace, target.ns))->settings.history_bytes) {
+      !call(cluster, to(contract::kGetNamespace, target.ns)).result.settings.history_bytes) {
     report.warning("history", "Kubernetes needs a longer history; run patronusctl namespace set " +
                                   target.ns + " --preset kubernetes");
   }

@@ -45,7 +45,7 @@ int print_collection(Cluster& cluster, const Question& question, const HttpReply
     for (contract::CollectionElement& element : **page.elements) elements.push_back(std::move(element));
     if (!page.cursor || !*page.cursor) break;
     Request<contract::WholeKey, contract::Nothing> next{question};
-    page = *call(cluster, next.query("limit", "1000").query("cursor", **page.cursor));
+    page = call(cluster, next.query("limit", "1000").query("cursor", **page.cursor)).result;
   }
   const bool is_truncated =
       std::ranges::any_of(elements, [](const auto& one) { return one.truncated_from.has_value(); });

@@ -23,13 +23,6 @@ class KeyProgress {
   ProgressTimer timer_;
 };
 
-[[nodiscard]] auto to_key_named(const auto& route, const std::string& ns, const std::string& key) {
-  auto request = to(route, ns, key);
-  // Spelt out, this word is the path of the namespace's watch.
-  if (key == "watch") request.path.replace(request.path.rfind('w'), 1, "%77");
-  return request;
-}
-
 // Calls `take` with each key. With `revision`, all pages are of one revision, which is stored there.
 void read_keys(Cluster& cluster, const std::string& ns, std::string* revision,
                const std::function<void(const contract::KeyItem&)>& take, bool shows_progress = true);

@@ -4,17 +4,16 @@
 #include <cerrno>
 #include <chrono>
 #include <optional>
-#include <thread>
 
 #include "core/base/limits.h"
 #include "io/base/limits.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/duration.h"
+#include "io/client/event_stream.h"
 #include "io/contract/keys/keys.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
-#include "io/programs/patronusctl/client/event_stream.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/keys/collection_output.h"
 #include "io/programs/patronusctl/keys/key_pages.h"
@@ -137,7 +136,7 @@ int run_batch(Cluster& cluster, const KeyGiven& g) {
   return tell(cluster, batch, done + " (revision " + shown(batch->revision) + ")");
 }
 
-void print_event(Format format, uint64_t revision, const WatchEvent& event) {
+void print_event(Format format, uint64_t revision, const client::WatchEvent& event) {
   if (event.name == "progress") return;
   if (format == Format::kJson) return print_line("{\"event\":\"" + event.name + "\"," + event.data.substr(1));
   const auto data = contract::from_json<contract::KeyEvent>(event.data);
@@ -147,34 +146,19 @@ void print_event(Format format, uint64_t revision, const WatchEvent& event) {
 
 // Until it is interrupted. If a node stops, the next one continues after the last change.
 int watch_keys(Cluster& cluster, const KeyGiven& g) {
-  EventStream stream([&](uint64_t revision, const std::vector<WatchEvent>& events) {
-    for (const WatchEvent& event : events) print_event(cluster.format(), revision, event);
+  client::EventStream stream([&](uint64_t revision, const std::vector<client::WatchEvent>& events) {
+    for (const client::WatchEvent& event : events) print_event(cluster.format(), revision, event);
     flush_output();
   });
-  auto question =
+  const auto watch =
       to(contract::kWatchKeys, g.ns).query("prefix", g.prefix).query("from_revision", g.from_revision);
   int failure = 0;
-  question.on_part = [&](std::string_view part) {
-    stream.feed(part);
+  const std::optional<HttpReply> refusal = client::follow_watch(cluster, watch, stream, false, [&](bool) {
     if (!is_output_open()) failure = errno;
     return failure == 0;
-  };
-  bool has_begun = false;
-  while (true) {
-    stream.restart();
-    question.headers.clear();
-    if (stream.last() > 0) question.headers.push_back("Last-Event-ID: " + std::to_string(stream.last()));
-    const HttpReply reply = cluster.ask(question);
-    if (failure != 0) {
-      errno = failure;  // for the message at the end
-      return kError;
-    }
-    has_begun = has_begun || reply.was_streamed;
-    // A load balancer answers 502 or 504 for a node that it has lost.
-    const bool is_outage = reply.status == 0 || reply.status >= 500 || reply.status == 429;
-    if (reply.status != 200 && reply.status != 503 && !(has_begun && is_outage)) return explain(reply);
-    std::this_thread::sleep_for(std::chrono::milliseconds(300));
-  }
+  });
+  errno = failure;  // for the message at the end
+  return refusal ? explain(*refusal) : kError;
 }
 
 }  // namespace

@@ -88,7 +88,7 @@ MoveTarget target_of_namespace(Cluster& cluster, const std::string& ns, const Ta
     if (own == ns) return target_read_by(application.name, ns, protocol);
     if (!own.empty()) candidates.push_back(application.name);
   }
-  const std::string owner = attempt(cluster, to(contract::kGetNamespace, ns))->application;
+  const std::string owner = attempt(cluster, to(contract::kGetNamespace, ns)).result.application;
   for (const contract::Application& application : applications) {
     if (application.name == owner || application.name == ns)
       return warn("namespace_unread", other_namespace_text(application, ns, protocol));
@@ -134,7 +134,7 @@ void accept_target(Cluster& cluster, const TargetOptions& options, const MoveTar
 }
 
 std::vector<std::string> connected_hosts(Cluster& cluster, const std::string& ns, MovedProtocol protocol) {
-  const std::string application = attempt(cluster, to(contract::kGetNamespace, ns))->application;
+  const std::string application = attempt(cluster, to(contract::kGetNamespace, ns)).result.application;
   if (application.empty()) return {};
   const auto clients =
       attempt(cluster, to(contract::kGetApplicationClients, application).query("limit", "1000"));

@@ -119,7 +119,7 @@ class ClusterSide : public Side {
 
   std::unique_ptr<ChangeFeed> changes(std::optional<int64_t> database) override {
     const std::string ns = redis_database(application_, database.value_or(0));
-    if (attempt(cluster_, to(contract::kGetNamespace, ns))->settings.history_bytes == 0U) {
+    if (attempt(cluster_, to(contract::kGetNamespace, ns)).result.settings.history_bytes == 0U) {
       throw Stop{kError, "--follow requires history for namespace " + ns +
                              "; enable it with patronusctl namespace set " + ns + " --history 16MiB"};
     }

@@ -70,7 +70,7 @@ RedisUrl checked_url(const MoveGiven& given) {
 
 // Such a namespace has an application's other keys, such as those of its etcd clients.
 void refuse_mirror_of_other_keys(Cluster& cluster, const MoveTarget& target) {
-  const std::string owner = attempt(cluster, to(contract::kGetNamespace, target.ns))->application;
+  const std::string owner = attempt(cluster, to(contract::kGetNamespace, target.ns)).result.application;
   if (owner.empty() || !target.is_doubtful()) return;
   throw Stop{kError, "--mirror would delete keys in a namespace that belongs to " + owner + ", and " +
                          target.finding.message};

@@ -225,7 +225,7 @@ WantedSettings values_at(Cluster& cluster, uint64_t version) {
 }
 
 int roll_back_settings(Cluster& cluster, const SettingsGiven& given) {
-  const ClusterConfig before = *call(cluster, to(contract::kGetConfig));
+  const ClusterConfig before = call(cluster, to(contract::kGetConfig)).result;
   if (before.version == 0)
     throw Stop{kError, "no cluster settings have been changed, so there is nothing to roll back"};
   const uint64_t version = given.version.value_or(before.version - 1);

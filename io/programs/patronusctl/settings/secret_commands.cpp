@@ -105,7 +105,7 @@ int post_patiently(Cluster& cluster, const Question& question) {
 int switch_to_new_secret(Cluster& cluster, const SecretGiven& given) {
   std::string wanted = given.fingerprint;
   if (wanted.empty()) {
-    const std::set<std::string> names = secrets_in(*call(cluster, to(contract::kGetSecrets)), "new");
+    const std::set<std::string> names = secrets_in(call(cluster, to(contract::kGetSecrets)).result, "new");
     if (names.size() != 1)
       throw Stop{kConflict, names.empty()
                                 ? "no node has a new secret; append the output of patronusctl secret new to "

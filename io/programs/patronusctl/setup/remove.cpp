@@ -73,8 +73,8 @@ bool can_leave(Cluster& cluster, const RemovalWish& wish, const std::string& own
 
 void check_last_node(Cluster& cluster, const RemovalWish& wish) {
   if (wish.is_forced) return;
-  const contract::KitStatus kit = *call(cluster, to(contract::kGetKit));
-  const contract::BackupStatus backups = *call(cluster, to(contract::kGetBackupStatus));
+  const contract::KitStatus kit = call(cluster, to(contract::kGetKit)).result;
+  const contract::BackupStatus backups = call(cluster, to(contract::kGetBackupStatus)).result;
   const std::string lack = kit.made_at.unix_ms == 0 ? "there is no recovery kit"
                            : !kit.outdated.empty()  ? "the recovery kit is outdated: " + kit.outdated
                                                     : backups.problem;

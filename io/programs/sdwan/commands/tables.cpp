@@ -78,7 +78,7 @@ int explain_file(Cluster& cluster, const HttpReply& reply, ImportRequest request
   if (cluster.format() == Format::kJson) {
     print_line(reply.body);
   } else {
-    print_columns(*attempt(cluster, request.query("only_columns", "1").repeatable()));
+    print_columns(attempt(cluster, request.query("only_columns", "1").repeatable()).result);
     flush_output();
   }
   for (const contract::WrongField& error : problem.errors) print_error(error.field + " " + error.reason);

@@ -1,11 +1,11 @@
-#include "io/programs/patronusctl/client/event_stream.h"
+#include "io/client/event_stream.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
-namespace patronus::ctl::event_stream_test {
+namespace patronus::client::event_stream_test {
 namespace {
 
 constexpr std::string_view kStream =
@@ -39,4 +39,4 @@ TEST(EventStream, IgnoresWhatComesAgain) {
 }
 
 }  // namespace
-}  // namespace patronus::ctl::event_stream_test
+}  // namespace patronus::client::event_stream_test

@@ -1,13 +1,16 @@
-// Parses the Server-Sent Events (WHATWG HTML, section 9.2) of a watch.
+// Parses the Server-Sent Events (WHATWG HTML, section 9.2) of a watch, and resumes it.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-namespace patronus::ctl {
+#include "io/client/router.h"
+
+namespace patronus::client {
 
 struct WatchEvent {
   std::string name;  // put, delete or progress
@@ -35,4 +38,12 @@ class EventStream {
   uint64_t last_ = 0;
 };
 
-}  // namespace patronus::ctl
+// Feeds the stream with a watch. When a node stops or falls silent, another one continues after the last
+// revision. It ends when `goes_on` returns false, which is asked after each part (true) and each attempt
+// (false). Otherwise it returns the response that has ended it. `waits`: an outage doesn't end it, even at
+// the beginning.
+[[nodiscard]] std::optional<HttpReply> follow_watch(Router& router, Question watch, EventStream& stream,
+                                                    bool waits,
+                                                    const std::function<bool(bool has_heard)>& goes_on);
+
+}  // namespace patronus::client

@@ -1,9 +1,11 @@
-#include "io/programs/patronusctl/client/event_stream.h"
+#include "io/client/event_stream.h"
 
 #include <charconv>
+#include <chrono>
+#include <thread>
 #include <utility>
 
-namespace patronus::ctl {
+namespace patronus::client {
 
 void EventStream::feed(std::string_view bytes) {
   input_ += bytes;
@@ -41,4 +43,26 @@ void EventStream::take_event(std::string_view text) {
   revision_(revision, events);
 }
 
-}  // namespace patronus::ctl
+std::optional<HttpReply> follow_watch(Router& router, Question watch, EventStream& stream, bool waits,
+                                      const std::function<bool(bool has_heard)>& goes_on) {
+  bool has_ended = false;
+  watch.on_part = [&](std::string_view part) {
+    stream.feed(part);
+    has_ended = !goes_on(true);
+    return !has_ended;
+  };
+  while (true) {
+    stream.restart();
+    watch.headers.clear();
+    if (stream.last() > 0) watch.headers.push_back("Last-Event-ID: " + std::to_string(stream.last()));
+    HttpReply reply = router.ask(watch);
+    if (has_ended || !goes_on(false)) return std::nullopt;
+    waits = waits || reply.was_streamed;
+    // A load balancer answers 502 or 504 for a node that it has lost.
+    const bool is_outage = reply.status == 0 || reply.status >= 500 || reply.status == 429;
+    if (reply.status != 200 && reply.status != 503 && !(waits && is_outage)) return reply;
+    std::this_thread::sleep_for(std::chrono::milliseconds(300));
+  }
+}
+
+}  // namespace patronus::client

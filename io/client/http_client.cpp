@@ -1,28 +1,27 @@
-#include "io/programs/patronusctl/client/http_client.h"
+#include "io/client/http_client.h"
 
 #include <openssl/ssl.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "core/base/result.h"
 #include "io/base/limits.h"
 #include "io/contract/codec.h"
-#include "io/programs/patronusctl/base/files.h"
-#include "io/programs/patronusctl/certificates/revoked_nodes.h"
 
-namespace patronus::ctl {
+namespace patronus::client {
 namespace {
 
 // Counted from when the name is resolved. That takes five seconds if the first name server is silent.
 constexpr std::chrono::seconds kConnectPatience{3};
 
 // Puts the error in words for an operator.
-HttpReply with_plain_error(HttpReply reply) {
+HttpReply with_plain_error(const Advice& advice, HttpReply reply) {
   if (reply.failure == curl::Failure::kBodyRefused) reply.error = "the response is too large";
   if (reply.failure == curl::Failure::kGivenUp)
     reply.error = "the connection timed out after " + std::to_string(kConnectPatience.count()) + " s";
   if (reply.failure == curl::Failure::kUnverified && reply.error.find("revoked") == std::string::npos)
-    reply.error += "; use --ca FILE to specify a trusted CA, such as tls/ca.crt";
+    reply.error += advice.untrusted;
   if (reply.certificate_expired) reply.error = "the server certificate has expired";
   return reply;
 }
@@ -50,14 +49,15 @@ Result<> check_origin(const Question& request, const HttpReply& reply) {
 }
 
 // A login page of a proxy, for example, has the status 200 too.
-HttpReply checked(const std::string& endpoint, const Question& request, HttpReply reply) {
+HttpReply checked(const Advice& advice, const std::string& endpoint, const Question& request,
+                  HttpReply reply) {
   if (!request.is_for_node || reply.status == 0) return reply;
   const Result<> origin = check_origin(reply.status / 100 == 2 ? request : Question(), reply);
   if (origin.ok()) return reply;
   reply.error = endpoint + " did not respond like a Patronus node: its response to " + request.method + " " +
                 request.path.substr(0, request.path.find('?')) + " " + origin.message() + " (" +
                 summary_of_reply(reply) + ")";
-  if (!reply.header("x-patronus-node").empty()) reply.error += kOldNodeHint;
+  if (!reply.header("x-patronus-node").empty()) reply.error += advice.old_node;
   if (reply.status / 100 != 2) return reply;
   return {.error = std::move(reply.error), .was_sent = true, .failure = curl::Failure::kForeign};
 }
@@ -76,15 +76,15 @@ std::string failure_at(const std::string& endpoint, const HttpReply& reply) {
 }
 
 curl::Request HttpClient::with_settings(const std::string& endpoint, const Question& request) const {
-  const Duration timeout = std::max(timeout_, request.patience);
+  const Duration timeout = std::max(settings_.timeout, request.patience);
   curl::Request full{
       .method = request.method,
       .url = endpoint + request.path,
       .headers = request.headers,
       .set_up_socket = request.set_up_socket,
       .server_address = request.server_address,
-      .tls = {.authorities_file = ca_,
-              .trusts_system = ca_.empty(),
+      .tls = {.authorities_file = settings_.ca,
+              .trusts_system = settings_.ca.empty(),
               .trusts_anyone = request.trusts_anyone,
               .pinned_key = request.pinned_key},
       .timeout = request.on_part ? Duration{} : timeout,
@@ -99,9 +99,9 @@ curl::Request HttpClient::with_settings(const std::string& endpoint, const Quest
   if (request.body || request.method == "POST")
     full.body = request.body ? std::string_view(*request.body) : "";
   if (request.on_part) full.silence_max = std::max<Duration>(timeout, std::chrono::seconds(1));
-  if (const bool is_nameless = nameless_.contains(endpoint); is_nameless || revoked_) {
+  if (const bool is_nameless = nameless_.contains(endpoint); is_nameless || settings_.set_up_tls) {
     full.tls.set_up = [this, is_nameless](SSL_CTX* context) {
-      if (revoked_) refuse_revoked_nodes(context, *revoked_);
+      if (settings_.set_up_tls) settings_.set_up_tls(context);
       if (is_nameless) SSL_CTX_set_info_callback(context, send_no_server_name);
       return true;
     };
@@ -116,15 +116,19 @@ HttpReply HttpClient::ask(const std::string& endpoint, const Question& request) 
 // A load balancer shows its public certificate to clients that name its host, and the cluster's to the
 // others.
 HttpReply HttpClient::or_nameless(const std::string& endpoint, const Question& request, HttpReply reply) {
-  if (reply.status == 0 && !ca_.empty() && endpoint.starts_with("https:") && !is_there(ca_))
-    reply.error = "the CA certificate " + ca_ + " does not exist; use --ca with a copy of a node's ca.crt";
-  if (reply.failure == curl::Failure::kUnverified && !ca_.empty() && nameless_.insert(endpoint).second) {
+  if (std::error_code ignored; reply.status == 0 && !settings_.ca.empty() && endpoint.starts_with("https:") &&
+                               !std::filesystem::exists(settings_.ca, ignored))
+    reply.error =
+        "the CA certificate " + settings_.ca + " does not exist" + std::string(settings_.advice.missing_ca);
+  if (reply.failure == curl::Failure::kUnverified && !settings_.ca.empty() &&
+      nameless_.insert(endpoint).second) {
     HttpReply second = client_.ask(with_settings(endpoint, request));
     if (second.status != 0 || second.was_sent)
-      return checked(endpoint, request, with_plain_error(std::move(second)));
+      return checked(settings_.advice, endpoint, request,
+                     with_plain_error(settings_.advice, std::move(second)));
     nameless_.erase(endpoint);
   }
-  return checked(endpoint, request, with_plain_error(std::move(reply)));
+  return checked(settings_.advice, endpoint, request, with_plain_error(settings_.advice, std::move(reply)));
 }
 
 std::vector<HttpReply> HttpClient::ask_all(const std::vector<std::string>& endpoints, const Question& request,
@@ -132,11 +136,11 @@ std::vector<HttpReply> HttpClient::ask_all(const std::vector<std::string>& endpo
   std::vector<curl::Request> full;
   full.reserve(endpoints.size());
   for (const std::string& endpoint : endpoints) full.push_back(with_settings(endpoint, request));
-  std::vector<HttpReply> replies =
-      client_.ask_all(full, [&](const HttpReply& reply) { return is_enough(with_plain_error(reply)); });
+  std::vector<HttpReply> replies = client_.ask_all(
+      full, [&](const HttpReply& reply) { return is_enough(with_plain_error(settings_.advice, reply)); });
   for (size_t i = 0; i < replies.size(); ++i)
     replies[i] = or_nameless(endpoints[i], request, std::move(replies[i]));
   return replies;
 }
 
-}  // namespace patronus::ctl
+}  // namespace patronus::client

@@ -1,0 +1,136 @@
+#include "io/client/connections.h"
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+#include "io/base/text.h"
+#include "io/contract/cluster/cluster_status.h"
+
+namespace patronus {
+namespace {
+
+constexpr size_t kIdleRoutersMax = 64;
+constexpr std::chrono::milliseconds kFirstRetryPause{20};
+constexpr std::chrono::milliseconds kRetryPauseMax{500};
+
+// Not if a certificate or an endpoint is wrong, for example.
+bool may_pass(const client::HttpReply& reply) {
+  using enum curl::Failure;
+  if (reply.status == 0)
+    return reply.failure == kUnreachable || reply.failure == kBroken || reply.failure == kTimedOut ||
+           reply.failure == kGivenUp;
+  return reply.status == 429 || (reply.status >= 502 && reply.status <= 504);
+}
+
+}  // namespace
+
+bool client::is_plain_token(std::string_view token) {
+  return !token.empty() && std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; });
+}
+
+class Client::Connections::TokenRouter final : public client::Router {
+ public:
+  TokenRouter(Connections& shared, Duration timeout) : Router(shared.options_.endpoints), shared_(shared) {
+    http_.emplace(client::HttpClient::Settings{shared.options_.ca_file,
+                                               timeout,
+                                               {"; set Options::ca_file to the cluster's ca.crt", "",
+                                                "; the node may run an older release than this library"}});
+  }
+
+  client::HttpReply ask(const client::Question& question) override {
+    // Also with one endpoint, to learn the members while it works.
+    if (!outlook_) outlook_ = look_around();
+    client::HttpReply reply = ask_in_turn(question);
+    if (may_pass(reply) && reply.status != 429) outlook_.reset();
+    return reply;
+  }
+  [[nodiscard]] uint64_t doubtful() const { return doubtful_; }
+
+ private:
+  client::Question with_identity(client::Question question) const override {
+    question.headers.emplace_back("User-Agent: libpatronus");
+    if (question.with_token) question.headers.push_back("Authorization: Bearer " + shared_.options_.token);
+    return question;
+  }
+  client::Question status_request() const override {
+    client::Question request = client::to(contract::kGetStatus).without_token();
+    request.headers = {"Authorization: Bearer " + shared_.options_.token};
+    return request;
+  }
+  std::vector<std::string> fallback_members() const override {
+    const std::scoped_lock guard(shared_.mutex_);
+    return shared_.members_;
+  }
+  void found_members(const std::vector<std::string>& members) override {
+    const std::scoped_lock guard(shared_.mutex_);
+    shared_.members_ = members;
+  }
+
+  Connections& shared_;
+};
+
+Client::Connections::Connections(Options options) : options_(std::move(options)) {
+  const auto require = [](bool holds, const std::string& otherwise) {
+    if (!holds) throw Error("invalid_argument", otherwise);
+  };
+  require(!options_.endpoints.empty(), "Options::endpoints is empty");
+  for (std::string& endpoint : options_.endpoints) {
+    endpoint = std::string(trimmed(endpoint));
+    const Result<> completed = client::complete_endpoint(endpoint, "endpoint");
+    require(completed.ok(), completed.message());
+  }
+  options_.token = std::string(trimmed(options_.token));
+  require(client::is_plain_token(options_.token),
+          "Options::token is not an API token; patronusctl app add prints one");
+  require(!options_.name_space.empty(), "Options::name_space is empty; it is usually the application's name");
+}
+
+Client::Connections::~Connections() = default;
+
+std::unique_ptr<client::Router> Client::Connections::new_router(Duration timeout) {
+  return std::make_unique<TokenRouter>(*this, timeout);
+}
+
+Client::Connections::Response Client::Connections::ask(client::Question question, Deadline deadline) {
+  std::unique_ptr<TokenRouter> router;
+  if (const std::scoped_lock guard(mutex_); !idle_.empty()) {
+    router = std::move(idle_.back());
+    idle_.pop_back();
+  }
+  if (!router) router = std::make_unique<TokenRouter>(*this, client::kFirstAttemptTimeout);
+  router->end_by(deadline);
+  const uint64_t doubtful = router->doubtful();
+  client::HttpReply reply = router->ask(question);
+  for (auto pause = kFirstRetryPause; may_pass(reply) && std::chrono::steady_clock::now() + pause < deadline;
+       pause = std::min(2 * pause, kRetryPauseMax)) {
+    std::this_thread::sleep_for(pause);
+    if (reply.failure == curl::Failure::kTimedOut)
+      question.patience = 2 * std::max<Duration>(question.patience, client::kFirstAttemptTimeout);
+    reply = router->ask(question);
+  }
+  Response response{std::move(reply), question.method != "GET" && router->doubtful() != doubtful};
+  if (const std::scoped_lock guard(mutex_); idle_.size() < kIdleRoutersMax)
+    idle_.push_back(std::move(router));
+  return response;
+}
+
+Client::Connections::Response Client::Connections::call(const client::Question& question, Deadline deadline,
+                                                        std::string_view expected) {
+  Response response = ask(question, deadline);
+  if (client::is_success(response) || (!expected.empty() && client::problem_of(response).code == expected))
+    return response;
+  throw error_of(response, response.maybe_applied);
+}
+
+Client::Error Client::Connections::error_of(const client::HttpReply& reply, bool maybe_applied) {
+  const contract::Problem problem = client::problem_of(reply);
+  const std::string message = !problem.detail.empty() ? problem.detail
+                              : !reply.error.empty()
+                                  ? reply.error
+                                  : "the response has HTTP status " + std::to_string(reply.status);
+  const bool is_outage = reply.status == 0 || (reply.status >= 502 && reply.status <= 504);
+  return {is_outage || problem.code.empty() ? "unavailable" : problem.code, message, maybe_applied};
+}
+
+}  // namespace patronus

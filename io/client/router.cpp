@@ -1,0 +1,200 @@
+#include "io/client/router.h"
+
+#include <algorithm>
+#include <iterator>
+#include <numeric>
+#include <set>
+
+#include "io/base/json/json.h"
+#include "io/base/json/members.h"
+#include "io/base/limits.h"
+#include "io/base/values/url.h"
+#include "io/contract/cluster/cluster_status.h"
+
+namespace patronus::client {
+namespace {
+
+// The value of a status response. During a network partition some nodes have a leader and others don't; the
+// former are right.
+constexpr int kHasLeader = 8;
+constexpr int kInFull = 4;
+constexpr int kHasCluster = 2;
+constexpr int kAnswers = 1;
+
+contract::ClusterStatus status_in(const HttpReply& reply) {
+  return contract::from_json<contract::ClusterStatus>(reply.body);
+}
+
+int worth(const HttpReply& reply) {
+  if (reply.status != 200) return 0;
+  const auto status = status_in(reply);
+  return kAnswers + (status.healthy ? kHasLeader : 0) + (status.is_complete() ? kInFull : 0) +
+         (!status.cluster_id.empty() ? kHasCluster : 0);
+}
+
+// Leaves out those with which, for example, plain HTTP would expose the token.
+std::vector<std::string> member_endpoints(const Router& router, const HttpReply& status) {
+  std::vector<std::string> endpoints;
+  for (const contract::NodeView& node : status_in(status).nodes) {
+    std::string endpoint = router.endpoint_at(node.address);
+    if (!node.is_replica() && complete_endpoint(endpoint).ok()) endpoints.push_back(std::move(endpoint));
+  }
+  return endpoints;
+}
+
+}  // namespace
+
+Result<> complete_endpoint(std::string& endpoint, std::string_view option) {
+  while (endpoint.ends_with('/')) endpoint.pop_back();
+  if (endpoint.starts_with(':')) endpoint = "127.0.0.1" + endpoint;
+  if (Url(endpoint).scheme.empty()) endpoint = "https://" + endpoint;
+  const Url url(endpoint);
+  const bool plain = url.scheme == "http";
+  const std::optional<Address> address = url.bare_address(443);
+  if (!address || (!plain && url.scheme != "https"))
+    return Error::invalid("invalid " + std::string(option) + " '" + endpoint +
+                          "': expected https://host:port");
+  if (plain && !address->is_loopback())
+    return Error::invalid(std::string(option) + " '" + endpoint +
+                          "' would send the token unencrypted; use https://");
+  return {};
+}
+
+HttpReply Router::ask_at(const std::string& endpoint, const Question& question) {
+  HttpReply reply = http_->ask(endpoint, with_identity(question));
+  if (reply.status == 0 ? reply.was_sent : reply.status >= 500) ++doubtful_;
+  if (reply.status == 0) reply.error = failure_at(endpoint, reply);
+  return reply;
+}
+
+HttpReply Router::ask_in_turn(const Question& question) {
+  if (!outlook_ && endpoints_.size() > 1) outlook_ = look_around();
+  const bool repeats = question.method == "GET" || question.is_safe_to_repeat;
+  std::vector<std::string> endpoints = outlook_ ? outlook_->endpoints : endpoints_;
+  std::set<std::string> asked;
+  std::string errors;
+  HttpReply last;
+  for (auto endpoint = endpoints.begin(); endpoint != endpoints.end();) {
+    if (!asked.insert(*endpoint).second) {
+      ++endpoint;
+      continue;
+    }
+    HttpReply reply = ask_at(*endpoint++, question);
+    if (reply.was_streamed) {
+      // Only the caller knows where the stream must go on. This node may hang, so look around again.
+      outlook_.reset();
+      return reply;
+    }
+    if (reply.status == 0) {
+      // Later requests don't begin with it.
+      if (outlook_)
+        std::ranges::stable_partition(outlook_->endpoints,
+                                      [&](const std::string& other) { return other != endpoint[-1]; });
+      errors += (errors.empty() ? "" : "; ") + reply.error;
+      const bool may_have_been_done = reply.was_sent && !repeats;
+      if (last.status == 0) last = std::move(reply);
+      last.error = errors;
+      if (may_have_been_done) {
+        last.error += "; the request may have been applied, so it was not retried on another endpoint";
+        return last;
+      }
+      if (endpoint == endpoints.end() && !outlook_ && !fallback_members().empty()) {
+        outlook_ = look_around();
+        endpoints = outlook_->endpoints;
+        endpoint = endpoints.begin();
+      }
+      continue;
+    }
+    if (reply.status != 503) return reply;
+    // A proxy's 503 lacks these fields, and a missing one must not count as false.
+    const picojson::value problem = json_of(reply);
+    if (!problem.contains("retryable") || (!repeats && json::text_of(problem, "maybe_applied") != "false"))
+      return reply;
+    last = std::move(reply);
+    // The node has already waited for a leader. So try another one only if that has a leader.
+    outlook_ = look_around();
+    if (!outlook_->has_leader) return last;
+    endpoints = outlook_->endpoints;
+    endpoint = endpoints.begin();
+  }
+  return last;
+}
+
+std::string Router::endpoint_at(const std::string& address) const {
+  return Url(endpoints_.front()).scheme + "://" + address;
+}
+
+picojson::value json_of(const HttpReply& reply) {
+  std::variant<picojson::value, json::Error> parsed =
+      json::parse(reply.body, {.bytes_max = limits::kCtlAnswerBytesMax});
+  auto* value = std::get_if<picojson::value>(&parsed);
+  if (value != nullptr && value->is<picojson::object>()) return std::move(*value);
+  return picojson::value(picojson::object());
+}
+
+// Asks with the user's token, and again without it where that is refused or can't be checked.
+std::vector<HttpReply> Router::ask_for_status(const std::vector<std::string>& endpoints) {
+  Question question = status_request();
+  const bool has_credentials = !question.headers.empty();
+  const int enough = kAnswers + kHasLeader + (has_credentials ? kInFull : 0);
+  const auto ask = [&](const std::vector<std::string>& some) {
+    return http_->ask_all(some, with_identity(question),
+                          [&](const HttpReply& reply) { return worth(reply) >= enough; });
+  };
+  std::vector<HttpReply> replies = ask(endpoints);
+  if (!has_credentials) return replies;
+  std::vector<size_t> refused;
+  std::vector<std::string> again;
+  for (size_t i = 0; i < replies.size(); ++i) {
+    if (replies[i].status == 0 || replies[i].status == 200) continue;
+    is_refused_ = is_refused_ || replies[i].status == 401;
+    refused.push_back(i);
+    again.push_back(endpoints[i]);
+  }
+  question.headers.clear();
+  std::vector<HttpReply> public_replies = ask(again);
+  for (size_t i = 0; i < refused.size(); ++i) replies[refused[i]] = std::move(public_replies[i]);
+  return replies;
+}
+
+void Router::note_members(const HttpReply& status) {
+  if (worth(status) >= kHasLeader + kInFull) found_members(member_endpoints(*this, status));
+}
+
+Router::Outlook Router::look_around() {
+  std::vector<std::string> endpoints = endpoints_;
+  std::vector<HttpReply> replies = ask_for_status(endpoints);
+  const auto has_leader = [](const HttpReply& reply) { return worth(reply) >= kHasLeader; };
+  if (std::none_of(replies.begin(), replies.end(), has_leader)) {
+    // The endpoints may be down or cut off from the others, so ask the other members too.
+    std::vector<std::string> more;
+    for (const HttpReply& reply : replies)
+      std::ranges::copy(member_endpoints(*this, reply), std::back_inserter(more));
+    if (more.empty()) more = fallback_members();
+    std::set<std::string> named(endpoints.begin(), endpoints.end());
+    std::erase_if(more, [&](const std::string& one) { return !named.insert(one).second; });
+    std::vector<HttpReply> others = ask_for_status(more);
+    std::move(others.begin(), others.end(), std::back_inserter(replies));
+    endpoints.insert(endpoints.end(), more.begin(), more.end());
+  }
+  std::vector<size_t> order(endpoints.size());
+  std::iota(order.begin(), order.end(), size_t{0});
+  std::vector<int> worths;
+  for (const HttpReply& reply : replies) worths.push_back(worth(reply));
+  std::stable_sort(order.begin(), order.end(), [&](size_t a, size_t b) { return worths[a] > worths[b]; });
+  Outlook outlook;
+  for (const size_t i : order) outlook.endpoints.push_back(endpoints[i]);
+  outlook.has_leader = worths[order.front()] >= kHasLeader;
+  outlook.status = replies[order.front()];
+  note_members(outlook.status);
+  if (outlook.status.status == 0) {
+    outlook.status.error.clear();
+    for (const size_t i : order) {
+      outlook.status.error +=
+          (outlook.status.error.empty() ? "" : "; ") + failure_at(endpoints[i], replies[i]);
+    }
+  }
+  return outlook;
+}
+
+}  // namespace patronus::client
