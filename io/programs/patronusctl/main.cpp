@@ -84,10 +84,10 @@ int finish_output(int code) {
   return code == kOk ? kError : code;
 }
 
-int print_version(const std::string_view& version, Format format) {
+int print_version(const std::string_view& version, Printer printer) {
   std::string json;
   json::Writer(json).begin_object().field("version", version).finish();
-  print_line(format == Format::kJson ? json : "patronusctl " + std::string(version));
+  printer.result(json, "patronusctl " + std::string(version));
   return kOk;
 }
 
@@ -190,7 +190,7 @@ int run(int argc, char** argv) {
     return kUsage;
   }
   if (only_parses) return kOk;
-  connection.format = output == "json" ? Format::kJson : Format::kTable;
+  connection.printer = Printer(output == "json");
   try {
     return finish_output(line.run ? line.run() : kUsage);
   } catch (const Stop& stop) {

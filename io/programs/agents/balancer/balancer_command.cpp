@@ -55,7 +55,7 @@ int set_up_beside_node(const Connection& connection, const Front& front) {
   or_stop(check_ports());
   check_address_is_free(front, root_in(NodePlace().tls(kCertificateFile)));
   start_node(config_file);
-  report(enrol_beside_node(front, config_file, connection.request_timeout()), connection.format);
+  report(enrol_beside_node(front, config_file, connection.request_timeout()), connection.printer);
   leave_redis_port_to_haproxy(config_file);
   return kOk;
 }
@@ -76,7 +76,7 @@ int set_up_balancer(const Connection& connection, const BalancerGiven& given) {
   check_programs(!front.virtual_address.empty());
   or_stop(check_ports());
   check_address_is_free(front, token.pin);
-  report(enrol_with_token(front, token, connection.request_timeout()), connection.format);
+  report(enrol_with_token(front, token, connection.request_timeout()), connection.printer);
   return kOk;
 }
 
@@ -96,7 +96,7 @@ int renew_enrolled(const Connection& connection, const Enrolment& self, bool alw
   follow_with_keepalived(self, *cluster, result);
   for (const std::string& problem : result.problems) print_warning(problem);
   if (result.written.empty()) result.written.emplace_back(kNodesFile, "unchanged");
-  report(result.written, connection.format);
+  report(result.written, connection.printer);
   return kOk;
 }
 

@@ -109,11 +109,11 @@ void print_round_as_json(const RoundResult& round, const ExportOptions& options)
 }
 
 // People see the first round after each start or failure. Programs also see each round that changed a row.
-void print_round(const RoundResult& round, const ExportOptions& options, Format format) {
+void print_round(const RoundResult& round, const ExportOptions& options, Printer printer) {
   const bool has_changes = std::ranges::any_of(
       round.changed, [](const auto& table) { return table.second.written + table.second.deleted > 0; });
   const std::string reached = round.place + " is at revision " + std::to_string(round.revision);
-  if (format == Format::kJson) {
+  if (printer.is_json()) {
     if (round.is_first || has_changes) print_round_as_json(round, options);
   } else if (options.follows) {
     if (round.is_first) print_line(reached + "; following changes");
@@ -173,7 +173,7 @@ int export_to_postgres(Cluster& cluster, const Connection& connection, const Exp
   const std::jthread stopper(
       [&](const std::stop_token& stop) { await_stop_signal(stop, signals, lock, options.follows); });
   return Exporter(cluster, options, lock, metrics).run([&](const RoundResult& round) {
-    print_round(round, options, cluster.format());
+    print_round(round, options, cluster.printer());
   });
 }
 

@@ -71,7 +71,7 @@ int show_user_access(Cluster& cluster, const std::string& user) {
     std::ranges::copy(page->items, std::back_inserter(report.items));
     report.cursor = page->cursor;
   }
-  cluster.format() == Format::kJson ? print_line(contract::to_json(report)) : print_user_access(report);
+  cluster.printer().result(contract::to_json(report), [&] { print_user_access(report); });
   return kOk;
 }
 

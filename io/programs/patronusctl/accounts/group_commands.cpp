@@ -33,14 +33,15 @@ int list_groups(Cluster& cluster) {
 
 int show_group(Cluster& cluster, const GroupGiven& given) {
   const auto group = call(cluster, to(contract::kGetGroup, given.name));
-  if (cluster.format() == Format::kJson) return tell(cluster, group, "");
-  std::map<std::string, std::string> emails;
-  for (const contract::User& user : items_of(cluster, to(contract::kListUsers))) emails[user.id] = user.email;
-  Table rows;
-  for (const std::string& id : group->users) rows.push_back({emails[id], id});
-  std::ranges::sort(rows);
-  print_table({"EMAIL", "USER"}, rows);
-  return kOk;
+  return cluster.printer().result(group.body, [&] {
+    std::map<std::string, std::string> emails;
+    for (const contract::User& user : items_of(cluster, to(contract::kListUsers)))
+      emails[user.id] = user.email;
+    Table rows;
+    for (const std::string& id : group->users) rows.push_back({emails[id], id});
+    std::ranges::sort(rows);
+    print_table({"EMAIL", "USER"}, rows);
+  });
 }
 
 int change_group(Cluster& cluster, const GroupGiven& given, bool adds) {

@@ -30,10 +30,11 @@ int add_personal_token(Cluster& cluster, const PersonalTokenGiven& given) {
   const auto made = call(cluster, to(contract::kCreatePersonalToken).with(wanted));
   // Standard output has the token alone.
   tell(cluster, made, made->token);
-  if (cluster.format() == Format::kJson) return kOk;
-  flush_output();
-  print_error("this token will not be shown again; use it as your password for " + shown(made->applications) +
-              " until " + shown(made->expires_at));
+  cluster.printer().for_people([&] {
+    flush_output();
+    print_error("this token will not be shown again; use it as your password for " +
+                shown(made->applications) + " until " + shown(made->expires_at));
+  });
   return kOk;
 }
 

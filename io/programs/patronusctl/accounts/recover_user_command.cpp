@@ -39,8 +39,7 @@ int recover_user(Cluster& cluster, const RecoverUserGiven& given) {
        "reset the password for " + user->email + " (" + user->role + ")" +
            (user->factors.empty() ? "" : " and removed their second factors") +
            "; revoked all their sessions");
-  if (cluster.format() != Format::kJson)
-    print_line("to log in, run patronusctl login --email " + shell_quoted(user->email));
+  cluster.printer().for_people("to log in, run patronusctl login --email " + shell_quoted(user->email));
   return kOk;
 }
 

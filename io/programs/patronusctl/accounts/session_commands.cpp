@@ -37,13 +37,12 @@ int list_sessions(Cluster& cluster, const SessionGiven& given) {
   const auto sessions =
       call(cluster, given.user.empty() ? to(contract::kListSessions)
                                        : to(contract::kListUserSessions, user_id(cluster, given.user)));
-  if (cluster.format() == Format::kJson) return tell(cluster, sessions, "");
   Table rows;
   for (const contract::Session& one : sessions->items)
     rows.push_back({one.id, one.current ? "current" : "", shown(one.created_at), shown(one.last_seen),
                     one.address, one.user_agent});
-  print_table({"SESSION", "", "CREATED", "LAST SEEN", "ADDRESS", "AGENT"}, rows);
-  return kOk;
+  return cluster.printer().table(sessions.body, {"SESSION", "", "CREATED", "LAST SEEN", "ADDRESS", "AGENT"},
+                                 rows);
 }
 
 int revoke_session(Cluster& cluster, const SessionGiven& given) {

@@ -107,7 +107,7 @@ int print_sso(const Cluster& cluster, const Answer<contract::SsoSettings>& setti
   rows.emplace_back("logout URI", shown(settings->logout_uri));
   tell_rows(cluster, settings, rows);
   flush_output();
-  if (cluster.format() != Format::kJson && settings->redirect_uri.empty())
+  if (!cluster.printer().is_json() && settings->redirect_uri.empty())
     print_warning(
         "single sign-on is unavailable until you set the dashboard URL with sso set --public-url "
         "https://HOST");
@@ -253,7 +253,7 @@ int test_sso(Cluster& cluster) {
       same->back() += (same->back().empty() ? "" : ", ") + result->node;
     }
   }
-  if (cluster.format() == Format::kJson) {
+  if (cluster.printer().is_json()) {
     const picojson::object all{{"ok", picojson::value(is_ok)}, {"nodes", picojson::value(results)}};
     print_line(picojson::value(all).serialize());
   } else {

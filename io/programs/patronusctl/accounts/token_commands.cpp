@@ -84,9 +84,10 @@ int add_token(Cluster& cluster, const TokenGiven& given) {
   if (given.is_private) make_private(cluster, wanted, made->id);
   // Standard output has the token alone, for T=$(patronusctl token add ...).
   tell(cluster, made, made->token);
-  if (cluster.format() == Format::kJson) return kOk;
-  flush_output();
-  print_error("this token will not be shown again; its ID is " + made->id);
+  cluster.printer().for_people([&] {
+    flush_output();
+    print_error("this token will not be shown again; its ID is " + made->id);
+  });
   return kOk;
 }
 

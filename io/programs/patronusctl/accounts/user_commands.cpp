@@ -89,13 +89,14 @@ int print_link(const Cluster& cluster, const Answer<contract::UserInvitation>& m
                                   : ""};
   const bool has_url = !made->url.empty();
   tell(cluster, made, has_url ? made->url : cluster.endpoints().front() + "/#/invitation/" + made->token);
-  if (cluster.format() == Format::kJson) return kOk;
-  flush_output();
-  print_error("send this link to " + made->user.email + "; it can be used once and expires at " +
-              shown(made->expires_at));
-  if (!has_url)
-    print_error("if the dashboard is served at a different address, set it with config set public_url");
-  warn_of_factors(made->user);
+  cluster.printer().for_people([&] {
+    flush_output();
+    print_error("send this link to " + made->user.email + "; it can be used once and expires at " +
+                shown(made->expires_at));
+    if (!has_url)
+      print_error("if the dashboard is served at a different address, set it with config set public_url");
+    warn_of_factors(made->user);
+  });
   return kOk;
 }
 

@@ -76,42 +76,43 @@ size_t rows_of_screen() {
 }
 
 int show_top(Cluster& cluster, const ActivityGiven& given) {
-  const bool refreshes = !given.is_once && cluster.format() == Format::kTable && ::isatty(STDOUT_FILENO) == 1;
+  const bool refreshes = !given.is_once && !cluster.printer().is_json() && ::isatty(STDOUT_FILENO) == 1;
   auto summary = call(cluster, to(contract::kGetActivity));
-  if (cluster.format() == Format::kJson) return tell(cluster, summary, "");
-  if (!refreshes) {
-    print_top(*summary, SIZE_MAX);
+  return cluster.printer().result(summary.body, [&] {
+    if (!refreshes) {
+      print_top(*summary, SIZE_MAX);
+      return kOk;
+    }
+    for (; is_output_open(); summary = call(cluster, to(contract::kGetActivity))) {
+      print_bytes("\033[H\033[2J");  // clears the screen
+      print_line("Activity in the last minute on " + counted(summary->nodes.size(), "node") +
+                 ". Press Ctrl-C to exit.\n");
+      print_top(*summary, rows_of_screen());
+      std::this_thread::sleep_for(kTopInterval);
+    }
     return kOk;
-  }
-  for (; is_output_open(); summary = call(cluster, to(contract::kGetActivity))) {
-    print_bytes("\033[H\033[2J");  // clears the screen
-    print_line("Activity in the last minute on " + counted(summary->nodes.size(), "node") +
-               ". Press Ctrl-C to exit.\n");
-    print_top(*summary, rows_of_screen());
-    std::this_thread::sleep_for(kTopInterval);
-  }
-  return kOk;
+  });
 }
 
 int show_clients(Cluster& cluster, const ActivityGiven& given) {
   const auto clients =
       call(cluster, to(contract::kGetApplicationClients, given.name).query("limit", shown(given.limit)));
-  if (cluster.format() == Format::kJson) return tell(cluster, clients, "");
-  std::string sources;
-  for (const contract::ClientSource& source : clients->sources)
-    sources += (sources.empty() ? ": " : ", ") + shown(source.connections) + " from " + source.address;
-  print_line(counted(clients->total, "connection") + sources);
-  Table rows;
-  for (const contract::ConnectedClient& one : clients->items) {
-    rows.push_back({one.node, one.protocol, one.address, shown(one.name), seconds_text(one.age_seconds),
-                    seconds_text(one.idle_seconds), shown(one.requests), one.last_command});
-  }
-  if (!rows.empty())
-    print_table({"NODE", "PROTOCOL", "ADDRESS", "NAME", "AGE", "IDLE", "REQUESTS", "LAST"}, rows);
-  if (rows.size() < clients->total)
-    print_line("and " + shown(clients->total - rows.size()) + " newer; use --limit to show up to 1000");
-  warn_of_missing_nodes(*clients);
-  return kOk;
+  return cluster.printer().result(clients.body, [&] {
+    std::string sources;
+    for (const contract::ClientSource& source : clients->sources)
+      sources += (sources.empty() ? ": " : ", ") + shown(source.connections) + " from " + source.address;
+    print_line(counted(clients->total, "connection") + sources);
+    Table rows;
+    for (const contract::ConnectedClient& one : clients->items) {
+      rows.push_back({one.node, one.protocol, one.address, shown(one.name), seconds_text(one.age_seconds),
+                      seconds_text(one.idle_seconds), shown(one.requests), one.last_command});
+    }
+    if (!rows.empty())
+      print_table({"NODE", "PROTOCOL", "ADDRESS", "NAME", "AGE", "IDLE", "REQUESTS", "LAST"}, rows);
+    if (rows.size() < clients->total)
+      print_line("and " + shown(clients->total - rows.size()) + " newer; use --limit to show up to 1000");
+    warn_of_missing_nodes(*clients);
+  });
 }
 
 // As much as suits a table; -o json has more.
@@ -127,19 +128,20 @@ std::string slow_command_text(const contract::SlowCommand& one) {
 
 int show_slow_commands(Cluster& cluster, const ActivityGiven& given) {
   const auto slow = call(cluster, to(contract::kGetSlowCommands, given.name));
-  if (cluster.format() == Format::kJson) return tell(cluster, slow, "");
-  Table rows;
-  for (const contract::SlowCommand& one : slow->items) {
-    rows.push_back({shown(one.time), ms_text(one.work_ms), rounded_size(one.bytes),
-                    one.client_name.empty() ? shown(one.address) : one.client_name, slow_command_text(one)});
-  }
-  if (rows.empty()) {
-    print_line("no slow commands recorded for " + given.name);
-  } else {
-    print_table({"TIME", "LOAD", "SIZE", "CLIENT", "COMMAND"}, rows);
-  }
-  warn_of_missing_nodes(*slow);
-  return kOk;
+  return cluster.printer().result(slow.body, [&] {
+    Table rows;
+    for (const contract::SlowCommand& one : slow->items) {
+      rows.push_back({shown(one.time), ms_text(one.work_ms), rounded_size(one.bytes),
+                      one.client_name.empty() ? shown(one.address) : one.client_name,
+                      slow_command_text(one)});
+    }
+    if (rows.empty()) {
+      print_line("no slow commands recorded for " + given.name);
+    } else {
+      print_table({"TIME", "LOAD", "SIZE", "CLIENT", "COMMAND"}, rows);
+    }
+    warn_of_missing_nodes(*slow);
+  });
 }
 
 }  // namespace

@@ -158,9 +158,9 @@ int print_credentials(Cluster& cluster, const contract::ApplicationSettings& app
                            " --token " + token.token_id);
   }
   const int code = files ? add_certificate(cluster, *files, all) : kOk;
-  cluster.format() == Format::kJson ? print_line(contract::to_json(all)) : print_rows(rows_of(all));
+  cluster.printer().result(contract::to_json(all), [&] { print_rows(rows_of(all)); });
   flush_output();
-  if (cluster.format() != Format::kJson) print_error("this token will not be shown again");
+  cluster.printer().for_people([&] { print_error("this token will not be shown again"); });
   for (const std::string& warning : all.warnings) print_warning(warning);
   return code;
 }

@@ -85,7 +85,7 @@ int print_rules(const Cluster& cluster, contract::Application application, const
       rows.push_back({host->host, rule.path, api::who_may_open(rule)});
     }
   }
-  if (cluster.format() == Format::kJson) {
+  if (cluster.printer().is_json()) {
     HttpReply reply;
     reply.body = contract::to_json(rules);
     return tell(cluster, reply, "");

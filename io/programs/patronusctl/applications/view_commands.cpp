@@ -44,7 +44,7 @@ void warn_of_incomplete_figures(const HttpReply& reply, const contract::Gathered
 }
 
 int list_applications(Cluster& cluster) {
-  const bool is_table = cluster.format() != Format::kJson;
+  const bool is_table = !cluster.printer().is_json();
   const auto activity =
       is_table ? attempt(cluster, to(contract::kGetActivity)) : Answer<contract::ActivitySummary>({});
   std::map<std::string, contract::ActivityRow> figures;
@@ -119,7 +119,7 @@ int show_application(Cluster& cluster, const AppNameGiven& given) {
   const auto application = call(cluster, to(contract::kGetApplication, given.name));
   const auto activity = attempt(cluster, to(contract::kGetApplicationActivity, given.name));
   const auto survey = attempt(cluster, to(contract::kSurveyApplication, given.name));
-  if (cluster.format() == Format::kJson) {
+  if (cluster.printer().is_json()) {
     picojson::object all = json_of(application).get<picojson::object>();
     all["activity"] = is_success(activity) ? json_of(activity) : picojson::value();
     all["keys"] = is_success(survey) ? json_of(survey) : picojson::value();

@@ -159,7 +159,7 @@ int set_targets(Cluster& cluster, const SetGiven& given) {
   const bool has_failed = states.contains(kFailing) || (states.contains(kSeen) && states.contains(kNoBase));
   const int code = has_failed ? kDegraded : kOk;
   warn_of_outdated_kit(cluster);
-  if (cluster.format() == Format::kJson) return std::max(tell(cluster, stored, ""), code);
+  if (cluster.printer().is_json()) return std::max(tell(cluster, stored, ""), code);
   print_line(
       states == std::set{kSeen} ? "Continuous archiving is enabled, and all nodes can access the archive."
       : has_failed

@@ -147,9 +147,7 @@ int status(Cluster& cluster, const BackupGiven& given) {
     all.items.push_back({reply.status == 200 ? json_of(reply).serialize()
                                              : contract::to_json(UnknownBackup{node.id, fault_of(reply)})});
   }
-  if (cluster.format() == Format::kJson) {
-    print_line(contract::to_json(all));
-  } else {
+  cluster.printer().result(contract::to_json(all), [&] {
     if (!archives.empty())
       print_table({"NODE", "ARCHIVE", "UPLOADS", "RESTORABLE FROM", "UNTIL", "REVISION", "LAG MS", ""},
                   archives);
@@ -159,7 +157,7 @@ int status(Cluster& cluster, const BackupGiven& given) {
           {"NODE", "TARGET", "GENERATION", "POSITION", "LAG MS", "LAST SUCCESS", "STATE", "KEYS AS OF", ""},
           rows);
     for (const auto& [name, summary] : summaries) summary.print(name);
-  }
+  });
   warn_of_outdated_kit(cluster);
   return is_well ? kOk : kDegraded;
 }
@@ -198,7 +196,7 @@ class Asking {
         tell_progress(timer);
         continue;
       }
-      if (cluster_.format() == Format::kJson) print_line(json_of(reply).serialize());
+      cluster_.printer().for_programs(json_of(reply).serialize());
       return kOk;
     }
     print_error("node " + node_.id + " has not completed the request yet" + problem);
@@ -241,29 +239,26 @@ int back_up_now(Cluster& cluster, const BackupGiven& given) {
     const contract::LastCopy& done = asking.body().now;
     const bool is_well = done.problem.empty();
     if (!is_well) worst = kError;
-    if (cluster.format() != Format::kJson) {
-      print_line(asking.node() + ": " +
-                 (is_well ? "all targets are up to date as of " + shown(done.covered)
-                          : "INCOMPLETE: " + done.problem));
-    }
+    cluster.printer().for_people(asking.node() + ": " +
+                                 (is_well ? "all targets are up to date as of " + shown(done.covered)
+                                          : "INCOMPLETE: " + done.problem));
   }
   return worst;
 }
 
-int verify_archive_here(Format format, RestoreRequest request) {
+int verify_archive_here(Printer printer, RestoreRequest request) {
   const recovery::Kit kit = kit_for(request);
   if (request.cluster.empty() && request.from.contains("://")) request.cluster = kit.cluster;
   const archive::Verification found = RestorePipeline(kit, request).verify();
   contract::TestRestore body{found.ok, {wall_now_ms()}, found.revision.value, found.objects, found.detail};
-  print_line(format == Format::kJson ? contract::to_json(body)
-                                     : (found.ok ? "ok, " : "NOT OK: ") + found.detail);
+  printer.result(contract::to_json(body), (found.ok ? "ok, " : "NOT OK: ") + found.detail);
   return found.ok ? kOk : kError;
 }
 
 int verify(const Connection& connection, const BackupGiven& given) {
-  if (!given.source.from.empty()) return verify_archive_here(connection.format, given.source);
+  if (!given.source.from.empty()) return verify_archive_here(connection.printer, given.source);
   if (given.database_here)
-    return verify_here(connection.format,
+    return verify_here(connection.printer,
                        {given.targets, *given.database_here, given.data_directory, given.litestream});
   Cluster cluster(connection);
   or_stop(cluster.usable(), "", kUsage);
@@ -279,9 +274,8 @@ int verify(const Connection& connection, const BackupGiven& given) {
     const auto report = [&](const std::string& name, const std::optional<contract::TestRestore>& verified) {
       const bool is_well = verified && verified->ok;
       if (!is_well) worst = kError;
-      if (cluster.format() != Format::kJson)
-        print_line(node.id + ", " + name + ": " + (is_well ? "ok, " : "NOT OK: ") +
-                   (verified ? verified->detail : "-"));
+      cluster.printer().for_people(node.id + ", " + name + ": " + (is_well ? "ok, " : "NOT OK: ") +
+                                   (verified ? verified->detail : "-"));
     };
     for (const contract::ArchiveStatus& one : asking.body().archives) {
       if (one.verified || !one.problem.empty()) report("archive at " + one.name, one.verified);

@@ -136,7 +136,7 @@ std::string database_of(const LocalBackup& given) {
   return (is_beside || data == LocalBackup{}.data_directory ? beside : inside).string();
 }
 
-int verify_here(Format format, const LocalBackup& given) {
+int verify_here(Printer printer, const LocalBackup& given) {
   const std::vector<backup::Target> targets = read_targets(given);
   std::vector<backup::VerifyReport> reports;
   bool is_well = true;
@@ -149,13 +149,11 @@ int verify_here(Format format, const LocalBackup& given) {
     reports.push_back(backup::verify(what, target));
     is_well = is_well && reports.back().ok;
   }
-  if (format == Format::kJson) {
-    print_line(backup::encode(reports));
-  } else {
+  printer.result(backup::encode(reports), [&] {
     for (const backup::VerifyReport& one : reports)
       print_line(one.target + ": " + (one.ok ? "ok, " : "NOT OK: ") + one.detail);
     print_line("keys were not checked; they are in the archive, which backup verify --from TARGET checks");
-  }
+  });
   return is_well ? kOk : kError;
 }
 

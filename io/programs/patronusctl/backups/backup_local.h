@@ -26,6 +26,6 @@ struct LocalBackup {
 [[nodiscard]] std::string database_of(const LocalBackup& given);
 
 // Verifies the copies of this machine's database now. Returns the exit code.
-[[nodiscard]] int verify_here(Format format, const LocalBackup& given);
+[[nodiscard]] int verify_here(Printer printer, const LocalBackup& given);
 
 }  // namespace patronus::ctl

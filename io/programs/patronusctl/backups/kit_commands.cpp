@@ -40,7 +40,7 @@ contract::KitContent content_of_kit(const recovery::Kit& kit) {
   return content;
 }
 
-int unpack_kit(const KitGiven& given, Format format) {
+int unpack_kit(const KitGiven& given, Printer printer) {
   const recovery::Kit kit = read_kit(given.file);
   // A kit is written before a switch, so either of its last two secrets may be the active one.
   unpack_authority(given.unpacked, kit.authority,
@@ -64,7 +64,7 @@ int unpack_kit(const KitGiven& given, Format format) {
       variables += prefix + "SECRET_ACCESS_KEY=" + shell_quoted(one.credentials.secret) + "\n";
   }
   write("targets.sh", variables, "targets and access keys, as shell variables");
-  report(files, format);
+  report(files, printer);
   return kOk;
 }
 
@@ -81,7 +81,7 @@ void check_earlier_kit(Cluster& cluster, const KitGiven& given, const contract::
 }
 
 int make_kit(const Connection& connection, const KitGiven& given) {
-  if (!given.unpacked.empty()) return unpack_kit(given, connection.format);
+  if (!given.unpacked.empty()) return unpack_kit(given, connection.printer);
   if (given.file == "-") throw Stop{kUsage, "specify a file name for the recovery kit"};
   Cluster cluster(connection);
   or_stop(cluster.usable(), "", kUsage);
@@ -105,12 +105,12 @@ int make_kit(const Connection& connection, const KitGiven& given) {
     print_warning("wrote '" + given.file + "', but the cluster did not record it; run this command again");
     return explain(recorded);
   }
-  if (cluster.format() == Format::kJson) return tell(cluster, recorded, "");
-  print_rows(notes);
-  print_line("");
-  print_line(std::string("Keep this file") + (given.is_plain ? "" : " and its passphrase") +
-             " outside the cluster. Test it with: patronusctl backup drill " + shell_quoted(given.file));
-  return kOk;
+  return cluster.printer().result(recorded.body, [&] {
+    print_rows(notes);
+    print_line("");
+    print_line(std::string("Keep this file") + (given.is_plain ? "" : " and its passphrase") +
+               " outside the cluster. Test it with: patronusctl backup drill " + shell_quoted(given.file));
+  });
 }
 
 struct DrillResult {
@@ -240,13 +240,13 @@ int drill(const Connection& connection, const KitGiven& given) {
       if (stop.code == kUsage) throw;
       result.detail = stop.message;
     }
-    if (connection.format == Format::kJson) continue;
+    if (connection.printer.is_json()) continue;
     if (report.items.size() > 1) print_line("");
     print_drill(result);
     flush_output();
   }
   const int code = record_drill(connection, kit, given, report);
-  if (connection.format == Format::kJson) print_line(contract::to_json(report));
+  connection.printer.for_programs(contract::to_json(report));
   return std::ranges::all_of(report.items, &DrillResult::ok) ? code : kError;
 }
 

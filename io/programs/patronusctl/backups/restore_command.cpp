@@ -54,7 +54,7 @@ class Restoring {
     if (for_people()) print_plan(*plan);
     if (given_.dry_run && !for_people()) print_line(plan.body);
     if (given_.dry_run) return kOk;
-    if (!may_go_on({given_.yes, cluster_.format()}, "restore")) return kUsage;
+    if (!may_go_on({given_.yes, cluster_.printer()}, "restore")) return kUsage;
     // A person has agreed only to what the plan showed.
     const Answer<contract::RestoreStatus> begun(
         successful(ask(post(false, !given_.yes && plan->later_writes == 0U))));
@@ -63,7 +63,7 @@ class Restoring {
 
  private:
   HttpReply ask(const Question& question) { return cluster_.ask_about(node_, address_, question); }
-  bool for_people() const { return cluster_.format() != Format::kJson; }
+  bool for_people() const { return !cluster_.printer().is_json(); }
 
   Question post(bool dry_run, bool refuses_later_writes = false) const {
     contract::RestoreRequest request{id_, given_.keep_sessions, dry_run, given_.other_cluster};

@@ -73,15 +73,15 @@ int join_instead(const std::string& directory, const ClusterId& cluster, const s
   return kOk;
 }
 
-int print_restored(RestoreReport report, const std::string& directory, Format format) {
-  report.print(format);
-  if (format != Format::kJson) report.print_next_step(directory);
+int print_restored(RestoreReport report, const std::string& directory, Printer printer) {
+  report.print(printer);
+  printer.for_people([&] { report.print_next_step(directory); });
   return kOk;
 }
 
 // For PATRONUS_RESTORE. If the restore was done before, or a cluster still runs, the node joins that cluster
 // instead of bootstrapping a second one. If this node was interrupted, it creates the same cluster as then.
-int restore_once(const RestoreLostGiven& given, RestoreRequest request, Format format) {
+int restore_once(const RestoreLostGiven& given, RestoreRequest request, Printer printer) {
   const std::string& directory = given.data_directory;
   const backup::Source source = or_stop(backup::parse_source(request.from));
   const std::unique_ptr<backup::Objects> objects =
@@ -135,21 +135,19 @@ int restore_once(const RestoreLostGiven& given, RestoreRequest request, Format f
   return print_restored(
       pipeline.install(pipeline.plan(scratch.path()),
                        {.directory = directory, .cluster = cluster, .before_writing = claim_restore}),
-      directory, format);
+      directory, printer);
 }
 
-int restore_to_file(const std::string& file, const RestoreRequest& request, Format format) {
+int restore_to_file(const std::string& file, const RestoreRequest& request, Printer printer) {
   const FetchedState state = RestorePipeline(kit_for(request), request).fetch(file, Scratch().path());
   const std::string at = rfc3339(state.origin.wall_ms);
   std::string text;
   json::Writer out(text);
   out.begin_object().field("file", file).field("cluster_id", state.cluster.hex());
   out.field("revision", state.origin.index.value).field("at", at).finish();
-  print_line(format == Format::kJson
-                 ? text
-                 : "wrote " + file + " with the state of cluster " + state.cluster.hex() + " at revision " +
-                       std::to_string(state.origin.index.value) + ", dated " + at +
-                       "; the file is not encrypted, so store it securely");
+  printer.result(text, "wrote " + file + " with the state of cluster " + state.cluster.hex() +
+                           " at revision " + std::to_string(state.origin.index.value) + ", dated " + at +
+                           "; the file is not encrypted, so store it securely");
   return kOk;
 }
 
@@ -171,13 +169,13 @@ int restore_backup(const Connection& connection, const RestoreLostGiven& given) 
     throw Stop{
         kUsage,
         "--from is required unless you use --into-cluster to restore from the running cluster's archive"};
-  if (!given.snapshot.empty()) return restore_to_file(given.snapshot, request, connection.format);
-  if (given.once) return restore_once(given, request, connection.format);
+  if (!given.snapshot.empty()) return restore_to_file(given.snapshot, request, connection.printer);
+  if (given.once) return restore_once(given, request, connection.printer);
   require_empty(given.data_directory);
   RestorePipeline pipeline(kit_for(request), request);
   const Scratch scratch;
   return print_restored(pipeline.install(pipeline.plan(scratch.path()), {.directory = given.data_directory}),
-                        given.data_directory, connection.format);
+                        given.data_directory, connection.printer);
 }
 
 }  // namespace

@@ -35,20 +35,21 @@ contract::Object RestoreReport::table() {
           {"has_new_authority", has_new_authority}};
 }
 
-void RestoreReport::print(Format format) {
-  if (format == Format::kJson) return print_line(contract::to_json(*this));
-  Rows rows{{"restored", "cluster " + lost_cluster_id + " from " + target},
-            {"as of", shown(at) + ", revision " + shown(revision) + " (keys: " + shown(summary.keys) +
-                          ", users: " + shown(summary.users) + ")"}};
-  if (!node.empty()) {
-    rows.emplace_back("database", "Litestream's copy from node " + node);
-    rows.emplace_back("keys as of", state_revision ? shown(keys_at) + ", revision " + shown(state_revision)
-                                                   : "none were restored");
-  }
-  rows.emplace_back("new cluster id", cluster_id);
-  for (const WrittenFile& file : files) rows.emplace_back("written", file.path + ": " + file.what);
-  print_rows(rows);
-  print_credentials();
+void RestoreReport::print(Printer printer) {
+  printer.result(contract::to_json(*this), [&] {
+    Rows rows{{"restored", "cluster " + lost_cluster_id + " from " + target},
+              {"as of", shown(at) + ", revision " + shown(revision) + " (keys: " + shown(summary.keys) +
+                            ", users: " + shown(summary.users) + ")"}};
+    if (!node.empty()) {
+      rows.emplace_back("database", "Litestream's copy from node " + node);
+      rows.emplace_back("keys as of", state_revision ? shown(keys_at) + ", revision " + shown(state_revision)
+                                                     : "none were restored");
+    }
+    rows.emplace_back("new cluster id", cluster_id);
+    for (const WrittenFile& file : files) rows.emplace_back("written", file.path + ": " + file.what);
+    print_rows(rows);
+    print_credentials();
+  });
 }
 
 void RestoreReport::print_credentials() const {

@@ -43,7 +43,7 @@ struct RestoreReport {
   bool has_new_authority = false;
 
   contract::Object table();
-  void print(Format format);
+  void print(Printer printer);
   // For people: the credentials that have changed, and what to do with the data directory.
   void print_credentials() const;
   void print_next_step(const std::string& directory) const;

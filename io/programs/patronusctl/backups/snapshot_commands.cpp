@@ -41,9 +41,9 @@ struct SnapshotGiven {
   SelectionGiven selection;
 };
 
-void print_summary(Format format, const SnapshotSummary& summary, const std::string& file,
+void print_summary(Printer printer, const SnapshotSummary& summary, const std::string& file,
                    const std::string& restore_json = "") {
-  if (format == Format::kJson) {
+  if (printer.is_json()) {
     std::string text;
     json::Writer out(text);
     out.begin_object().field("file", file).field("cluster_id", summary.cluster.hex());
@@ -101,7 +101,7 @@ int save(Cluster& cluster, const SnapshotGiven& given) {
     const SnapshotSummary saved = download_snapshot(cluster, unfinished);
     if (std::rename(unfinished.c_str(), given.file.c_str()) != 0)
       throw Stop{kError, file_error("create", given.file).message};
-    print_summary(cluster.format(), saved, given.file);
+    print_summary(cluster.printer(), saved, given.file);
   } catch (const Stop&) {
     ::unlink(unfinished.c_str());
     throw;
@@ -122,30 +122,31 @@ int with_file(SnapshotGiven given, const std::function<int(const SnapshotGiven&)
 
 int list_snapshots(Cluster& cluster) {
   const auto reply = call(cluster, to(contract::kListSnapshots));
-  if (cluster.format() == Format::kJson) return tell(cluster, reply, "");
-  Table rows;
-  for (const contract::KeptSnapshot& one : reply->items)
-    rows.push_back({one.id, shown(one.revision), shown(one.bytes), rfc3339(one.made_ms)});
-  print_line("snapshots on node " + std::string(reply.header("x-patronus-node")));
-  print_table({"SNAPSHOT", "REVISION", "BYTES", "CREATED"}, rows);
-  return kOk;
+  return cluster.printer().result(reply.body, [&] {
+    Table rows;
+    for (const contract::KeptSnapshot& one : reply->items)
+      rows.push_back({one.id, shown(one.revision), shown(one.bytes), rfc3339(one.made_ms)});
+    print_line("snapshots on node " + std::string(reply.header("x-patronus-node")));
+    print_table({"SNAPSHOT", "REVISION", "BYTES", "CREATED"}, rows);
+  });
 }
 
-int show_snapshot(const SnapshotGiven& given, Format format) {
+int show_snapshot(const SnapshotGiven& given, Printer printer) {
   return with_file(given, [&](const SnapshotGiven& read) {
-    print_summary(format, or_stop(check_snapshot(read.file)), read.name);
+    print_summary(printer, or_stop(check_snapshot(read.file)), read.name);
     return kOk;
   });
 }
 
-int restore(Format format, const SnapshotGiven& given) {
+int restore(Printer printer, const SnapshotGiven& given) {
   require_empty(given.directory);
   RestorePipeline pipeline(given.file, given.request);
   RestoreReport report = pipeline.install(pipeline.plan(Scratch().path()), {.directory = given.directory});
-  print_summary(format, report.summary, given.name, contract::to_json(report));
-  if (format == Format::kJson) return kOk;
-  report.print_credentials();
-  report.print_next_step(given.directory);
+  print_summary(printer, report.summary, given.name, contract::to_json(report));
+  printer.for_people([&] {
+    report.print_credentials();
+    report.print_next_step(given.directory);
+  });
   return kOk;
 }
 
@@ -153,7 +154,7 @@ int restore_anywhere(const Connection& connection, const SnapshotGiven& given) {
   if (!given.into_cluster) {
     if (given.directory.empty())
       throw Stop{kUsage, "specify where to restore: --into-cluster or --data-dir DIRECTORY"};
-    return with_file(given, [&](const SnapshotGiven& read) { return restore(connection.format, read); });
+    return with_file(given, [&](const SnapshotGiven& read) { return restore(connection.printer, read); });
   }
   Cluster cluster(connection);
   or_stop(cluster.usable(), "", kUsage);

@@ -69,8 +69,8 @@ int set_up_unenrolled(const Connection& connection, const auth::JoinToken& token
   or_stop(make_directory(kCertificatesDirectory));
   Followed result = follow_response(answer, own.key, true);
   for (const auto& row : configure_service(false, false)) result.written.push_back(row);
-  report(result.written, connection.format);
-  if (connection.format == Format::kTable) print_line("\nNext:\n  systemctl restart haproxy");
+  report(result.written, connection.printer);
+  connection.printer.for_people("\nNext:\n  systemctl restart haproxy");
   return report_redis_port(connection, answer, result.redis_port,
                            {.certificate = answer.certificate, .certificate_request = own.request});
 }
@@ -91,9 +91,9 @@ int renew_unenrolled(const Connection& connection, bool always) {
   const Followed result = follow_response(*reply, own.key, is_due);
   if (result.written.empty() && !is_there(kHaproxyReloadDue)) {
     report({{kOwnPem, "valid until " + rfc3339_seconds(tls::not_after(present)) + "; no changes"}},
-           connection.format);
+           connection.printer);
   } else {
-    report(result.written, connection.format);
+    report(result.written, connection.printer);
     reload_haproxy();
   }
   return report_redis_port(connection, *reply, result.redis_port, body);

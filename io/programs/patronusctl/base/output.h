@@ -3,16 +3,18 @@
 #pragma once
 
 #include <chrono>
+#include <concepts>
+#include <functional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "io/base/text.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
 
 namespace patronus::ctl {
-
-enum class Format { kTable, kJson };
 
 using Rows = std::vector<std::pair<std::string, std::string>>;
 
@@ -36,6 +38,47 @@ void flush_output();
 // Prints "patronusctl: …" to standard error.
 void print_error(std::string_view text);
 void print_warning(std::string_view text);
+
+// Prints in the format that --output names. Verbs give it each result in both forms.
+class Printer {
+ public:
+  explicit Printer(bool is_json = false) : is_json_(is_json) {}
+
+  // Prints the JSON, or else calls `for_people`. Returns the exit code that that returns, if any, or kOk.
+  template <std::invocable Print>
+  int result(std::string_view json, const Print& for_people) const {
+    if (is_json_) {
+      print_line(json);
+    } else if constexpr (std::is_void_v<std::invoke_result_t<Print>>) {
+      for_people();
+    } else {
+      return for_people();
+    }
+    return kOk;
+  }
+  int result(std::string_view json, std::string_view sentence) const {
+    return result(json, [&] { print_line(sentence); });
+  }
+  int table(std::string_view json, const std::vector<std::string>& names, const Table& rows) const {
+    return result(json, [&] { print_table(names, rows); });
+  }
+  // These print nothing in the other format.
+  void for_programs(std::string_view json) const {
+    result(json, [] {});
+  }
+  void for_people(const std::function<void()>& print) const {
+    if (!is_json_) print();
+  }
+  void for_people(std::string_view sentence) const {
+    if (!is_json_) print_line(sentence);
+  }
+
+  // For a verb that asks or does something else for a program.
+  [[nodiscard]] bool is_json() const { return is_json_; }
+
+ private:
+  bool is_json_;
+};
 
 // Lets long work report its progress every two seconds.
 class ProgressTimer {

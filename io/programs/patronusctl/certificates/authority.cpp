@@ -229,8 +229,8 @@ MadeFiles provide_authority(const std::string& directory, const std::string& opt
                                   option);
 }
 
-int init_authority(const InitOptions& options, Format format) {
-  report(make_authority_directory(options, new_cluster_secret(), "--dir"), format);
+int init_authority(const InitOptions& options, Printer printer) {
+  report(make_authority_directory(options, new_cluster_secret(), "--dir"), printer);
   return kOk;
 }
 
@@ -265,18 +265,18 @@ MadeFiles provision_files(const ProvisionOptions& options) {
   return all;
 }
 
-int provision(const ProvisionOptions& options, Format format) {
-  report(provision_files(options), format);
+int provision(const ProvisionOptions& options, Printer printer) {
+  report(provision_files(options), printer);
   return kOk;
 }
 
-int issue_certificate(const IssueOptions& options, Format format) {
+int issue_certificate(const IssueOptions& options, Printer printer) {
   check(options);
-  report(issue_files(options, IfThere::kRefuse), format);
+  report(issue_files(options, IfThere::kRefuse), printer);
   return kOk;
 }
 
-int renew_certificate(IssueOptions options, Format format) {
+int renew_certificate(IssueOptions options, Printer printer) {
   check(options);
   const std::string path = certificate_path(options);
   const std::string pem =
@@ -292,7 +292,7 @@ int renew_certificate(IssueOptions options, Format format) {
     if (!listed && name != options.node) options.names.push_back(name);
   }
   if (options.list_url.empty()) options.list_url = before.crl_url;
-  report(issue_files(options, IfThere::kReplace), format);
+  report(issue_files(options, IfThere::kReplace), printer);
   return kOk;
 }
 

@@ -63,14 +63,14 @@ MadeFiles provide_authority(const std::string& directory, const std::string& opt
 MadeFiles provision_files(const ProvisionOptions& options);
 
 // These functions print the result and return the exit code, or throw Stop.
-[[nodiscard]] int init_authority(const InitOptions& options, Format format);
-[[nodiscard]] int issue_certificate(const IssueOptions& options, Format format);
+[[nodiscard]] int init_authority(const InitOptions& options, Printer printer);
+[[nodiscard]] int issue_certificate(const IssueOptions& options, Printer printer);
 // Issues a certificate again with a new key. It has the names of the old one and those in `options`.
-[[nodiscard]] int renew_certificate(IssueOptions options, Format format);
+[[nodiscard]] int renew_certificate(IssueOptions options, Printer printer);
 // Creates everything that is missing for a cluster and replaces certificates that expire soon. Does nothing
 // if all is there, so scripts can call it at every start.
-[[nodiscard]] int provision(const ProvisionOptions& options, Format format);
+[[nodiscard]] int provision(const ProvisionOptions& options, Printer printer);
 // Returns kDegraded if a certificate has expired or expires soon.
-[[nodiscard]] int show_certificates(const std::vector<std::string>& paths, Format format);
+[[nodiscard]] int show_certificates(const std::vector<std::string>& paths, Printer printer);
 
 }  // namespace patronus::ctl

@@ -24,14 +24,13 @@ std::string default_authority() {
 
 int64_t now() { return std::time(nullptr); }
 
-void report(const Rows& files, Format format) {
-  if (format == Format::kTable) return print_rows(files);
+void report(const Rows& files, Printer printer) {
   std::string text;
   json::Writer out(text);
   out.begin_object().begin_array("files");
   for (const auto& [path, what] : files) out.begin_object().field("path", path).field("what", what).end();
   out.finish();
-  print_line(text);
+  printer.result(text, [&] { print_rows(files); });
 }
 
 tls::Authority open_authority(const std::string& directory) {

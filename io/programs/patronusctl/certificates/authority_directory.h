@@ -27,7 +27,7 @@ inline constexpr const char* kNodeAuthorityFile = "node-ca.pem";
 [[nodiscard]] int64_t now();
 
 // Prints which files a verb has written: paths with descriptions.
-void report(const Rows& files, Format format);
+void report(const Rows& files, Printer printer);
 
 // Reads the authority with its key.
 [[nodiscard]] tls::Authority open_authority(const std::string& directory);

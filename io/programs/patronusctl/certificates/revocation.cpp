@@ -105,7 +105,7 @@ Target target_of(const ListOptions& options, const Authorities& authorities) {
 }
 
 int sign_and_write(const Authorities& authorities, const tls::RevocationInfo& info,
-                   const ListOptions& options, const std::string& what, Format format) {
+                   const ListOptions& options, const std::string& what, Printer printer) {
   tls::ListRequest request;
   request.number = info.number.value_or(0) + 1;
   request.this_update = now();
@@ -131,7 +131,7 @@ int sign_and_write(const Authorities& authorities, const tls::RevocationInfo& in
   report({{path, "revocation list " + std::to_string(request.number) + ", valid until " +
                      rfc3339_seconds(request.next_update) + ", " + what +
                      "; copy it to every node (PATRONUS_TLS_CRL) and update the recovery kit"}},
-         format);
+         printer);
   return kOk;
 }
 
@@ -151,7 +151,7 @@ std::string first_list(const tls::KeyAndCertificate& pem, const tls::Validity& v
   return tls::to_pem(or_stop(tls::sign_list(authority, {1, from, validity.not_after, {}}), kNoList).get());
 }
 
-int revoke_certificate(const ListOptions& options, Format format) {
+int revoke_certificate(const ListOptions& options, Printer printer) {
   const Authorities authorities = open_authorities(options);
   const Target target = target_of(options, authorities);
   tls::RevocationInfo info = current_list(authorities.root, options.directory);
@@ -159,7 +159,7 @@ int revoke_certificate(const ListOptions& options, Format format) {
     if (one.serial != target.serial) continue;
     report({{below(options.directory, kListFile),
              "unchanged: " + target.text + " was already revoked on " + rfc3339_seconds(one.at)}},
-           format);
+           printer);
     return kOk;
   }
   if (info.revoked.size() >= limits::kTlsRevokedMax) {
@@ -167,14 +167,14 @@ int revoke_certificate(const ListOptions& options, Format format) {
                            " certificates); create a new CA with patronusctl tls init --dir DIR"};
   }
   info.revoked.push_back({target.serial, now()});
-  return sign_and_write(authorities, info, options, "revokes " + target.text, format);
+  return sign_and_write(authorities, info, options, "revokes " + target.text, printer);
 }
 
-int renew_list(const ListOptions& options, Format format) {
+int renew_list(const ListOptions& options, Printer printer) {
   const Authorities authorities = open_authorities(options);
   const tls::RevocationInfo info = current_list(authorities.root, options.directory);
   return sign_and_write(authorities, info, options,
-                        "revoked certificates: " + std::to_string(info.revoked.size()), format);
+                        "revoked certificates: " + std::to_string(info.revoked.size()), printer);
 }
 
 }  // namespace patronus::ctl

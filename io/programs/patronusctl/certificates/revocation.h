@@ -22,7 +22,7 @@ struct ListOptions {
 [[nodiscard]] std::string first_list(const tls::KeyAndCertificate& authority, const tls::Validity& validity);
 
 // These functions print the result and return the exit code, or throw Stop.
-[[nodiscard]] int revoke_certificate(const ListOptions& options, Format format);
-[[nodiscard]] int renew_list(const ListOptions& options, Format format);
+[[nodiscard]] int revoke_certificate(const ListOptions& options, Printer printer);
+[[nodiscard]] int renew_list(const ListOptions& options, Printer printer);
 
 }  // namespace patronus::ctl

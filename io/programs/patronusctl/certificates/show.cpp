@@ -188,7 +188,7 @@ bool all_ok(const std::vector<Each>& all) {
 
 }  // namespace
 
-int show_certificates(const std::vector<std::string>& paths, Format format) {
+int show_certificates(const std::vector<std::string>& paths, Printer printer) {
   Shown shown;
   int code = kOk;
   const int64_t at = now();
@@ -199,7 +199,7 @@ int show_certificates(const std::vector<std::string>& paths, Format format) {
     code = kError;
   }
   mark_revoked(shown);
-  if (format == Format::kJson) {
+  if (printer.is_json()) {
     print_as_json(shown);
   } else {
     print_as_table(shown);

@@ -42,14 +42,12 @@ HttpReply successful(HttpReply reply) {
 }
 
 int tell(const Cluster& cluster, const HttpReply& reply, std::string_view sentence) {
-  print_line(cluster.format() == Format::kJson ? reply.body : sentence);
+  cluster.printer().result(reply.body, sentence);
   return kOk;
 }
 
 int tell_rows(const Cluster& cluster, const HttpReply& reply, const Rows& rows) {
-  if (cluster.format() == Format::kJson) return tell(cluster, reply, "");
-  print_rows(rows);
-  return kOk;
+  return cluster.printer().result(reply.body, [&] { print_rows(rows); });
 }
 
 void take_pages(Cluster& cluster, const Question& first, OnFailure on_failure, const contract::Object& table,
@@ -75,13 +73,11 @@ int print_pages(Cluster& cluster, const Question& first,
     }
     return rows.size() < items_max;
   });
-  if (cluster.format() == Format::kJson) {
-    print_line(contract::to_json(all));
-  } else {
+  cluster.printer().result(contract::to_json(all), [&] {
     std::vector<std::string> headings;
     for (auto& [heading, cell] : row_of(picojson::value())) headings.push_back(std::move(heading));
     print_table(headings, rows);
-  }
+  });
   if (!ends) throw Stop{kError, "the list was truncated; narrow it down, for example with --prefix"};
   return kOk;
 }

@@ -57,7 +57,7 @@ Cluster::Cluster(const Connection& connection)
       ca_(connection.ca),
       token_(connection.token),
       token_is_given_(!connection.token.empty()),
-      format_(connection.format),
+      printer_(connection.printer),
       yes_(connection.yes),
       session_(load_session()) {
   // An authority without an endpoint means a node with TLS.

@@ -22,7 +22,7 @@ struct Connection {
   std::string crl;                     // empty: the ca.crl beside `ca`, if it exists
   std::string token;                   // empty: from the session
   std::string timeout = "15s";         // longer than a node takes to answer 503
-  Format format = Format::kTable;
+  Printer printer;
   bool yes = false;  // don't ask for confirmation
   // For commands in messages: the program and the flags above as the user typed them, each followed by a
   // space.
@@ -72,7 +72,7 @@ class Cluster final : public client::Router {
   // The access token in requests; may be empty.
   const std::string& token() const { return token_; }
   const std::optional<StoredSession>& session() const { return session_; }
-  Format format() const { return format_; }
+  Printer printer() const { return printer_; }
   // Don't ask for confirmation.
   bool yes() const { return yes_; }
   // The user's login was refused, so the last ask_status() returned the public status.
@@ -97,7 +97,7 @@ class Cluster final : public client::Router {
   std::string ca_;
   std::string token_;
   bool token_is_given_ = false;
-  Format format_;
+  Printer printer_;
   bool yes_ = false;
   std::string cluster_secret_;  // may be empty
   std::string secret_file_;

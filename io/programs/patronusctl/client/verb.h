@@ -98,8 +98,8 @@ struct Act {
       : run([act, &given](Cluster*, const Connection& all) { return act(all, given); }),
         needs_cluster(false) {}
   template <typename Given>
-  Act(int (*act)(const Given&, Format), const Given& given)
-      : run([act, &given](Cluster*, const Connection& all) { return act(given, all.format); }),
+  Act(int (*act)(const Given&, Printer), const Given& given)
+      : run([act, &given](Cluster*, const Connection& all) { return act(given, all.printer); }),
         needs_cluster(false) {}
 
   std::function<int(Cluster*, const Connection&)> run;

@@ -48,7 +48,7 @@ protocol::Version require_supported_version(Cluster& cluster) {
 }
 
 void print_stake(Cluster& cluster, const char* when) {
-  if (cluster.format() == Format::kJson) return;
+  if (cluster.printer().is_json()) return;
   const auto status = status_of(cluster);
   if (!status->is_complete()) return;
   size_t online = 0;
@@ -67,7 +67,7 @@ void print_stake(Cluster& cluster, const char* when) {
 
 bool may_go_on(const Consent& consent, const std::string& step) {
   if (consent.is_given) return true;
-  if (consent.format != Format::kTable || ::isatty(STDIN_FILENO) != 1)
+  if (consent.printer.is_json() || ::isatty(STDIN_FILENO) != 1)
     throw Stop{kUsage, "this would " + step + "; add " + std::string(consent.flag) + " to confirm"};
   print_data(step + "? type yes: ");
   std::cout.flush();

@@ -41,14 +41,14 @@ void print_stake(Cluster& cluster, const char* when);
 // What the command line says about a confirmation.
 struct Consent {
   // NOLINTBEGIN(google-explicit-constructor): most callers pass their cluster or connection
-  Consent(const Cluster& cluster) : Consent(cluster.yes(), cluster.format()) {}
-  Consent(const Connection& connection) : Consent(connection.yes, connection.format) {}
+  Consent(const Cluster& cluster) : Consent(cluster.yes(), cluster.printer()) {}
+  Consent(const Connection& connection) : Consent(connection.yes, connection.printer) {}
   // NOLINTEND(google-explicit-constructor)
-  Consent(bool has_flag, Format output, std::string_view name = "--yes")
-      : is_given(has_flag), format(output), flag(name) {}
+  Consent(bool has_flag, Printer output, std::string_view name = "--yes")
+      : is_given(has_flag), printer(output), flag(name) {}
 
   bool is_given;
-  Format format;
+  Printer printer;
   std::string_view flag;  // that gives the consent
 };
 

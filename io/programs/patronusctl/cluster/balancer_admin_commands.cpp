@@ -59,22 +59,24 @@ Rows front_rows(const contract::BalancerList& list) {
 
 int list_balancers(Cluster& cluster) {
   const auto list = diagnose(cluster, to(contract::kListBalancers));
-  if (cluster.format() == Format::kJson) return tell(cluster, list, "");
-  print_rows(front_rows(*list));
-  print_line("");
-  if (list->items.empty())
-    return tell(cluster, list, "no load balancers are enrolled or health-checking this cluster");
-  Table rows;
-  for (const contract::BalancerView& one : list->items) {
-    rows.push_back({one.name, one.address, shown(one.node), balancer_state(one), shown(one.checks),
-                    shown(one.ready_nodes), list->virtual_address.empty() ? "-" : shown(one.holds_address),
-                    balancer_certificate(one)});
-  }
-  print_table({"BALANCER", "ADDRESS", "NODE", "STATE", "CHECKS", "READY", "VIRTUAL IP", "CERTIFICATE"}, rows);
-  for (const contract::BalancerView& one : list->items) {
-    if (!one.error.empty()) print_line(one.name + ": " + one.error);
-  }
-  return kOk;
+  return cluster.printer().result(list.body, [&] {
+    print_rows(front_rows(*list));
+    print_line("");
+    if (list->items.empty())
+      return tell(cluster, list, "no load balancers are enrolled or health-checking this cluster");
+    Table rows;
+    for (const contract::BalancerView& one : list->items) {
+      rows.push_back({one.name, one.address, shown(one.node), balancer_state(one), shown(one.checks),
+                      shown(one.ready_nodes), list->virtual_address.empty() ? "-" : shown(one.holds_address),
+                      balancer_certificate(one)});
+    }
+    print_table({"BALANCER", "ADDRESS", "NODE", "STATE", "CHECKS", "READY", "VIRTUAL IP", "CERTIFICATE"},
+                rows);
+    for (const contract::BalancerView& one : list->items) {
+      if (!one.error.empty()) print_line(one.name + ": " + one.error);
+    }
+    return kOk;
+  });
 }
 
 int change_front(Cluster& cluster, const contract::BalancerSettingsChange& change) {

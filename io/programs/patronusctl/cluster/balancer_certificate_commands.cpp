@@ -119,7 +119,7 @@ int await_shared_certificate(Cluster& cluster, Answer<BalancerList> list, Durati
       throw Stop{kDegraded, "still waiting for " + awaited +
                                 "; the load balancers keep retrying; run patronusctl doctor for details"};
     }
-    if (std::exchange(told, awaited) != awaited && cluster.format() == Format::kTable) {
+    if (std::exchange(told, awaited) != awaited && !cluster.printer().is_json()) {
       print_line("waiting for " + awaited);
       flush_output();
     }
@@ -164,7 +164,7 @@ void agree_to_acme_terms(const Cluster& cluster, contract::AcmeWanted& wanted) {
   const std::string terms = wanted.directory == kLetsEncrypt
                                 ? "the Let's Encrypt terms of service (https://letsencrypt.org/repository/)"
                                 : "the terms of service of the CA at " + wanted.directory;
-  if (!may_go_on({false, cluster.format(), "--agree-terms"}, "accept " + terms)) throw Stop{kError};
+  if (!may_go_on({false, cluster.printer(), "--agree-terms"}, "accept " + terms)) throw Stop{kError};
   wanted.agree_terms = true;
 }
 

@@ -32,7 +32,7 @@ int64_t in_us(Duration time) { return time.count() / 1'000; }
 Duration default_election_timeout() { return LiveSettings().election_timeout; }
 Duration slow_append() { return TransferPolicy(0, default_election_timeout()).slow_above(); }
 
-int bench_disk(const std::string& directory, Format format) {
+int bench_disk(const std::string& directory, Printer printer) {
   AppendTrial trial;
   trial.directory = directory;
   trial.limit = kTrialMax;
@@ -41,7 +41,7 @@ int bench_disk(const std::string& directory, Format format) {
   const Duration half = times[times.size() / 2];
   const Duration most = times[times.size() * 99 / 100];
   const bool is_fast = most <= slow_append();
-  if (format == Format::kJson) {
+  if (printer.is_json()) {
     std::string text;
     json::Writer out(text);
     out.begin_object().field("directory", directory).field("appends", times.size());

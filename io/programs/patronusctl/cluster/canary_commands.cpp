@@ -169,19 +169,20 @@ struct CanaryVerdict {
 };
 
 void print_checks(const Cluster& cluster, const CanaryVerdict& verdict) {
-  if (cluster.format() == Format::kJson) return print_line(contract::to_json(verdict));
-  const auto& [id, overall, is_taken_out, checks] = verdict;
-  Table rows;
-  for (const CanaryCheck& one : checks) rows.push_back({one.name, comparison_name(one.result), one.text});
-  print_table({"CHECK", "RESULT", "DETAILS"}, rows);
-  if (overall == Comparison::kGood)
-    return print_line("node " + id + " is performing as well as the other nodes");
-  if (overall == Comparison::kUnknown)
-    return print_line("node " + id +
-                      " cannot be evaluated yet; send it more traffic, or run a longer check with --for");
-  print_line("node " + id + " is performing worse than the other nodes" +
-             (is_taken_out ? ", so its weight was set to 0" : "") +
-             ". Roll it back to the previous release, then run patronusctl node weight " + id + " 100");
+  cluster.printer().result(contract::to_json(verdict), [&] {
+    const auto& [id, overall, is_taken_out, checks] = verdict;
+    Table rows;
+    for (const CanaryCheck& one : checks) rows.push_back({one.name, comparison_name(one.result), one.text});
+    print_table({"CHECK", "RESULT", "DETAILS"}, rows);
+    if (overall == Comparison::kGood)
+      return print_line("node " + id + " is performing as well as the other nodes");
+    if (overall == Comparison::kUnknown)
+      return print_line("node " + id +
+                        " cannot be evaluated yet; send it more traffic, or run a longer check with --for");
+    print_line("node " + id + " is performing worse than the other nodes" +
+               (is_taken_out ? ", so its weight was set to 0" : "") +
+               ". Roll it back to the previous release, then run patronusctl node weight " + id + " 100");
+  });
 }
 
 int check_canary(Cluster& cluster, const CanaryGiven& given) {

@@ -104,7 +104,7 @@ int show_status(Cluster& cluster) {
   const int code = code_of(status);
   // Then nobody knows whether all nodes are well.
   const bool is_unknown = code == kOk && !status.is_complete() && cluster.is_refused();
-  if (cluster.format() == Format::kJson) {
+  if (cluster.printer().is_json()) {
     print_line(reply.body);
     return is_unknown ? explain_refusal() : code;
   }
@@ -140,7 +140,7 @@ int show_status(Cluster& cluster) {
 int watch_status(Cluster& cluster, const ClusterGiven& given) {
   if (!given.watch) return show_status(cluster);
   while (true) {
-    if (cluster.format() == Format::kTable) print_bytes("\x1b[H\x1b[2J");
+    cluster.printer().for_people([&] { print_bytes("\x1b[H\x1b[2J"); });
     (void)show_status(cluster);
     if (!is_output_open()) return kError;
     std::this_thread::sleep_for(std::chrono::seconds(1));
@@ -149,14 +149,12 @@ int watch_status(Cluster& cluster, const ClusterGiven& given) {
 
 int list_nodes(Cluster& cluster) {
   const auto list = diagnose(cluster, to(contract::kListNodes));
-  if (cluster.format() == Format::kJson) return tell(cluster, list, "");
-  print_nodes(list->nodes);
-  return kOk;
+  return cluster.printer().result(list.body, [&] { print_nodes(list->nodes); });
 }
 
 // Shows people the cluster once its status has the change.
 int print_after(Cluster& cluster, const std::function<bool(const contract::ClusterStatus&)>& shows_it) {
-  if (cluster.format() != Format::kJson) await_status(cluster, shows_it);
+  cluster.printer().for_people([&] { await_status(cluster, shows_it); });
   print_stake(cluster, "after");
   return kOk;
 }
@@ -206,19 +204,21 @@ int remove_node(Cluster& cluster, const ClusterGiven& given) {
   if (!given.dry_run && !may_go_on(cluster, step)) return kUsage;
   const auto reply = call(cluster, request.query("dry_run", given.dry_run ? "1" : ""));
   if (given.dry_run) return print_plan(cluster, step);
-  if (cluster.format() == Format::kJson) return tell(cluster, reply, "");
-  if (is_member)
-    print_line("removed node " + id +
-               "; it shuts down once the other nodes have committed the removal, and its data directory can "
-               "then be deleted");
-  print_line(given.allows_rejoin ? "the machine of node " + id + " can rejoin with an empty data directory"
-             : reply->revoked
-                 ? "revoked the certificates of node " + id + "; the nodes no longer accept them"
-                 : "node " + id + " can rejoin only after node add, or node remove with --allow-rejoin");
-  if (!is_member) return kOk;
-  await_status(cluster, [&](const contract::ClusterStatus& status) { return status.node(id) == nullptr; });
-  print_stake(cluster, "after");
-  return kOk;
+  return cluster.printer().result(reply.body, [&] {
+    if (is_member)
+      print_line(
+          "removed node " + id +
+          "; it shuts down once the other nodes have committed the removal, and its data directory can "
+          "then be deleted");
+    print_line(given.allows_rejoin ? "the machine of node " + id + " can rejoin with an empty data directory"
+               : reply->revoked
+                   ? "revoked the certificates of node " + id + "; the nodes no longer accept them"
+                   : "node " + id + " can rejoin only after node add, or node remove with --allow-rejoin");
+    if (!is_member) return kOk;
+    await_status(cluster, [&](const contract::ClusterStatus& status) { return status.node(id) == nullptr; });
+    print_stake(cluster, "after");
+    return kOk;
+  });
 }
 
 int reinit_node(Cluster& cluster, const ClusterGiven& given) {

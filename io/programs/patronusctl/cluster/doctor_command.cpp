@@ -283,9 +283,7 @@ int doctor(Cluster& cluster, const Connection& connection, const DoctorOptions& 
   for (const Finding& finding : found) worst = std::max(worst, finding.severity);
   const bool answers =
       std::any_of(examined.begin(), examined.end(), [](const Examined& one) { return !one.node.empty(); });
-  if (cluster.format() == Format::kJson) {
-    print_line(contract::to_json(DoctorReport{found, examined.size(), in_full}));
-  } else {
+  cluster.printer().result(contract::to_json(DoctorReport{found, examined.size(), in_full}), [&] {
     for (const Finding& finding : found) {
       print_line((finding.severity == Severity::kOk && finding.alarm.empty() ? "- " : "! ") + finding.text);
       // The command has a line of its own, to copy it.
@@ -309,7 +307,7 @@ int doctor(Cluster& cluster, const Connection& connection, const DoctorOptions& 
       print_line("the cluster is healthy, but there are active network alarms");
     else if (worst == Severity::kOk)
       print_line(found.empty() ? "all checks passed" : "no problems found");
-  }
+  });
   // A script must not take silence for health once its login has ended.
   if (worst == Severity::kOk && !in_full && answers && !cluster.token().empty()) return kNotAllowed;
   return worst == Severity::kCritical ? kNoQuorum : worst == Severity::kWarning ? kDegraded : kOk;

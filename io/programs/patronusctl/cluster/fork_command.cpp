@@ -37,20 +37,20 @@ int print_fork_json(const ForkGiven& given, const ClusterId& cluster) {
   return kOk;
 }
 
-int fork_first(Format format, const ForkGiven& given) {
+int fork_first(Printer printer, const ForkGiven& given) {
   RestoreOptions options;
   options.directory = given.directory;
   options.incarnation = Incarnation{random_word()};
   options.cluster = ClusterId{{random_word(), random_word()}};
   or_stop(write_file(given.secret_file, new_cluster_secret() + "\n", kPrivate, IfThere::kRefuse));
-  if (format != Format::kJson) print_line("reading " + given.directory);
+  printer.for_people("reading " + given.directory);
   const Result<SnapshotSummary> forked = fork_directory(options);
   if (!forked.ok()) {
     ::unlink(given.secret_file.c_str());
     throw Stop{kError, forked.message()};
   }
   or_stop(give_with_parent(given.directory));
-  if (format == Format::kJson) return print_fork_json(given, options.cluster);
+  if (printer.is_json()) return print_fork_json(given, options.cluster);
   const auto& summary = *forked;
   print_line(given.directory + " is now the first node of the new cluster " + options.cluster.hex() +
              ", with " + std::to_string(summary.keys) + " keys, " + std::to_string(summary.users) +
@@ -71,10 +71,10 @@ int fork_first(Format format, const ForkGiven& given) {
   return kOk;
 }
 
-int fork_other(Format format, const ForkGiven& given, const ClusterId& cluster) {
+int fork_other(Printer printer, const ForkGiven& given, const ClusterId& cluster) {
   or_stop(join_fork(given.directory, cluster));
   or_stop(give_with_parent(given.directory));
-  if (format == Format::kJson) return print_fork_json(given, cluster);
+  if (printer.is_json()) return print_fork_json(given, cluster);
   print_line(given.directory + " is now empty; its node will only join cluster " + cluster.hex());
   return kOk;
 }
@@ -88,7 +88,7 @@ int fork_copy(const Connection& connection, const ForkGiven& given) {
                "invalid --join: expected the cluster id (32 hexadecimal digits) printed when the first copy "
                "was forked"};
   if (!may_go_on(connection, "permanently detach " + given.directory + " from its cluster")) return kUsage;
-  return cluster ? fork_other(connection.format, given, *cluster) : fork_first(connection.format, given);
+  return cluster ? fork_other(connection.printer, given, *cluster) : fork_first(connection.printer, given);
 }
 
 }  // namespace

@@ -41,18 +41,18 @@ std::string pause_before(Cluster& cluster, const contract::PastLeader& change) {
 
 int show_history(Cluster& cluster) {
   const auto history = diagnose(cluster, to(contract::kGetClusterHistory));
-  if (cluster.format() == Format::kJson) return tell(cluster, history, "");
-  Table rows;
-  for (const contract::PastLeader& change : history->changes) {
-    rows.push_back({shown(change.time), shown(change.term), shown(change.leader), shown(change.cause),
-                    pause_before(cluster, change)});
-  }
-  print_table({"TIME", "TERM", "LEADER", "CAUSE", "TIME WITHOUT LEADER"}, rows);
-  for (const contract::PastDivergence& one : history->divergences) {
-    print_line(shown(one.time) + ": the state of node " + shown(one.node) + " diverged from " +
-               (one.majority ? "the majority" : "that of another node") + " at entry " + shown(one.index));
-  }
-  return kOk;
+  return cluster.printer().result(history.body, [&] {
+    Table rows;
+    for (const contract::PastLeader& change : history->changes) {
+      rows.push_back({shown(change.time), shown(change.term), shown(change.leader), shown(change.cause),
+                      pause_before(cluster, change)});
+    }
+    print_table({"TIME", "TERM", "LEADER", "CAUSE", "TIME WITHOUT LEADER"}, rows);
+    for (const contract::PastDivergence& one : history->divergences) {
+      print_line(shown(one.time) + ": the state of node " + shown(one.node) + " diverged from " +
+                 (one.majority ? "the majority" : "that of another node") + " at entry " + shown(one.index));
+    }
+  });
 }
 
 }  // namespace patronus::ctl

@@ -62,16 +62,14 @@ int show_network(Cluster& cluster) {
     print_error("you must be logged in to see the network links; " + how_to_see_more(accepts_logins(status)));
     return kNotAllowed;
   }
-  if (cluster.format() == Format::kJson) {
-    print_line(contract::to_json(NetworkReport{status.network, status.failure_tolerance}));
-  } else {
+  cluster.printer().result(contract::to_json(NetworkReport{status.network, status.failure_tolerance}), [&] {
     print_matrix(status);
     const std::string spare = shown(status.failure_tolerance);
     print_line("\nMean round-trip times over the last 30 probes. " +
                (status.healthy
                     ? "The cluster tolerates " + spare + (spare == "1" ? " node failure." : " node failures.")
                     : "The cluster is not accepting writes; see patronusctl doctor."));
-  }
+  });
   const auto has_fault = [](const contract::NodeView& node) {
     return !node.healthy || node.link_down || node.slow_network || node.slow_disk;
   };

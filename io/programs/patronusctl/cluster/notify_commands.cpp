@@ -73,8 +73,8 @@ bool send_notify_test(Cluster& cluster, const std::string& name, const std::stri
     flush_output();
     print_error("node " + test->node + " could not deliver a test notification to " + name + ": " +
                 test->error);
-  } else if (cluster.format() != Format::kJson) {
-    print_line("node " + test->node + " delivered a test notification to " + name);
+  } else {
+    cluster.printer().for_people("node " + test->node + " delivered a test notification to " + name);
   }
   return test->delivered;
 }
@@ -99,7 +99,7 @@ std::string notify_target_state(const contract::NotifyTarget& target) {
 
 int notify_list(Cluster& cluster) {
   const auto all = call(cluster, to(contract::kGetNotifications));
-  if (cluster.format() == Format::kJson || all->targets.empty())
+  if (cluster.printer().is_json() || all->targets.empty())
     return tell(cluster, all,
                 "no notification targets are configured; add one with patronusctl notify add NAME URL");
   Table rows;
@@ -130,7 +130,7 @@ int notify_test(Cluster& cluster, const NotifyGiven& given) {
   picojson::array results;
   bool is_ok = true;
   for (const std::string& name : names) is_ok = send_notify_test(cluster, name, given.node, results) && is_ok;
-  if (cluster.format() == Format::kJson) {
+  if (cluster.printer().is_json()) {
     const picojson::object all{{"ok", picojson::value(is_ok)}, {"tests", picojson::value(results)}};
     print_line(picojson::value(all).serialize());
   }

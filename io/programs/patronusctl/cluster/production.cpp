@@ -82,7 +82,7 @@ int check_production(Cluster& cluster, const std::function<std::string(const std
   for (ChecklistItem& item : report.items) {
     if (item.done.has_value()) item.command = as_typed(item.command);
   }
-  if (cluster.format() == Format::kJson)
+  if (cluster.printer().is_json())
     print_line(contract::to_json(report));
   else
     print_checklist(report.items);

@@ -110,7 +110,7 @@ void print_loss(const Survivor& best) {
 
 // Standard output has only JSON if that is wanted.
 void tell(const Connection& connection, const std::string& line) {
-  connection.format == Format::kJson ? print_warning(line) : print_line(line);
+  connection.printer.is_json() ? print_warning(line) : print_line(line);
 }
 
 int begin(const Connection& connection, const Survivor& best, auth::Crypto& crypto) {
@@ -172,7 +172,7 @@ int recover(const Connection& connection, const RecoverGiven& given) {
                given.node.empty()
                    ? "none of these nodes is a voter; to recover from one anyway, specify it with --node"
                    : "node " + given.node + " is not among the nodes that responded"};
-  if (connection.format == Format::kJson) {
+  if (connection.printer.is_json()) {
     print_json_of(survivors, *best);
   } else {
     print_survivors(survivors);

@@ -96,7 +96,7 @@ int renew_node(const Connection& connection, const RenewOptions& options) {
   const tls::CertificateInfo before = tls::describe(own.get());
   if (!options.always && before.not_after - now() > kRenewNodeDays * kDay) {
     report({{path, "valid until " + rfc3339_seconds(before.not_after) + "; not yet due for renewal"}},
-           connection.format);
+           connection.printer);
     return kOk;
   }
   const auto [key, request] = or_stop(tls::make_signing_request(), "OpenSSL failed to generate a key: ");
@@ -123,7 +123,7 @@ int renew_node(const Connection& connection, const RenewOptions& options) {
     or_stop(give_to_service(where));
   }
   report({{path, "certificate for node " + config.node_id + ", valid until " + shown(answer->not_after)}},
-         connection.format);
+         connection.printer);
   return kOk;
 }
 

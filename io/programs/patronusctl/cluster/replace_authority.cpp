@@ -50,7 +50,7 @@ class Replacement {
       change = take(static_cast<AuthorityStep>(std::to_underlying(change->step) + 1));
     }
     or_stop(uv::follow_as_client(own_authorities(), *change));
-    report(install_next(), connection_.format);
+    report(install_next(), connection_.printer);
     print_error(
         "the CA has been replaced. Clients can now remove the old one; renew your recovery kit and any "
         "unused invitations");

@@ -69,8 +69,12 @@ struct IssueGiven : IssueOptions {
   }
 };
 
-int issue_given(const IssueGiven& given, Format format) { return issue_certificate(given.wanted(), format); }
-int renew_given(const IssueGiven& given, Format format) { return renew_certificate(given.wanted(), format); }
+int issue_given(const IssueGiven& given, Printer printer) {
+  return issue_certificate(given.wanted(), printer);
+}
+int renew_given(const IssueGiven& given, Printer printer) {
+  return renew_certificate(given.wanted(), printer);
+}
 
 void add_issue_options(const Verb& verb, IssueGiven& options) {
   verb.with({Option("--dir", options.directory, "CA directory created by tls init").required(),

@@ -38,7 +38,7 @@ int print_upgrade(const Cluster& cluster, const HttpReply& reply) {
   for (const contract::Speaker& node : upgrade->nodes)
     rows.push_back({node.id, node.program.empty() ? "unreachable" : node.program,
                     node.speaks == 0 ? "-" : shown(node.speaks)});
-  if (cluster.format() != Format::kJson) print_table({"NODE", "RELEASE", "SUPPORTED VERSION"}, rows);
+  cluster.printer().for_people([&] { print_table({"NODE", "RELEASE", "SUPPORTED VERSION"}, rows); });
   return tell(cluster, reply, upgrade_sentence(*upgrade));
 }
 

@@ -115,8 +115,7 @@ int copy_and_report(Cluster& cluster, const RawConnection::Options& address, con
     if (report.copied + report.deleted == 0 && report.differences.empty()) return stop->code;
   }
   if (!imports && ours.etcd_revision() != 0) report.revision = ours.etcd_revision();
-  cluster.format() == Format::kJson ? print_line(contract::to_json(report))
-                                    : print_report(report, given.options);
+  cluster.printer().result(contract::to_json(report), [&] { print_report(report, given.options); });
   flush_output();
   if (stop) throw Stop{stop->code, "the copy did not finish; run the same command again to resume"};
   if (imports) warn_if_open(cluster, {ns});
@@ -143,7 +142,7 @@ int move_etcd_keys(Cluster& cluster, const Connection& connection, const MoveArg
   if (given.checks) {
     EtcdSide theirs = connect_to_etcd(address, given.user);
     return print_check((imports ? check_import : check_export)(cluster, target, theirs, given.options),
-                       cluster.format());
+                       cluster.printer());
   }
   accept_target(cluster, given.target, target, given.options.replaces);
   return copy_and_report(cluster, address, given, target.ns);

@@ -51,8 +51,7 @@ int print_collection(Cluster& cluster, const Question& question, const HttpReply
       std::ranges::any_of(elements, [](const auto& one) { return one.truncated_from.has_value(); });
   whole.elements = std::move(elements);
   whole.cursor.reset();
-  cluster.format() == Format::kJson ? print_line(contract::to_json(whole))
-                                    : print_elements(whole.type, **whole.elements);
+  cluster.printer().result(contract::to_json(whole), [&] { print_elements(whole.type, **whole.elements); });
   flush_output();
   if (has_changed)
     throw Stop{kConflict,

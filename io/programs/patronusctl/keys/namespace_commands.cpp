@@ -70,24 +70,25 @@ void add_grant_rows(Cluster& cluster, const std::vector<contract::Grant>& grants
 
 int show_namespace(Cluster& cluster, const NamespaceGiven& given) {
   const auto space = call(cluster, to(contract::kGetNamespace, given.name));
-  if (cluster.format() == Format::kJson) return tell(cluster, space, "");
-  Rows rows{
-      {"namespace", space->name},
-      {"private", space->settings.admits_earlier_tokens ? "yes, except for API tokens from before the upgrade"
-                                                        : shown(space->settings.is_private)},
-      {"keys", shown(space->usage.keys)},
-      {"size", shown_size(space->usage.bytes)},
-      {"quota", quota_text(*space)},
-      {"eviction", std::string(eviction_text(space->settings.eviction))},
-      {"history", shown_size(space->usage.history_bytes) + " of " +
-                      shown_size(space->settings.history_bytes, "a shared budget")},
-      {"oldest revision", shown(space->usage.oldest_revision)}};
-  if (!space->application.empty()) rows.emplace_back("application", space->application);
-  add_field_rows(rows, contract::table_of<contract::Namespace>(), json_of(space));
-  if (space->grants) add_grant_rows(cluster, *space->grants, rows);
-  for (const contract::Token& token : tokens_that_name(cluster, given.name))
-    rows.emplace_back("assigned to", "token " + token.name + " (" + token.id + "), " + token.role);
-  return tell_rows(cluster, space, rows);
+  return cluster.printer().result(space.body, [&] {
+    Rows rows{{"namespace", space->name},
+              {"private", space->settings.admits_earlier_tokens
+                              ? "yes, except for API tokens from before the upgrade"
+                              : shown(space->settings.is_private)},
+              {"keys", shown(space->usage.keys)},
+              {"size", shown_size(space->usage.bytes)},
+              {"quota", quota_text(*space)},
+              {"eviction", std::string(eviction_text(space->settings.eviction))},
+              {"history", shown_size(space->usage.history_bytes) + " of " +
+                              shown_size(space->settings.history_bytes, "a shared budget")},
+              {"oldest revision", shown(space->usage.oldest_revision)}};
+    if (!space->application.empty()) rows.emplace_back("application", space->application);
+    add_field_rows(rows, contract::table_of<contract::Namespace>(), json_of(space));
+    if (space->grants) add_grant_rows(cluster, *space->grants, rows);
+    for (const contract::Token& token : tokens_that_name(cluster, given.name))
+      rows.emplace_back("assigned to", "token " + token.name + " (" + token.id + "), " + token.role);
+    return tell_rows(cluster, space, rows);
+  });
 }
 
 int set_namespaces(Cluster& cluster, const NamespaceGiven& given) {
@@ -152,10 +153,11 @@ int update_grant(Cluster& cluster, const NamespaceGiven& given) {
   const char* may = grant.access == "read" ? " now has read access to" : " now has read and write access to";
   tell(cluster, space,
        grantee + (grant.access.empty() ? " no longer has a grant on" : may) + " namespace " + given.name);
-  if (cluster.format() == Format::kJson) return kOk;
-  flush_output();
-  if (!space->settings.is_private)
-    print_warning("the namespace is not private, so all viewers and operators can also read it");
+  cluster.printer().for_people([&] {
+    flush_output();
+    if (!space->settings.is_private)
+      print_warning("the namespace is not private, so all viewers and operators can also read it");
+  });
   return kOk;
 }
 

@@ -62,7 +62,7 @@ std::string shown_value(const contract::KeyContent& item) {
 }
 
 int get_key(Cluster& cluster, const KeyGiven& g) {
-  const bool as_json = cluster.format() == Format::kJson;
+  const bool as_json = cluster.printer().is_json();
   auto request = as_recent_as(g, to_key(contract::kGetKey, g).query("meta", as_json ? "1" : ""));
   if (!as_json) request.response = nullptr;  // it is the value itself
   const HttpReply reply = successful(cluster.ask(request));
@@ -130,24 +130,25 @@ int run_batch(Cluster& cluster, const KeyGiven& g) {
   Table rows;
   for (const contract::BatchResult& result : batch->results)
     rows.push_back({result.op, result.key.shown(), outcome_of(result)});
-  if (cluster.format() == Format::kTable) print_table({"OPERATION", "KEY", "RESULT"}, rows);
+  cluster.printer().for_people([&] { print_table({"OPERATION", "KEY", "RESULT"}, rows); });
   const std::string done =
       batch->succeeded ? "applied the batch" : "a comparison failed; applied the \"else\" branch";
   return tell(cluster, batch, done + " (revision " + shown(batch->revision) + ")");
 }
 
-void print_event(Format format, uint64_t revision, const client::WatchEvent& event) {
+void print_event(Printer printer, uint64_t revision, const client::WatchEvent& event) {
   if (event.name == "progress") return;
-  if (format == Format::kJson) return print_line("{\"event\":\"" + event.name + "\"," + event.data.substr(1));
-  const auto data = contract::from_json<contract::KeyEvent>(event.data);
-  print_line(for_terminal(std::to_string(revision) + " " + event.name + " " + data.key.shown() +
-                          (event.name == "put" ? " " + shown_value(data) : "")));
+  printer.result("{\"event\":\"" + event.name + "\"," + event.data.substr(1), [&] {
+    const auto data = contract::from_json<contract::KeyEvent>(event.data);
+    print_line(for_terminal(std::to_string(revision) + " " + event.name + " " + data.key.shown() +
+                            (event.name == "put" ? " " + shown_value(data) : "")));
+  });
 }
 
 // Until it is interrupted. If a node stops, the next one continues after the last change.
 int watch_keys(Cluster& cluster, const KeyGiven& g) {
   client::EventStream stream([&](uint64_t revision, const std::vector<client::WatchEvent>& events) {
-    for (const client::WatchEvent& event : events) print_event(cluster.format(), revision, event);
+    for (const client::WatchEvent& event : events) print_event(cluster.printer(), revision, event);
     flush_output();
   });
   const auto watch =

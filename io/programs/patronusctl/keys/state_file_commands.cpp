@@ -246,11 +246,9 @@ int import_keys(Cluster& cluster, const StateFileGiven& given) {
   out.begin_object().field("dry_run", given.dry_run).field("created", keys.size() - changed);
   out.field("changed", changed).field("unchanged", all - keys.size()).finish();
   const std::string tense = given.dry_run ? " would be" : "";
-  print_line(cluster.format() == Format::kJson
-                 ? text
-                 : "keys: " + std::to_string(keys.size() - changed) + tense + " created, " +
-                       std::to_string(changed) + tense + " changed, " + std::to_string(all - keys.size()) +
-                       " unchanged");
+  cluster.printer().result(text, "keys: " + std::to_string(keys.size() - changed) + tense + " created, " +
+                                     std::to_string(changed) + tense + " changed, " +
+                                     std::to_string(all - keys.size()) + " unchanged");
   return kOk;
 }
 

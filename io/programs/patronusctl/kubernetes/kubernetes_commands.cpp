@@ -81,7 +81,7 @@ int renew_release(const Connection& connection, const Release& release) {
 void tell_progress(const Connection& connection, const std::string& line) {
   std::string object;
   json::Writer(object).begin_object().field("message", line).finish();
-  print_line(connection.format == Format::kJson ? object : line);
+  connection.printer.result(object, line);
   flush_output();
 }
 

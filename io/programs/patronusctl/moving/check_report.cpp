@@ -14,12 +14,10 @@
 
 namespace patronus::ctl {
 
-int print_check(const CheckReport& report, Format format) {
+int print_check(const CheckReport& report, Printer printer) {
   const auto problems = static_cast<size_t>(
       std::ranges::count(report.findings, CheckFinding::Level::kProblem, &CheckFinding::level));
-  if (format == Format::kJson) {
-    print_line(contract::to_json(report));
-  } else {
+  printer.result(contract::to_json(report), [&] {
     constexpr std::array<const char*, 3> kLabels{"ok       ", "warning  ", "problem  "};
     for (const CheckFinding& finding : report.findings)
       print_line(kLabels.at(static_cast<size_t>(finding.level)) + for_terminal(finding.message));
@@ -28,7 +26,7 @@ int print_check(const CheckReport& report, Format format) {
                spell_duration(std::chrono::seconds(std::max<uint64_t>(report.estimated_seconds, 1))));
     flush_output();
     print_error("the check found " + counted(problems, "problem") + "; no changes were made");
-  }
+  });
   return problems > 0 ? kError : kOk;
 }
 

@@ -49,6 +49,6 @@ struct CheckReport {
 };
 
 // Prints a line for each finding and a summary, or JSON. Returns the exit code: kError if there is a problem.
-[[nodiscard]] int print_check(const CheckReport& report, Format format);
+[[nodiscard]] int print_check(const CheckReport& report, Printer printer);
 
 }  // namespace patronus::ctl

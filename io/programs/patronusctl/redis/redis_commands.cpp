@@ -117,7 +117,7 @@ int copy_and_report(Cluster& cluster, const MoveGiven& given, const MoveTarget& 
     report.copy_ms = times->copy_ms;
     report.cutover_ms = times->cutover_ms;
   }
-  cluster.format() == Format::kJson ? print_line(contract::to_json(report)) : print_report(report, given);
+  cluster.printer().result(contract::to_json(report), [&] { print_report(report, given); });
   flush_output();
   if (stop && given.follows)
     throw Stop{stop->code,
@@ -141,7 +141,7 @@ int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& g
   Copier copier(imports ? *theirs : *ours, imports ? *ours : *theirs,
                 {url.database, given.replaces, given.mirrors, given.follows,
                  [&](const std::string& step) { return may_go_on(cluster, step); }, given.refuses_extra()});
-  if (given.checks) return print_check(check_move(cluster, target, copier, imports), cluster.format());
+  if (given.checks) return print_check(check_move(cluster, target, copier, imports), cluster.printer());
   accept_target(cluster, given.target, target, given.replaces || given.mirrors);
   return copy_and_report(cluster, given, target, copier, requests);
 }

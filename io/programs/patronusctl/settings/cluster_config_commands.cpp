@@ -87,15 +87,13 @@ std::string overrides_of(const ClusterConfig& config, const std::string& name) {
 
 int print_settings(const Cluster& cluster, const Answer<ClusterConfig>& config,
                    const std::set<std::string>& names) {
-  if (cluster.format() == Format::kJson) return tell(cluster, config, "");
   Table rows;
   for (const std::string& name : names) {
     rows.push_back({name,
                     for_people(name, value_in(*config, name)) + (config->value(name) ? "" : " (default)"),
                     shown(overrides_of(*config, name))});
   }
-  print_table({"SETTING", "VALUE", "NODE OVERRIDES"}, rows);
-  return kOk;
+  return cluster.printer().table(config.body, {"SETTING", "VALUE", "NODE OVERRIDES"}, rows);
 }
 
 int get_settings(Cluster& cluster, const SettingsGiven& given) {
@@ -207,7 +205,7 @@ int show_settings_history(Cluster& cluster) {
                       edit.name, edited_value(edit.name, edit.before), edited_value(edit.name, edit.after)});
     }
   }
-  if (rows.empty() || cluster.format() == Format::kJson)
+  if (rows.empty() || cluster.printer().is_json())
     return tell(cluster, history, "no cluster settings have been changed");
   print_table({"VERSION", "TIME", "BY", "SETTING", "BEFORE", "AFTER"}, rows);
   return kOk;

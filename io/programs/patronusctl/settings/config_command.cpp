@@ -28,7 +28,7 @@ int validate_settings(const Connection& connection, const std::string& file) {
   const bool is_valid = read.errors.empty();
   Rows values = is_valid ? understood_settings(read.config) : Rows();
   std::erase_if(values, [](const auto& one) { return one.second.empty(); });
-  if (connection.format == Format::kJson) {
+  if (connection.printer.is_json()) {
     std::string text;
     json::Writer out(text);
     out.begin_object().field("valid", is_valid);

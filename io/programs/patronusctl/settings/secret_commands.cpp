@@ -34,7 +34,7 @@ struct SecretGiven {
 
 int print_new_secret(const Connection& connection, const SecretGiven&) {
   const std::string text = new_cluster_secret();
-  print_line(connection.format == Format::kJson ? R"({"secret":")" + text + "\"}" : text);
+  connection.printer.result(R"({"secret":")" + text + "\"}", text);
   return kOk;
 }
 
@@ -55,37 +55,38 @@ std::set<std::string> secrets_in(const SecretStatus& status, std::string_view st
 }
 
 int print_secrets(const Cluster& cluster, const Answer<SecretStatus>& status) {
-  if (cluster.format() == Format::kJson) return tell(cluster, status, "");
-  Table rows;
-  for (const contract::NodeSecrets& node : status->nodes) {
-    std::vector<std::string> secrets = node.secrets.value_or(std::vector<std::string>());
-    for (std::string& secret : secrets) secret += " (" + standing_of(*status, secret) + ")";
-    rows.push_back({node.id, secrets.empty() ? "not reported" : shown(secrets)});
-  }
-  print_table({"NODE", "SECRET FINGERPRINTS"}, rows);
-  if (status->sites_with_old_keys != 0)
-    print_line("sites with a probe key derived from an older secret: " + shown(status->sites_with_old_keys) +
-               "; these keys remain valid until you replace them");
-  for (const contract::ArchivedSecret& span : status->archived) {
-    print_line(
-        "keep secret " + span.fingerprint + " to restore the archive at " + span.target + " from " +
-        shown(span.from) + " until " +
-        (span.until.unix_ms != 0 ? shown(span.until) : "its next base snapshot, which is in progress"));
-  }
-  if (!status->previous.empty()) {
-    print_line(
-        "the previous secret is still accepted; once users have refreshed their sessions, run patronusctl "
-        "secret retire");
-  } else if (!secrets_in(*status, "new").empty()) {
-    print_line(
-        "once every node has the new secret, renew your recovery kit with patronusctl backup kit FILE, then "
-        "run patronusctl secret switch");
-  } else if (!secrets_in(*status, "retired").empty()) {
-    print_line(
-        "delete the retired secret from the nodes' secret files, but keep a copy to restore backups taken "
-        "before the switch");
-  }
-  return kOk;
+  return cluster.printer().result(status.body, [&] {
+    Table rows;
+    for (const contract::NodeSecrets& node : status->nodes) {
+      std::vector<std::string> secrets = node.secrets.value_or(std::vector<std::string>());
+      for (std::string& secret : secrets) secret += " (" + standing_of(*status, secret) + ")";
+      rows.push_back({node.id, secrets.empty() ? "not reported" : shown(secrets)});
+    }
+    print_table({"NODE", "SECRET FINGERPRINTS"}, rows);
+    if (status->sites_with_old_keys != 0)
+      print_line("sites with a probe key derived from an older secret: " +
+                 shown(status->sites_with_old_keys) + "; these keys remain valid until you replace them");
+    for (const contract::ArchivedSecret& span : status->archived) {
+      print_line(
+          "keep secret " + span.fingerprint + " to restore the archive at " + span.target + " from " +
+          shown(span.from) + " until " +
+          (span.until.unix_ms != 0 ? shown(span.until) : "its next base snapshot, which is in progress"));
+    }
+    if (!status->previous.empty()) {
+      print_line(
+          "the previous secret is still accepted; once users have refreshed their sessions, run patronusctl "
+          "secret retire");
+    } else if (!secrets_in(*status, "new").empty()) {
+      print_line(
+          "once every node has the new secret, renew your recovery kit with patronusctl backup kit FILE, "
+          "then "
+          "run patronusctl secret switch");
+    } else if (!secrets_in(*status, "retired").empty()) {
+      print_line(
+          "delete the retired secret from the nodes' secret files, but keep a copy to restore backups taken "
+          "before the switch");
+    }
+  });
 }
 
 int show_secrets(Cluster& cluster) {

@@ -347,7 +347,7 @@ int reconfigure(const Connection& connection, const ReconfigureWish& wish) {
   written.emplace_back(config_file, "settings for node " + config.node_id + " at " + plan.api.text() +
                                         (plan.needs_settings ? "" : ", unchanged"));
   if (!has_service_for(wish.place)) {
-    report(written, connection.format);
+    report(written, connection.printer);
     if (changes_files) print_warning("restart the node, then check its address with patronusctl node list");
     return kOk;
   }
@@ -358,7 +358,7 @@ int reconfigure(const Connection& connection, const ReconfigureWish& wish) {
   std::ranges::copy(
       move_balancer(moved, wish, address_in(config.advertised_api).host, connection.request_timeout()),
       std::back_inserter(written));
-  report(written, connection.format);
+  report(written, connection.printer);
   return kOk;
 }
 

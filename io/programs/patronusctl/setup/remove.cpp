@@ -208,7 +208,7 @@ int remove_setup(const Connection& connection, const RemovalWish& wish) {
   const RemovalSteps steps = plan_removal(cluster, wish, node, has_balancer);
   RemovalReport report;
   for (const RemovalStep& step : steps) report.steps.push_back(step.text);
-  const bool is_for_people = connection.format == Format::kTable;
+  const bool is_for_people = !connection.printer.is_json();
   if (is_for_people) {
     print_line(wish.is_dry_run ? "This would:" : "This will:");
     for (const std::string& text : report.steps) print_line("  " + text);

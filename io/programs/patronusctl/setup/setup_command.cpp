@@ -303,7 +303,7 @@ Rows start_services(const SetupGiven& given, const Connection& connection, const
     if (!given.has_balancer) return {};
     return balancer::enrol_beside_node(given.front, given.place.config_file(), connection.request_timeout());
   } catch (const Stop& stop) {
-    if (written != nullptr) report(*written, connection.format);
+    if (written != nullptr) report(*written, connection.printer);
     flush_output();
     throw Stop{stop.code,
                stop.message +
@@ -339,10 +339,10 @@ void set_up_restored(const Connection& connection, const SetupGiven& given) {
   write_files(given, files, {});
   done.files.insert(done.files.begin(), {given.place.config_file(), "settings for node " + given.spot.id});
   // The revocations are listed even if the node doesn't start.
-  done.print(connection.format);
+  done.print(connection.printer);
   flush_output();
   if (given.starts) (void)start_services(given, connection, nullptr);
-  if (connection.format != Format::kTable || !given.program.empty()) return;
+  if (connection.printer.is_json() || !given.program.empty()) return;
   print_line("");
   print_line(firewall_rules(given.spot, given.has_balancer));
   print_line("");
@@ -360,7 +360,7 @@ int set_up(const Connection& connection, const SetupGiven& typed) {
   if (given.program.empty() && given.place.configuration == NodePlace().configuration)
     complete_installation();
   if (!given.program.empty() && is_there(given.place.config_file())) return become_node(given);
-  ask_for_rest(given, connection.format == Format::kTable && !connection.yes && isatty(STDIN_FILENO) == 1);
+  ask_for_rest(given, !connection.printer.is_json() && !connection.yes && isatty(STDIN_FILENO) == 1);
   given.front.names = given.names;
   check(given);
   check_services(given);
@@ -374,9 +374,9 @@ int set_up(const Connection& connection, const SetupGiven& typed) {
       given.token.empty() ? set_up_first(given) : set_up_joining(given, connection.request_timeout());
   if (given.starts)
     std::ranges::copy(start_services(given, connection, &written), std::back_inserter(written));
-  report(written, connection.format);
+  report(written, connection.printer);
   // A container continues without the operator.
-  if (connection.format == Format::kTable && given.program.empty()) print_next_steps(given);
+  if (!connection.printer.is_json() && given.program.empty()) print_next_steps(given);
   return given.program.empty() ? kOk : become_node(given);
 }
 

@@ -132,7 +132,7 @@ int invite_site_machines(Cluster& cluster, const SiteInviteGiven& given) {
   text.secret = json::base64url_decode(made->secret).value_or("");
   const contract::SiteInvitationView& view = *made;
   const PrintedInvitation printed{view, auth::format_site_invitation(text), text.endpoints, made->left_out};
-  if (cluster.format() == Format::kJson) {
+  if (cluster.printer().is_json()) {
     print_line(contract::to_json(printed));
     return kOk;
   }

@@ -63,9 +63,7 @@ int show_policy(Cluster& cluster, const PolicyGiven& given) {
   const TableItem found = find_entity(cluster, kPolicyKind, given.id);
   const auto policy = contract::from_json<contract::PolicyView>(found.json);
   if (given.site) return report_pair(cluster, policy, find_entity(cluster, kSiteKind, *given.site));
-  if (cluster.format() != Format::kJson) return report_policy(cluster, policy);
-  print_line(found.json);
-  return kOk;
+  return cluster.printer().result(found.json, [&] { return report_policy(cluster, policy); });
 }
 
 int list_pairs(Cluster& cluster, const PolicyGiven& given) {

@@ -187,9 +187,9 @@ int report_pair(Cluster& cluster, const contract::PolicyView& policy, const Tabl
                                       .query("paths", "1")
                                       .query("consistency", "linearizable"));
   if (page->items.empty()) throw no_source();
-  if (cluster.format() != Format::kJson) return print_pair_report(cluster, policy, page->items.front());
-  print_line(contract::to_json(page->items.front()));
-  return kOk;
+  const contract::PairView& pair = page->items.front();
+  return cluster.printer().result(contract::to_json(pair),
+                                  [&] { return print_pair_report(cluster, policy, pair); });
 }
 
 Rows pair_row(const contract::PairView& pair) {
@@ -211,7 +211,7 @@ std::string pair_counts_text(const contract::PairCounts& counts) {
 }
 
 std::string site_with_name(Cluster& cluster, const std::string& id) {
-  if (cluster.format() == Format::kJson) return id;
+  if (cluster.printer().is_json()) return id;
   const auto site = attempt(cluster, to(contract::kGetSite, id));
   return is_success(site) ? site->name + " (" + id + ")" : id;
 }

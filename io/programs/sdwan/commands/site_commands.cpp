@@ -98,7 +98,7 @@ void add_maintenance_rows(const contract::SiteView& site, Rows& facts) {
 
 int show_site(Cluster& cluster, const SiteGiven& given) {
   const TableItem found = find_entity(cluster, kSiteKind, given.site);
-  if (cluster.format() == Format::kJson) {
+  if (cluster.printer().is_json()) {
     print_line(found.json);
     return kOk;
   }
@@ -213,7 +213,7 @@ int list_alarms(Cluster& cluster) {
   Table rows;
   for (const contract::AlarmView& one : alarms->items)
     rows.push_back({one.severity, shown(one.since), one.text});
-  if (!rows.empty() && cluster.format() != Format::kJson) print_table({"SEVERITY", "SINCE", "ALARM"}, rows);
+  if (!rows.empty() && !cluster.printer().is_json()) print_table({"SEVERITY", "SINCE", "ALARM"}, rows);
   return tell(
       cluster, alarms,
       "alarms: " + shown(alarms->total) + "; sites in maintenance: " + shown(alarms->sites_in_maintenance));

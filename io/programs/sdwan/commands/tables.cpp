@@ -75,12 +75,10 @@ using ImportRequest = Request<contract::TableImport, contract::Nothing>;
 int explain_file(Cluster& cluster, const HttpReply& reply, ImportRequest request) {
   const contract::Problem problem = problem_of(reply);
   if (problem.code != "invalid_file") return explain(reply);
-  if (cluster.format() == Format::kJson) {
-    print_line(reply.body);
-  } else {
+  cluster.printer().result(reply.body, [&] {
     print_columns(attempt(cluster, request.query("only_columns", "1").repeatable()).result);
     flush_output();
-  }
+  });
   for (const contract::WrongField& error : problem.errors) print_error(error.field + " " + error.reason);
   throw Stop{kError, problem.detail};
 }
@@ -125,7 +123,7 @@ int import_table(Cluster& cluster, const TableFileGiven& given) {
   }
   const auto done = attempt(cluster, ImportRequest(request).once());
   if (!is_success(done)) return explain_file(cluster, done, request);
-  if (cluster.format() != Format::kJson) print_import_details(*done);
+  cluster.printer().for_people([&] { print_import_details(*done); });
   const std::string tense = done->dry_run ? " would be" : "";
   return tell(cluster, done,
               given.kind.plural + ": " + shown(done->created) + tense + " created, " + shown(done->changed) +
@@ -145,7 +143,7 @@ void stop_if_emptying(const Cluster& cluster, const TableFileGiven& given, std::
 int export_table(Cluster& cluster, const TableFileGiven& given) {
   const std::string name = ascii_lower(given.file);
   std::string format = given.format;
-  if (format.empty() && (name.ends_with(".json") || (name == "-" && cluster.format() == Format::kJson)))
+  if (format.empty() && (name.ends_with(".json") || (name == "-" && cluster.printer().is_json())))
     format = "json";
   if (format.empty() && (name.ends_with(".csv") || name == "-")) format = "csv";
   if (format.empty())
@@ -191,7 +189,7 @@ TableItem find_entity(Cluster& cluster, const TableKind& kind, const std::string
 
 std::map<std::string, std::string> names_of_sites(Cluster& cluster) {
   std::map<std::string, std::string> names;
-  if (cluster.format() == Format::kJson) return names;
+  if (cluster.printer().is_json()) return names;
   try {
     for (const auto& site : items_of(cluster, to(contract::kListSites).query("limit", "1000")))
       names.emplace(site.id, site.name);
@@ -208,7 +206,7 @@ std::string name_in(const std::map<std::string, std::string>& names, const std::
 
 int print_items(const Cluster& cluster, const std::vector<TableItem>& items,
                 const std::vector<std::string>& names, const Table& rows) {
-  if (cluster.format() == Format::kJson) {
+  if (cluster.printer().is_json()) {
     contract::List<contract::Json> all;
     for (const TableItem& item : items) all.items.push_back({item.json});
     print_line(contract::to_json(all));

@@ -26,13 +26,12 @@ int show_key(Cluster& cluster, const ProbeKeyGiven& given) {
         cluster, key,
         {{"site", key->site}, {"key generation", shown(key->key_generation)}, {"key", key->key}});
   or_stop(write_file(given.file, key->key + "\n", kPrivate, IfThere::kReplace));
-  if (cluster.format() == Format::kTable)
-    print_line("wrote the probe key for site " + id + " to " + given.file);
+  cluster.printer().for_people("wrote the probe key for site " + id + " to " + given.file);
   return kOk;
 }
 
 int respond_to_probes(const Connection& connection, const ProbeResponder& given) {
-  return run_probe_responder(given, connection.format);
+  return run_probe_responder(given, connection.printer);
 }
 
 }  // namespace

@@ -41,8 +41,8 @@ Counts counts_of(const sdwan::ResponderCounts& counts) {
 // Runs the responder with a socket, a timer and signals.
 class Process final {
  public:
-  Process(std::string site, std::string key, const Address& where, const LineFaults& faults, Format format)
-      : format_(format), socket_(loop_.get(), std::move(site), std::move(key), where) {
+  Process(std::string site, std::string key, const Address& where, const LineFaults& faults, Printer printer)
+      : printer_(printer), socket_(loop_.get(), std::move(site), std::move(key), where) {
     if (faults.any()) {
       line_.emplace(faults, random_word());
       socket_.send_through([this](const sdwan::UdpAddress& to, std::string_view datagram) {
@@ -94,7 +94,7 @@ class Process final {
   }
 
   void say_ready(const std::string& site) {
-    if (format_ == Format::kTable) {
+    if (!printer_.is_json()) {
       say("responding to probes for site " + site + " on " + socket_.bound().text());
       return;
     }
@@ -106,7 +106,7 @@ class Process final {
 
   void tell() {
     std::string text;
-    if (format_ == Format::kJson) {
+    if (printer_.is_json()) {
       json::Writer out(text);
       out.begin_object();
       for (const auto& [name, count] : counts_of(socket_.responder().counts())) out.field(name, count);
@@ -124,7 +124,7 @@ class Process final {
     std::fflush(stdout);
   }
 
-  Format format_;
+  Printer printer_;
   uv::Loop loop_;
   ResponderSocket socket_;
   std::optional<SimulatedLine> line_;  // nullopt: everything is sent at once
@@ -158,7 +158,7 @@ std::optional<LineFaults> line_faults(const ProbeResponder& given) {
 
 }  // namespace
 
-int run_probe_responder(const ProbeResponder& given, Format format) {
+int run_probe_responder(const ProbeResponder& given, Printer printer) {
   const std::optional<Address> where = parse_address(given.listen, "0.0.0.0");
   if (!where)
     throw Stop{kUsage, "invalid --listen '" + given.listen + "': expected an address such as 0.0.0.0:7700"};
@@ -173,7 +173,7 @@ int run_probe_responder(const ProbeResponder& given, Format format) {
   if (!key)
     throw Stop{kError, "--key-file " + given.key_file + " does not contain the key for site " + given.site +
                            "; get it with patronusctl site probe-key " + given.site};
-  Process process(given.site, std::move(*key), *where, *faults, format);
+  Process process(given.site, std::move(*key), *where, *faults, printer);
   return process.run(given.site);
 }
 

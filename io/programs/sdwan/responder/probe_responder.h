@@ -22,6 +22,6 @@ struct ProbeResponder {
 
 // Prints a line when it is ready, and its counters on SIGUSR1 and at the end (SIGTERM or SIGINT). Returns the
 // exit code.
-[[nodiscard]] int run_probe_responder(const ProbeResponder& given, Format format);
+[[nodiscard]] int run_probe_responder(const ProbeResponder& given, Printer printer);
 
 }  // namespace patronus::ctl

@@ -96,10 +96,10 @@ RunState await_first_report(const Directory& directory, const Enrolment& self) {
   return state;
 }
 
-void tell_joined(Format format, const Directory& directory, const Enrolment& self,
+void tell_joined(Printer printer, const Directory& directory, const Enrolment& self,
                  const std::optional<RunState>& state) {
   const std::vector<LineState> lines = state ? state->lines : std::vector<LineState>();
-  if (format == Format::kJson) {
+  if (printer.is_json()) {
     std::string text;
     json::Writer out(text);
     out.begin_object()
@@ -151,13 +151,13 @@ int join_as_site(const Connection& connection, const JoinGiven& given) {
     restart_service();
     state = await_first_report(directory, self);
   }
-  tell_joined(connection.format, directory, self, state);
+  tell_joined(connection.printer, directory, self, state);
   return kOk;
 }
 
 int be_site_agent(const Connection&, const Directory& directory) { return run_site_agent(directory); }
 
-int leave_as_site(const Directory& directory, Format format) {
+int leave_as_site(const Directory& directory, Printer printer) {
   const std::optional<Enrolment> self = read_enrolment(directory.enrolment_file());
   if (!self)
     throw Stop{kError,
@@ -173,7 +173,7 @@ int leave_as_site(const Directory& directory, Format format) {
         directory.authorities_file(), directory.enrolment_file()})
     or_stop(remove_file(file));
   std::string text;
-  if (format == Format::kJson) {
+  if (printer.is_json()) {
     json::Writer(text).begin_object().field("site", self->site).field("name", self->site_name).finish();
   } else {
     text = "This machine is no longer the agent for site " + for_terminal(self->site_name) + ".";

@@ -78,17 +78,13 @@ void print_site_status(const SiteStatus& status) {
 
 }  // namespace
 
-int show_site_status(const Directory& directory, Format format) {
+int show_site_status(const Directory& directory, Printer printer) {
   const std::optional<Enrolment> self = read_enrolment(directory.enrolment_file());
   if (!self)
     throw Stop{kError,
                "this machine has not joined a site; run " + directory.command("join") + " INVITATION"};
   const SiteStatus status{self->site, self->site_name, !directory.try_lock(), directory.state()};
-  if (format == Format::kJson) {
-    print_line(contract::to_json(status));
-  } else {
-    print_site_status(status);
-  }
+  printer.result(contract::to_json(status), [&] { print_site_status(status); });
   return status.is_running ? kOk : kError;
 }
 

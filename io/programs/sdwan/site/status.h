@@ -7,6 +7,6 @@
 namespace patronus::ctl::agent {
 
 // Returns the exit code. Throws Stop.
-int show_site_status(const Directory& directory, Format format);
+int show_site_status(const Directory& directory, Printer printer);
 
 }  // namespace patronus::ctl::agent
