@@ -94,17 +94,19 @@ add_custom_command(OUTPUT embedded_pages.inc
 add_custom_target(embedded_pages DEPENDS embedded_pages.inc)
 
 # The services that applications call with each request, and duties of each turn of the event loop; then the other services.
-set(EACH_TURN backups/duties cluster/duties cluster/node_status notifications/notifier sdwan/site_agent sdwan/site_plans services)
+set(EACH_TURN backups/duties cluster/duties cluster/status/node_status notifications/notifier sdwan/site_agent sdwan/site_plans services)
 list(JOIN EACH_TURN "|" EACH_TURN_FILES)
 list(TRANSFORM EACH_TURN PREPEND services/)
 patronus_library(hot_services services/keys/* services/etcd/* services/etcd/rpc/* ${EACH_TURN} PUBLIC patronus_services)
 # The records of services that a restore reads and changes without a node.
-set(RECORDS applications/login_rules applications/rule_changes authority/stored_authority backups/archive_targets cluster/acme_options
-  cluster/balancer_names cluster/balancer_records cluster/join_change cluster/join_records notifications/records settings/wrapped_secrets)
+set(RECORDS applications/login_rules applications/rule_changes authority/stored_authority backups/archive_targets
+  cluster/records/acme_options cluster/records/balancer_names cluster/records/balancer_records cluster/records/join_change
+  cluster/records/join_records notifications/records settings/wrapped_secrets)
 list(JOIN RECORDS "|" RECORD_FILES)
 list(TRANSFORM RECORDS PREPEND services/)
 patronus_library(records ${RECORDS} PUBLIC patronus_contract patronus_targets)
-patronus_library(services services/* services/*/* WITHOUT "(etcd|keys|recovery|redis)/[a-z_]+|${EACH_TURN_FILES}|${RECORD_FILES}"
+patronus_library(services services/* services/*/* services/cluster/*/*
+  WITHOUT "(etcd|keys|recovery|redis)/[a-z_]+|${EACH_TURN_FILES}|${RECORD_FILES}"
   PRIVATE lib::prometheus-cpp lib::qrencode
   PUBLIC patronus_hot_services patronus_archive patronus_io_node patronus_records patronus_offsite patronus_redis patronus_xlsx)
 # The two libraries call each other.
@@ -137,7 +139,8 @@ patronus_library(dev programs/dev/*
   PRIVATE patronus_curl patronus_node_settings patronus_offsite patronus_secrets PUBLIC patronus_contract patronus_storage)
 
 # patronusctl without its main(), so that tests can use it.
-patronus_library(ctl programs/patronusctl/* programs/patronusctl/*/* programs/agents/*/* programs/sdwan/*/* WITHOUT main
+patronus_library(ctl programs/patronusctl/* programs/patronusctl/*/* programs/patronusctl/*/*/* programs/agents/*/* programs/sdwan/*/*
+  WITHOUT main
   PRIVATE patronus_process patronus_curl patronus_redis lib::libpq ${CMAKE_DL_LIBS}
   PUBLIC lib::cli11 patronus_backup patronus_client patronus_dev patronus_grpc patronus_node_settings patronus_recovery patronus_sheets)
 

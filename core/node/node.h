@@ -115,7 +115,7 @@ class Node {
   const Raft& raft() const { return context_.raft; }
   const Store& store() const { return context_.store; }
 
-  // What only the status shows (io/services/cluster/node_status.h).
+  // What only the status shows (io/services/cluster/status/node_status.h).
   const NodeContext& context() const { return context_; }
   const Health& health() const { return health_; }
   const Bootstrap& bootstrap() const { return bootstrap_; }

@@ -85,7 +85,7 @@ class Ports {
   virtual bool has_arrivals(ListenPort) const { return false; }
   // The node id that the other end's certificate proves; nullopt without TLS.
   virtual std::optional<NodeId> proven_identity(ConnId) const { return std::nullopt; }
-  // The name of the key in that certificate (io/services/cluster/node_keys.h); empty without TLS.
+  // The name of the key in that certificate (io/services/cluster/records/node_keys.h); empty without TLS.
   virtual std::string proven_key(ConnId) const { return ""; }
 
   // Writes and syncs; Driver::log_written() follows. At most one write runs at a time. A failure stops the

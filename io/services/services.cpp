@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "io/services/cluster/cluster.h"
+#include "io/services/cluster/status/cluster.h"
 #include "io/services/endpoints.h"
 
 namespace patronus::api {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "io/services/cluster/joins.h"
+#include "io/services/cluster/enrolment/joins.h"
 #include "sim/world/sim_issuer.h"
 
 namespace patronus::sim {

@@ -93,7 +93,7 @@ struct ProcessFigures {
   std::optional<double> revocations_end;  // when the revocation list must be updated, in Unix seconds
   double tls_failures = 0;
   struct PeerKey {
-    std::string name;  // see io/services/cluster/node_keys.h
+    std::string name;  // see io/services/cluster/records/node_keys.h
     int64_t not_after = 0;
   };
   std::optional<PeerKey> peer_key;  // of the certificate that this node shows to other nodes

@@ -7,7 +7,7 @@
 
 #include "io/node/operations/no_password.h"
 #include "io/programs/driver/driver.h"
-#include "io/services/cluster/node_keys.h"
+#include "io/services/cluster/records/node_keys.h"
 
 namespace patronus {
 namespace {

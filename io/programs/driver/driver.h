@@ -23,7 +23,7 @@
 #include "io/node/ports.h"
 #include "io/programs/driver/busy_heartbeats.h"
 #include "io/programs/driver/gate.h"
-#include "io/services/cluster/node_status.h"
+#include "io/services/cluster/status/node_status.h"
 #include "io/services/etcd/rpc/server.h"
 
 #include "io/services/history/recorder.h"

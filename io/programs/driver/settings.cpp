@@ -5,8 +5,8 @@
 
 #include "core/base/limits.h"
 #include "io/programs/driver/driver.h"
-#include "io/services/cluster/balancers.h"
-#include "io/services/cluster/placement.h"
+#include "io/services/cluster/enrolment/balancers.h"
+#include "io/services/cluster/records/placement.h"
 
 namespace patronus {
 

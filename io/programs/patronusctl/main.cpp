@@ -19,8 +19,8 @@
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/arguments.h"
 #include "io/programs/patronusctl/client/commands.h"
-#include "io/programs/patronusctl/cluster/surroundings.h"
 #include "io/programs/patronusctl/completion.h"
+#include "io/programs/patronusctl/machine/surroundings.h"
 #include "io/programs/patronusctl/usage.h"
 
 namespace patronus::ctl {

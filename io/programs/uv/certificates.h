@@ -9,7 +9,7 @@
 #include "io/contract/settings/config.h"
 #include "io/protocols/tls/revocation_watch.h"
 #include "io/protocols/tls/watch.h"
-#include "io/services/cluster/join_settings.h"
+#include "io/services/cluster/records/join_settings.h"
 
 namespace patronus::uv {
 

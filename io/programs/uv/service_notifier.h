@@ -7,7 +7,7 @@
 
 #include "core/base/time.h"
 #include "core/node/node.h"
-#include "io/services/cluster/node_status.h"
+#include "io/services/cluster/status/node_status.h"
 
 namespace patronus::uv {
 

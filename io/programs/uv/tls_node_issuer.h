@@ -11,7 +11,7 @@
 #include "io/protocols/auth/node_issuer.h"
 #include "io/protocols/tls/openssl.h"
 #include "io/protocols/tls/served.h"
-#include "io/services/cluster/join_settings.h"
+#include "io/services/cluster/records/join_settings.h"
 
 namespace patronus::uv {
 

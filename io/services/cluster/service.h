@@ -6,9 +6,9 @@
 #include "io/node/operations/view.h"
 #include "io/services/backups/backups.h"
 #include "io/services/bundling/service.h"
-#include "io/services/cluster/balancer_watch.h"
-#include "io/services/cluster/join_settings.h"
-#include "io/services/cluster/node_reports.h"
+#include "io/services/cluster/records/join_settings.h"
+#include "io/services/cluster/reports/balancer_watch.h"
+#include "io/services/cluster/reports/node_reports.h"
 
 namespace patronus::activity {
 class Activity;

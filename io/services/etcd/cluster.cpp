@@ -6,7 +6,7 @@
 #include "io/base/text.h"
 #include "io/node/gateway/credentials.h"
 #include "io/node/operations/operations.h"
-#include "io/services/cluster/placement.h"
+#include "io/services/cluster/records/placement.h"
 #include "io/services/etcd/call.h"
 
 namespace patronus::etcd {

@@ -8,9 +8,9 @@
 #include "io/protocols/auth/one_time_codes.h"
 #include "io/protocols/auth/tokens/invitation.h"
 #include "io/services/backups/archive_targets.h"
-#include "io/services/cluster/acme_options.h"
-#include "io/services/cluster/balancer_records.h"
-#include "io/services/cluster/join_records.h"
+#include "io/services/cluster/records/acme_options.h"
+#include "io/services/cluster/records/balancer_records.h"
+#include "io/services/cluster/records/join_records.h"
 #include "io/services/notifications/records.h"
 #include "io/services/recovery/revocations.h"
 

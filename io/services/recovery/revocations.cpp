@@ -10,9 +10,9 @@
 #include "core/base/hash.h"
 #include "io/protocols/auth/tokens/invitation.h"
 #include "io/services/applications/rule_changes.h"
-#include "io/services/cluster/balancer_records.h"
-#include "io/services/cluster/join_records.h"
-#include "io/services/cluster/node_keys.h"
+#include "io/services/cluster/records/balancer_records.h"
+#include "io/services/cluster/records/join_records.h"
+#include "io/services/cluster/records/node_keys.h"
 #include "io/services/notifications/records.h"
 #include "io/storage/bundled_storage.h"
 

@@ -21,7 +21,7 @@
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/settings_in_use.h"
 #include "io/node/operations/settings_keys.h"
-#include "io/services/cluster/cluster.h"
+#include "io/services/cluster/status/cluster.h"
 #include "io/services/settings/service.h"
 
 namespace patronus::api {

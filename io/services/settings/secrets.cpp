@@ -19,7 +19,7 @@
 #include "io/protocols/auth/tokens/key_ring.h"
 #include "io/services/backups/archiver.h"
 #include "io/services/backups/kit_record.h"
-#include "io/services/cluster/cluster.h"
+#include "io/services/cluster/status/cluster.h"
 #include "io/services/settings/service.h"
 #include "io/services/settings/wrapped_secrets.h"
 

@@ -10,8 +10,8 @@
 #include "io/services/accounts/provider_secret.h"
 #include "io/services/authority/stored_authority.h"
 #include "io/services/backups/archive_targets.h"
-#include "io/services/cluster/acme_options.h"
-#include "io/services/cluster/balancer_records.h"
+#include "io/services/cluster/records/acme_options.h"
+#include "io/services/cluster/records/balancer_records.h"
 #include "io/services/notifications/records.h"
 
 namespace patronus::api {

@@ -6,7 +6,7 @@
 
 #include "core/base/limits.h"
 #include "core/node/limits.h"
-#include "io/services/cluster/node_status.h"
+#include "io/services/cluster/status/node_status.h"
 #include "sim/scenarios/procedures/apart.h"
 
 namespace patronus::sim {

@@ -3,7 +3,7 @@
 #include <bit>
 
 #include "core/node/links/limits.h"
-#include "io/services/cluster/node_status.h"
+#include "io/services/cluster/status/node_status.h"
 #include "sim/scenarios/procedures/apart.h"
 
 namespace patronus::sim {

@@ -8,11 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include "io/services/cluster/join_records.h"
+#include "io/services/cluster/records/join_records.h"
 #include "tests/core/formats/layout.h"
 #include "tests/core/formats/samples.h"
 #ifdef HAS_VERSION_3
-#include "io/services/cluster/balancer_records.h"
+#include "io/services/cluster/records/balancer_records.h"
 #include "io/services/events/records.h"
 #include "io/services/notifications/records.h"
 #endif

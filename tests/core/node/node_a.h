@@ -8,7 +8,7 @@
 #include "core/base/limits.h"
 #include "core/node/boot.h"
 #include "core/node/node.h"
-#include "io/services/cluster/node_status.h"
+#include "io/services/cluster/status/node_status.h"
 
 namespace patronus::node_a {
 

@@ -16,7 +16,7 @@
 #include "io/base/json/json.h"
 #include "io/node/http/http_server.h"
 #include "io/protocols/auth/tokens/jwt.h"
-#include "io/services/cluster/node_status.h"
+#include "io/services/cluster/status/node_status.h"
 #include "io/services/services.h"
 #include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"

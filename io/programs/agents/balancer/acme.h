@@ -11,8 +11,8 @@
 #include "io/base/child.h"
 #include "io/contract/cluster/balancer_agent.h"
 #include "io/programs/agents/balancer/lego.h"
-#include "io/programs/patronusctl/balancer/enrolment.h"
 #include "io/programs/patronusctl/base/scratch.h"
+#include "io/programs/patronusctl/installer/balancer/enrolment.h"
 
 namespace patronus::ctl::balancer {
 

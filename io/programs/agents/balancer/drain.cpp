@@ -15,13 +15,13 @@
 
 #include "core/base/number_text.h"
 #include "io/programs/agents/balancer/held_connections.h"
-#include "io/programs/patronusctl/balancer/enrolment.h"
-#include "io/programs/patronusctl/balancer/haproxy.h"
-#include "io/programs/patronusctl/balancer/places.h"
 #include "io/programs/patronusctl/base/network.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/installer/balancer/enrolment.h"
+#include "io/programs/patronusctl/installer/balancer/haproxy.h"
+#include "io/programs/patronusctl/installer/balancer/places.h"
 
 namespace patronus::ctl::balancer {
 namespace {

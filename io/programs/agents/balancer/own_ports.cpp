@@ -6,10 +6,10 @@
 #include <system_error>
 
 #include "io/programs/dev/loopback.h"
-#include "io/programs/patronusctl/balancer/places.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/installer/balancer/places.h"
 
 namespace patronus::ctl::balancer {
 namespace {

@@ -7,9 +7,9 @@
 #include <optional>
 
 #include "io/contract/cluster/balancer_probes.h"
-#include "io/programs/patronusctl/balancer/enrolment.h"
-#include "io/programs/patronusctl/balancer/haproxy.h"
-#include "io/programs/patronusctl/balancer/plan.h"
+#include "io/programs/patronusctl/installer/balancer/enrolment.h"
+#include "io/programs/patronusctl/installer/balancer/haproxy.h"
+#include "io/programs/patronusctl/installer/balancer/plan.h"
 
 namespace patronus::ctl::balancer {
 

@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "io/contract/cluster/balancer_limits.h"
-#include "io/programs/patronusctl/balancer/places.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/http_client.h"
+#include "io/programs/patronusctl/installer/balancer/places.h"
 
 namespace patronus::ctl::balancer {
 namespace {

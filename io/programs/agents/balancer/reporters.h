@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "io/contract/cluster/balancer_agent.h"
-#include "io/programs/patronusctl/balancer/enrolment.h"
+#include "io/programs/patronusctl/installer/balancer/enrolment.h"
 
 namespace patronus::ctl::balancer {
 

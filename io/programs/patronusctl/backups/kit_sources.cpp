@@ -20,7 +20,7 @@
 #include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/verbs.h"
-#include "io/programs/patronusctl/cluster/join.h"
+#include "io/programs/patronusctl/machine/join.h"
 #include "io/protocols/tls/revocation.h"
 #include "io/services/backups/archive_targets.h"
 #include "io/services/recovery/access_rows.h"

@@ -11,7 +11,7 @@
 namespace patronus::ctl {
 namespace {
 
-// Nodes and the load balancer serve the list here (io/services/cluster/certificates.cpp).
+// Nodes and the load balancer serve the list here (io/services/cluster/enrolment/certificates.cpp).
 constexpr const char* kPath = "/pki/ca.crl";
 constexpr const char* kNodePort = ":8443";
 

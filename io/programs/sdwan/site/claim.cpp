@@ -19,7 +19,7 @@
 #include "io/programs/patronusctl/base/scratch.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/calls.h"
-#include "io/programs/patronusctl/cluster/join.h"
+#include "io/programs/patronusctl/machine/join.h"
 #include "io/programs/sdwan/site/cluster_link.h"
 #include "io/programs/sdwan/site/machine.h"
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/node/limits.h"
-#include "io/services/cluster/node_status.h"
+#include "io/services/cluster/status/node_status.h"
 #include "tests/core/node/small_cluster.h"
 #include "tests/mutant_guard.h"
 

@@ -1,5 +1,5 @@
 // What the status of node "a" says about the members, its leader and its own components.
-#include "io/services/cluster/node_status.h"
+#include "io/services/cluster/status/node_status.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "io/programs/agents/balancer/held_connections.h"
-#include "io/programs/patronusctl/balancer/haproxy.h"
+#include "io/programs/patronusctl/installer/balancer/haproxy.h"
 
 namespace patronus::ctl::balancer::drain_test {
 namespace {

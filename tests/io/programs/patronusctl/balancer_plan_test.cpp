@@ -1,4 +1,4 @@
-#include "io/programs/patronusctl/balancer/plan.h"
+#include "io/programs/patronusctl/installer/balancer/plan.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "io/programs/patronusctl/balancer/haproxy.h"
+#include "io/programs/patronusctl/installer/balancer/haproxy.h"
 #include "io/protocols/tls/issue.h"
 #include "io/protocols/tls/openssl.h"
 #include "io/protocols/tls/sign_list.h"

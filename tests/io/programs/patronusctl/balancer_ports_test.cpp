@@ -1,4 +1,4 @@
-#include "io/programs/patronusctl/balancer/balancer_ports.h"
+#include "io/programs/patronusctl/installer/balancer/balancer_ports.h"
 
 #include <gtest/gtest.h>
 

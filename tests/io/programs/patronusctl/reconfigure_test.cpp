@@ -1,5 +1,5 @@
 // How setup --reconfigure edits a node's settings.
-#include "io/programs/patronusctl/setup/reconfigure.h"
+#include "io/programs/patronusctl/installer/setup/reconfigure.h"
 
 #include <gtest/gtest.h>
 

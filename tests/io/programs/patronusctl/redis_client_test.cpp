@@ -4,9 +4,9 @@
 #include <string>
 #include <variant>
 
-#include "io/programs/patronusctl/redis/command_usage.h"
-#include "io/programs/patronusctl/redis/redis_url.h"
-#include "io/programs/patronusctl/redis/resp.h"
+#include "io/programs/patronusctl/migration/redis/command_usage.h"
+#include "io/programs/patronusctl/migration/redis/redis_url.h"
+#include "io/programs/patronusctl/migration/redis/resp.h"
 
 namespace patronus::ctl::moving::redis_client_test {
 namespace {

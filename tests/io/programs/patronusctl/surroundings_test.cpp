@@ -1,6 +1,6 @@
 // Configurations that patronusctl writes for HAProxy and Prometheus.
-#include "io/programs/patronusctl/cluster/surroundings.h"
-#include "io/programs/patronusctl/balancer/haproxy.h"
+#include "io/programs/patronusctl/machine/surroundings.h"
+#include "io/programs/patronusctl/installer/balancer/haproxy.h"
 
 #include <gtest/gtest.h>
 

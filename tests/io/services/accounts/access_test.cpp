@@ -8,7 +8,7 @@
 #include "io/node/gateway/identifier.h"
 #include "io/protocols/auth/tokens/jwt.h"
 #include "io/protocols/auth/tokens/key_ring.h"
-#include "io/services/cluster/node_status.h"
+#include "io/services/cluster/status/node_status.h"
 #include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"
 #include "tests/io/node/gateway/idle_core.h"

@@ -5,8 +5,8 @@
 
 #include "io/services/authority/authority_change.h"
 #include "io/services/authority/stored_authority.h"
-#include "io/services/cluster/balancer_records.h"
-#include "io/services/cluster/joins.h"
+#include "io/services/cluster/enrolment/joins.h"
+#include "io/services/cluster/records/balancer_records.h"
 #include "tests/io/services/api_node.h"
 #include "tests/io/services/cluster/fake_issuer.h"
 

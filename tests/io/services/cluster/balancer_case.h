@@ -13,7 +13,7 @@
 #include "io/contract/findings/findings.h"
 #include "io/protocols/auth/tokens/join_token.h"
 #include "io/protocols/auth/tokens/renewal_token.h"
-#include "io/services/cluster/balancers.h"
+#include "io/services/cluster/enrolment/balancers.h"
 #include "tests/io/services/api_node.h"
 #include "tests/io/services/cluster/fake_issuer.h"
 

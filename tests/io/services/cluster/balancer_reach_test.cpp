@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "io/services/cluster/balancer_reach.h"
+#include "io/services/cluster/reports/balancer_reach.h"
 
 namespace patronus::api::balancer_reach_test {
 namespace {

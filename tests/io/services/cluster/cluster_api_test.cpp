@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "io/contract/limits.h"
-#include "io/services/cluster/cluster.h"
+#include "io/services/cluster/status/cluster.h"
 #include "tests/io/services/api_node.h"
 
 namespace patronus::api::cluster_api_test {

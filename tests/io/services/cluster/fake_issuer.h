@@ -9,7 +9,7 @@
 #include "core/base/result.h"
 #include "io/base/text.h"
 #include "io/protocols/auth/tokens/join_token.h"
-#include "io/services/cluster/joins.h"
+#include "io/services/cluster/enrolment/joins.h"
 
 namespace patronus::test {
 

@@ -1,5 +1,5 @@
 // Join tokens: who may use one, how often and for how long, and what the machine receives.
-#include "io/services/cluster/joins.h"
+#include "io/services/cluster/enrolment/joins.h"
 #include "core/state/rights/exemptions.h"
 
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@
 #include "io/protocols/auth/tokens/join_token.h"
 #include "io/protocols/auth/tokens/renewal_token.h"
 #include "io/services/authority/stored_authority.h"
-#include "io/services/cluster/join_records.h"
+#include "io/services/cluster/records/join_records.h"
 #include "tests/io/services/api_node.h"
 #include "tests/io/services/cluster/fake_issuer.h"
 

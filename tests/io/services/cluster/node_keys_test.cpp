@@ -1,5 +1,5 @@
 // The keys of the nodes' certificates, and the deny list.
-#include "io/services/cluster/node_keys.h"
+#include "io/services/cluster/records/node_keys.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // The reports that nodes send about their own health: how long they count, and the findings that any node
 // makes of them.
-#include "io/services/cluster/node_reports.h"
+#include "io/services/cluster/reports/node_reports.h"
 
 #include <gtest/gtest.h>
 

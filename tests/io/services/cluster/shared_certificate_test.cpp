@@ -1,6 +1,6 @@
 // The certificate that load balancers share: who gets its key, and who renews it when.
-#include "io/services/cluster/shared_certificate.h"
-#include "io/services/cluster/acme_options.h"
+#include "io/services/cluster/enrolment/shared_certificate.h"
+#include "io/services/cluster/records/acme_options.h"
 
 #include <gtest/gtest.h>
 

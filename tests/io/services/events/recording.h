@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/services/cluster/event_survey.h"
+#include "io/services/cluster/status/event_survey.h"
 #include "io/services/events/recorder.h"
 #include "io/services/events/records.h"
 #include "tests/io/services/api_node.h"

@@ -10,7 +10,7 @@
 
 #include "core/base/archive.h"
 #include "io/contract/limits.h"
-#include "io/services/cluster/capacity.h"
+#include "io/services/cluster/members/capacity.h"
 #include "tests/io/services/api_node.h"
 
 namespace patronus::api::namespaces_api_test {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "core/raft/quorum.h"
-#include "io/services/cluster/placement.h"
+#include "io/services/cluster/records/placement.h"
 #include "tests/io/services/api_node.h"
 
 namespace patronus::api::cluster_settings_api_test {

@@ -1,0 +1,41 @@
+#include "io/programs/patronusctl/commands/accounts/accounts.h"
+
+#include <vector>
+
+#include "io/base/limits.h"
+#include "io/base/text.h"
+#include "io/base/unicode.h"
+#include "io/contract/accounts/tokens.h"
+#include "io/contract/accounts/users.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/client/verbs.h"
+
+namespace patronus::ctl {
+
+std::string user_id(Cluster& cluster, const std::string& user) {
+  if (!user.contains('@')) return user;
+  // As the nodes do at a login: the exact spelling wins.
+  const std::string exact = ascii_lower(trimmed(user));
+  const std::string normal = normal_email(user);
+  std::string similar;
+  for (const contract::User& one : items_of(cluster, to(contract::kListUsers))) {
+    if (one.email == exact) return one.id;
+    if (one.email == normal || (similar.empty() && normal_email(one.email) == normal)) similar = one.id;
+  }
+  if (!similar.empty()) return similar;
+  throw Stop{kError, "user " + user + " not found; see patronusctl user list"};
+}
+
+std::string token_id(Cluster& cluster, const std::string& token) {
+  std::vector<std::string> ids;
+  for (const contract::Token& one : items_of(cluster, to(contract::kListTokens))) {
+    if (one.id == token) return one.id;
+    if (one.name == token) ids.push_back(one.id);
+  }
+  if (ids.size() == 1) return ids.front();
+  // Don't repeat the argument: it may be the token's secret.
+  throw Stop{kError, ids.empty() ? "no token found with that name or ID; see patronusctl token list"
+                                 : "multiple tokens have that name; specify one by ID: " + shown(ids)};
+}
+
+}  // namespace patronus::ctl

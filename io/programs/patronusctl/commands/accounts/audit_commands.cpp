@@ -1,0 +1,78 @@
+// patronusctl audit.
+#include "io/programs/patronusctl/client/commands.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+
+#include "core/base/limits.h"
+#include "io/contract/accounts/users.h"
+#include "io/contract/limits.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/client/verbs.h"
+#include "io/programs/patronusctl/commands/accounts/accounts.h"
+
+namespace patronus::ctl {
+namespace {
+
+struct AuditGiven {
+  std::string user;
+  std::string action;
+  uint64_t limit = 100;
+  uint64_t revision = 0;
+};
+
+int list_records(Cluster& cluster, const AuditGiven& given) {
+  const auto request = to(contract::kListAudit)
+                           .query("limit", shown(std::min(given.limit, limits::kListItemsMax)))
+                           .query("user", user_id(cluster, given.user))
+                           .query("action", given.action);
+  const auto named = [](const std::string& id, const std::string& name) { return name.empty() ? id : name; };
+  const auto row_of = [&](const contract::AuditRecord& record) {
+    return Rows{
+        {"REVISION", shown(record.revision)},
+        {"TIME", shown(record.at)},
+        {"USER", shown(named(record.user_id, record.user_name))},
+        {"ACTION", record.action},
+        {"OBJECT", named(record.object, record.action.starts_with("token.") ? "" : record.object_name)},
+        {"DETAIL", record.detail}};
+  };
+  return print_list(cluster, request, row_of, given.limit);
+}
+
+// The API has no single records. A page that begins after the next revision has the wanted one first.
+int show_record(Cluster& cluster, const AuditGiven& given) {
+  auto page = call(cluster, to(contract::kListAudit)
+                                .query("consistency", "linearizable")
+                                .query("limit", "1")
+                                .query("cursor", shown(given.revision + 1)));
+  if (page->items.empty() || page->items.front().revision.value != given.revision)
+    throw Stop{kError, "no audit record found for revision " + shown(given.revision) +
+                           "; for recent records, run patronusctl audit list"};
+  const contract::AuditRecord& record = page->items.front();
+  page.body = contract::from_json<contract::List<contract::Json>>(page.body).items.front().text;
+  return tell_rows(cluster, page,
+                   {{"revision", shown(record.revision)},
+                    {"at", shown(record.at)},
+                    {"user_id", shown(record.user_id)},
+                    {"action", record.action},
+                    {"object", record.object},
+                    {"detail", record.detail}});
+}
+
+}  // namespace
+
+void add_audit_commands(const Verb& top) {
+  auto& given = top.keep<AuditGiven>();
+  const Verb audit = top.group("audit", "View the audit log (administrators only).");
+  audit.add("list", "List audit records, newest first.", {list_records, given},
+            {{"--user", given.user, "filter by user (email address or ID)"},
+             {"--action", given.action, "filter by action, such as site.create"},
+             Option("--limit", given.limit, "maximum number of records to list")
+                 .range(size_t{1}, limits::kAuditKept + limits::kAuditLoginsKept)
+                 .with_default()});
+  audit.add("show", "Show an audit record.", {show_record, given},
+            {{"REVISION", given.revision, "the record's revision, from audit list"}});
+}
+
+}  // namespace patronus::ctl

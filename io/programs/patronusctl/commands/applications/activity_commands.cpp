@@ -1,0 +1,164 @@
+// patronusctl app top, clients and slow: what applications do, over all nodes.
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "io/base/values/duration.h"
+#include "io/contract/applications/activity.h"
+#include "io/programs/patronusctl/base/counted.h"
+#include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/commands/applications/app_commands.h"
+
+namespace patronus::ctl {
+namespace {
+
+constexpr std::chrono::seconds kTopInterval{2};
+constexpr size_t kSlowCommandColumns = 60;
+
+struct ActivityGiven {
+  std::string name;
+  bool is_once = false;
+  uint64_t limit = 200;
+};
+
+// With one decimal place below 100.
+std::string figure_text(double number) {
+  const auto tenths = static_cast<uint64_t>(std::llround(number * 10));
+  return tenths >= 1'000 ? shown((tenths + 5) / 10) : shown(tenths / 10) + "." + shown(tenths % 10);
+}
+
+std::string ms_text(std::optional<double> ms) { return ms ? figure_text(*ms) + "ms" : "-"; }
+
+std::string seconds_text(uint64_t seconds) { return spell_duration(std::chrono::seconds(seconds)); }
+
+void warn_of_missing_nodes(const contract::Gathered& body) {
+  if (body.missing_nodes.empty()) return;
+  print_warning("results are incomplete because these nodes did not respond: " + shown(body.missing_nodes));
+}
+
+void print_top(const contract::ActivitySummary& summary, size_t rows_max) {
+  Table rows;
+  for (const contract::ActivityRow& one : summary.items) {
+    if (rows.size() == rows_max) break;
+    const uint64_t reads = one.hits + one.misses;
+    rows.push_back({one.name, figure_text(one.work_percent) + "%", figure_text(one.requests_per_second),
+                    shown(one.errors), ms_text(one.latency_p99_ms), shown(one.slow),
+                    one.requests == 0 ? "-" : rounded_size(one.largest_bytes),
+                    reads == 0 ? "-" : shown(one.hits * 100 / reads) + "%", shown(one.evictions),
+                    shown(one.connections)});
+  }
+  if (rows.empty()) {
+    print_line("no application requests or connections in the last minute");
+  } else {
+    print_table({"NAME", "LOAD", "REQ/S", "ERRORS", "P99", "SLOW", "LARGEST", "HITS", "EVICTED", "CONNS"},
+                rows);
+  }
+  if (rows.size() < summary.items.size())
+    print_line("and " + shown(summary.items.size() - rows.size()) + " more; use --once to show all");
+  flush_output();
+  warn_of_missing_nodes(summary);
+}
+
+// That fit on the terminal, besides the headings and notes.
+size_t rows_of_screen() {
+  constexpr size_t kOtherLines = 6;
+  winsize size{};
+  if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0) return SIZE_MAX;
+  return std::max<size_t>(size.ws_row, kOtherLines + 1) - kOtherLines;
+}
+
+int show_top(Cluster& cluster, const ActivityGiven& given) {
+  const bool refreshes = !given.is_once && !cluster.printer().is_json() && ::isatty(STDOUT_FILENO) == 1;
+  auto summary = call(cluster, to(contract::kGetActivity));
+  return cluster.printer().result(summary.body, [&] {
+    if (!refreshes) {
+      print_top(*summary, SIZE_MAX);
+      return kOk;
+    }
+    for (; is_output_open(); summary = call(cluster, to(contract::kGetActivity))) {
+      print_bytes("\033[H\033[2J");  // clears the screen
+      print_line("Activity in the last minute on " + counted(summary->nodes.size(), "node") +
+                 ". Press Ctrl-C to exit.\n");
+      print_top(*summary, rows_of_screen());
+      std::this_thread::sleep_for(kTopInterval);
+    }
+    return kOk;
+  });
+}
+
+int show_clients(Cluster& cluster, const ActivityGiven& given) {
+  const auto clients =
+      call(cluster, to(contract::kGetApplicationClients, given.name).query("limit", shown(given.limit)));
+  return cluster.printer().result(clients.body, [&] {
+    std::string sources;
+    for (const contract::ClientSource& source : clients->sources)
+      sources += (sources.empty() ? ": " : ", ") + shown(source.connections) + " from " + source.address;
+    print_line(counted(clients->total, "connection") + sources);
+    Table rows;
+    for (const contract::ConnectedClient& one : clients->items) {
+      rows.push_back({one.node, one.protocol, one.address, shown(one.name), seconds_text(one.age_seconds),
+                      seconds_text(one.idle_seconds), shown(one.requests), one.last_command});
+    }
+    if (!rows.empty())
+      print_table({"NODE", "PROTOCOL", "ADDRESS", "NAME", "AGE", "IDLE", "REQUESTS", "LAST"}, rows);
+    if (rows.size() < clients->total)
+      print_line("and " + shown(clients->total - rows.size()) + " newer; use --limit to show up to 1000");
+    warn_of_missing_nodes(*clients);
+  });
+}
+
+// As much as suits a table; -o json has more.
+std::string slow_command_text(const contract::SlowCommand& one) {
+  if (!one.arguments) return one.command + " (arguments hidden)";
+  std::string text = one.command;
+  for (const std::string& argument : *one.arguments) text += " " + argument;
+  if (text.size() <= kSlowCommandColumns) return text;
+  size_t end = kSlowCommandColumns;
+  while ((static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;  // not within a character of UTF-8
+  return text.substr(0, end) + "...";
+}
+
+int show_slow_commands(Cluster& cluster, const ActivityGiven& given) {
+  const auto slow = call(cluster, to(contract::kGetSlowCommands, given.name));
+  return cluster.printer().result(slow.body, [&] {
+    Table rows;
+    for (const contract::SlowCommand& one : slow->items) {
+      rows.push_back({shown(one.time), ms_text(one.work_ms), rounded_size(one.bytes),
+                      one.client_name.empty() ? shown(one.address) : one.client_name,
+                      slow_command_text(one)});
+    }
+    if (rows.empty()) {
+      print_line("no slow commands recorded for " + given.name);
+    } else {
+      print_table({"TIME", "LOAD", "SIZE", "CLIENT", "COMMAND"}, rows);
+    }
+    warn_of_missing_nodes(*slow);
+  });
+}
+
+}  // namespace
+
+void add_app_activity_commands(const Verb& app) {
+  auto& given = app.keep<ActivityGiven>();
+  const Option name("NAME", given.name);
+  app.add("top", "Show each application's activity in the last minute. Refreshes continuously in a terminal.",
+          {show_top, given}, {{"--once", given.is_once, "print all applications once and exit"}});
+  app.add("clients", "List an application's connections across all nodes, oldest first.",
+          {show_clients, given},
+          {name, Option("--limit", given.limit, "maximum number of connections to list")
+                     .range(1U, 1'000)
+                     .with_default()});
+  app.add("slow",
+          "List an application's recent commands that reached 10 ms of processing time or 256 KiB of data.",
+          {show_slow_commands, given}, {name});
+}
+
+}  // namespace patronus::ctl

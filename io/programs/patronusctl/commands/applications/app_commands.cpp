@@ -1,0 +1,302 @@
+// patronusctl app: adds, changes and removes applications.
+#include "io/programs/patronusctl/commands/applications/app_commands.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/base/limits.h"
+#include "io/base/text.h"
+#include "io/base/values/duration.h"
+#include "io/contract/applications/host_text.h"
+#include "io/programs/patronusctl/base/counted.h"
+#include "io/programs/patronusctl/client/commands.h"
+#include "io/programs/patronusctl/client/consequences.h"
+#include "io/programs/patronusctl/client/field_options.h"
+#include "io/programs/patronusctl/client/verbs.h"
+#include "io/programs/patronusctl/commands/applications/credentials.h"
+#include "io/programs/patronusctl/commands/applications/rule_commands.h"
+#include "io/programs/patronusctl/commands/keys/presets.h"
+
+namespace patronus::ctl {
+namespace {
+
+struct AppGiven {
+  std::string name;
+  FieldOptions fields;
+  bool is_cache = false;
+  std::string preset;
+  std::vector<std::string> hosts;
+  std::vector<std::string> groups;
+  std::vector<std::string> upstreams;
+  bool widens = false;
+  bool takes_over = false;
+  std::string out;
+  std::string overlap = "24h";
+  bool dry_run = false;
+};
+
+std::vector<std::string> unless_none(const std::vector<std::string>& given) {
+  return given.size() == 1 && ascii_lower(trimmed(given.front())) == "none" ? std::vector<std::string>()
+                                                                            : given;
+}
+
+// A new host gets the upstreams and rules of the first present one, so that it is no more open than that.
+void take_hosts(const std::vector<std::string>& names, std::vector<contract::LoginHost>& hosts) {
+  std::vector<contract::LoginHost> wanted;
+  for (std::string name : unless_none(names)) {
+    if (const auto reason = api::normalize_host(name)) throw Stop{kUsage, "--host '" + name + "' " + *reason};
+    const auto present = std::ranges::find(hosts, name, &contract::LoginHost::host);
+    wanted.push_back(present != hosts.end() ? *present
+                     : hosts.empty()        ? contract::LoginHost()
+                                            : hosts.front());
+    wanted.back().host = name;
+  }
+  hosts = std::move(wanted);
+}
+
+// Of several rules for "/", public ones stay as they are: they have conditions.
+void take_groups(const AppGiven& given, std::vector<contract::LoginRule>& rules) {
+  const auto count = std::ranges::count(rules, "/", &contract::LoginRule::path);
+  if (count == 0) rules.insert(rules.begin(), {"/"});
+  for (contract::LoginRule& rule : rules) {
+    if (rule.path != "/" || (count > 1 && rule.is_public)) continue;
+    rule.groups = unless_none(given.groups);
+    rule.widen = given.widens || rule.groups->empty();
+    if (!rule.groups->empty()) rule.is_public = false;
+  }
+}
+
+// Other options override --cache and --preset.
+void take_options(const AppGiven& given, contract::ApplicationSettings& settings) {
+  if (given.is_cache) {
+    settings.eviction = Eviction::kOldest;
+    settings.history_bytes = 0;
+  }
+  if (!given.preset.empty()) {
+    settings.etcd = true;
+    settings.eviction = Eviction::kNone;
+    settings.history_bytes = kKubernetesHistoryBytes;
+  }
+  take_fields(picojson::value(given.fields.given()), contract::table_of<contract::ApplicationSettings>(),
+              &settings);
+  if (!given.hosts.empty()) take_hosts(given.hosts, settings.hosts);
+  if (settings.hosts.empty() && (!given.groups.empty() || !given.upstreams.empty()))
+    throw Stop{kUsage, "--group and --upstream apply only to web applications; add --host"};
+  for (contract::LoginHost& one : settings.hosts) {
+    if (!given.upstreams.empty()) one.upstreams = unless_none(given.upstreams);
+    if (!given.groups.empty()) take_groups(given, one.rules ? *one.rules : one.rules.emplace());
+  }
+}
+
+void warn_of_large_quota(Cluster& cluster, std::optional<uint64_t> quota) {
+  const std::optional<uint64_t> of_cluster =
+      quota ? status_of(cluster).result.state_quota_bytes : std::nullopt;
+  if (!of_cluster || *quota <= *of_cluster) return;
+  print_warning(
+      "the cluster-wide quota is only " + shown_size(of_cluster) +
+      ", so this application could exhaust it; raise it with patronusctl config set quota_bytes SIZE");
+}
+
+int add_application(Cluster& cluster, const AppGiven& given) {
+  contract::NewApplication wanted;
+  wanted.name = trimmed(given.name);
+  wanted.take_over = given.takes_over;
+  take_options(given, wanted);
+  if (!given.out.empty() && !wanted.etcd)
+    throw Stop{kUsage, "--out writes a client certificate for the etcd API; add --etcd"};
+  std::optional<ClientFiles> files;
+  if (!given.preset.empty() || !given.out.empty()) files = unused_files(given.out, wanted.name);
+  const auto token = call(cluster, to(contract::kAddApplication).with(wanted));
+  const int code = print_credentials(cluster, wanted, *token, files);
+  if (!wanted.hosts.empty()) prepare_login_page(cluster);
+  warn_of_large_quota(cluster, wanted.quota_bytes);
+  return code;
+}
+
+Steps losses_of_application(Cluster& cluster, const contract::Application& before,
+                            const contract::Application& after) {
+  Steps steps;
+  const bool evicts = after.eviction != Eviction::kNone;
+  std::optional<uint64_t> quota = after.quota_bytes;
+  if (!quota && evicts) {
+    if (const auto whole = status_of(cluster).result.state_quota_bytes)
+      quota = *whole / limits::kEvictingShare;
+  }
+  const bool has_changed = before.quota_bytes != after.quota_bytes || before.eviction != after.eviction;
+  if (has_changed && quota && before.usage.counted_bytes > *quota) {
+    steps.push_back((evicts ? "evict keys until " : "reject new keys until ") + before.name +
+                    " shrinks from " + shown_size(before.usage.counted_bytes) + " to " + shown_size(quota));
+  }
+  if (before.history_bytes != after.history_bytes && before.usage.keys > 0 &&
+      after.history_bytes.value_or(limits::kChangeLogBytesMax) <
+          before.history_bytes.value_or(limits::kChangeLogBytesMax))
+    steps.push_back("shorten the history of " + before.name + ", which cancels lagging watches");
+  for (const contract::LoginHost& one : before.hosts) {
+    if (std::ranges::count(after.hosts, one.host, &contract::LoginHost::host) == 0)
+      steps.push_back("stop serving " + one.host + " and delete its login rules");
+  }
+  return steps;
+}
+
+int set_application(Cluster& cluster, const AppGiven& given) {
+  if (given.fields.given().empty() && !given.is_cache && given.preset.empty() && given.hosts.empty() &&
+      given.groups.empty() && given.upstreams.empty())
+    throw Stop{kUsage, "specify a setting, such as --quota 1GiB; see patronusctl app set --help"};
+  bool needs_token = false;
+  const auto application =
+      update(cluster, to(contract::kPutApplication, given.name), [&](contract::Application& one) {
+        const contract::Application before = one;
+        take_options(given, one);
+        needs_token = one.redis != before.redis || one.etcd != before.etcd;
+        if (one.adopted && !may_take_steps(cluster, losses_of_application(cluster, before, one)))
+          throw Stop{kUsage};
+      });
+  tell(cluster, application,
+       "application " + given.name + ": quota " + application_quota_text(*application) + ", eviction " +
+           std::string(eviction_text(application->eviction)) + "; for details, run patronusctl app show " +
+           given.name);
+  print_warnings_of(*application);
+  if (needs_token)
+    print_warning(
+        "the current token does not allow the new protocol; create a new token with patronusctl app rotate " +
+        given.name);
+  if (!given.hosts.empty()) prepare_login_page(cluster);
+  if (given.fields.given().contains("quota_bytes")) warn_of_large_quota(cluster, application->quota_bytes);
+  return kOk;
+}
+
+int rotate_application(Cluster& cluster, const AppGiven& given) {
+  const std::optional<Duration> overlap = parse_duration(given.overlap);
+  if (!overlap)
+    throw Stop{kUsage, "invalid --overlap '" + given.overlap + "': expected a duration such as 10m, 7d or 0"};
+  const auto application = call(cluster, to(contract::kGetApplication, given.name));
+  const auto tokens = application->tokens.value_or(std::vector<contract::ListedToken>());
+  std::optional<ClientFiles> files;
+  if (!given.out.empty() || std::ranges::any_of(tokens, [](const auto& one) { return one.certificates > 0; }))
+    files = unused_files(given.out, given.name);
+  if (*overlap == Duration() &&
+      !may_go_on(cluster, "revoke the current token for " + given.name + " immediately"))
+    return kUsage;
+  const int64_t seconds = (in_ms(*overlap) + 999) / 1000;
+  const auto token = call(cluster, to(contract::kRotateApplication, given.name).with({seconds}));
+  contract::Application settings = *application;
+  settings.etcd = settings.etcd || files;
+  return print_credentials(cluster, settings, *token, files);
+}
+
+int adopt_application(Cluster& cluster, const AppGiven& given) {
+  const auto before = call(cluster, to(contract::kGetApplication, given.name));
+  Steps steps;
+  for (const contract::OwnedNamespace& one : before->usage.namespaces) {
+    if (!one.has_settings && !one.is_private)
+      steps.push_back("make namespace " + one.name + " private, so that viewers and operators can't use it");
+  }
+  if (!may_take_steps(cluster, steps)) return kUsage;
+  const auto application = call(cluster, to(contract::kAdoptApplication, given.name).repeatable());
+  tell(cluster, application,
+       "adopted application " + given.name + " with " + counted(application->usage.keys, "key") +
+           "; its tokens and namespace settings are unchanged");
+  print_warnings_of(*application);
+  return kOk;
+}
+
+int remove_application(Cluster& cluster, const AppGiven& given) {
+  const auto application = call(cluster, to(contract::kGetApplication, given.name));
+  std::vector<std::string> namespaces;
+  for (const contract::OwnedNamespace& one : application->usage.namespaces) namespaces.push_back(one.name);
+  std::vector<std::string> tokens;
+  for (const auto& one : application->tokens.value_or(std::vector<contract::ListedToken>()))
+    tokens.push_back(one.name);
+  std::vector<std::string> hosts;
+  for (const contract::LoginHost& one : application->hosts) hosts.push_back(one.host);
+  const auto besides = [&](const std::string& keys) {
+    return "application " + given.name + " with " + keys +
+           (namespaces.empty() ? "" : " (in " + shown(namespaces) + ")") +
+           (hosts.empty() ? "" : ", the login rules for " + shown(hosts)) + " and " +
+           counted(tokens.size(), "token") + (tokens.empty() ? "" : " (" + shown(tokens) + ")");
+  };
+  // The node refuses an application that is not adopted, and says why.
+  if (application->adopted) {
+    const std::string step = "delete " + besides(counted(application->usage.keys, "key"));
+    if (given.dry_run) return print_plan(cluster, step);
+    if (!may_go_on(cluster, step)) return kUsage;
+  } else if (given.dry_run) {
+    throw Stop{kError, given.name + " consists only of tokens; adopt it first with patronusctl app adopt " +
+                           given.name};
+  }
+  auto request = to(contract::kRemoveApplication, given.name).once();
+  request.headers.push_back("If-Match: \"" + shown(application->mod_revision) + "\"");
+  const auto removed = call(cluster, request);
+  return tell(cluster, removed, "deleted " + besides(counted(removed->deleted_keys, "key")));
+}
+
+void add_setting_options(const Verb& verb, AppGiven& given) {
+  given.fields.add_to(verb, contract::table_of<contract::ApplicationSettings>());
+  verb.with(
+      {{"--cache", given.is_cache, "configure as a cache; equivalent to --eviction oldest --history 0"},
+       Option("--preset", given.preset,
+              "kubernetes: etcd API, no eviction, and 256MiB of history to cover the five minutes that the "
+              "API server retains")
+           .one_of("kubernetes")
+           .excludes("--cache"),
+       Option("--host", given.hosts,
+              "hostname of a web application whose users log in through Patronus; may be repeated; replaces "
+              "the current list")
+           .repeated()
+           .with_commas(),
+       Option("--group", given.groups,
+              "restrict access to members of this group; may be repeated [all users]")
+           .repeated()
+           .with_commas(),
+       Option("--upstream", given.upstreams,
+              "upstream server for the bundled HAProxy, as host:port or https://host:port; may be repeated")
+           .repeated()
+           .with_commas()});
+}
+
+}  // namespace
+
+void add_app_commands(const Verb& top) {
+  const Verb app = top.group("app", "Add applications, set their limits and monitor their activity.");
+  auto& added = top.keep<AppGiven>();
+  const Verb add =
+      app.add("add", "Add an application and print its connection details.", {add_application, added},
+              {{"NAME", added.name, "application name, also used as its Redis and etcd username"}});
+  add_setting_options(add, added);
+  add.with(
+      {Option("--out", added.out, "write a client certificate to PATH.crt and PATH.key [with --preset: NAME]")
+           .type_name("PATH"),
+       {"--take-over", added.takes_over,
+        "take over namespaces that already contain keys, for example after a restore"}});
+  add_app_view_commands(app);
+  add_app_activity_commands(app);
+  auto& given = top.keep<AppGiven>();
+  const Option name("NAME", given.name);
+  add_setting_options(
+      app.add("set",
+              "Update the specified settings and leave the rest unchanged. Use the value "
+              "none to clear a setting.",
+              {set_application, given},
+              {name, {"--widen", given.widens, "let --group admit users who are refused so far"}}),
+      given);
+  add_rule_commands(app);
+  app.add("rotate", "Create a new token. The old token remains valid for the --overlap period.",
+          {rotate_application, given},
+          {name,
+           Option("--overlap", given.overlap,
+                  "how long the old token stays valid, such as 10m or 7d; 0 revokes it immediately")
+               .with_default(),
+           Option("--out", given.out,
+                  "write a client certificate to PATH.crt and PATH.key [if the old token has one: NAME]")
+               .type_name("PATH")});
+  app.add("adopt",
+          "Convert the existing tokens with this Redis name or etcd namespace into an application. No keys "
+          "are moved.",
+          {adopt_application, given}, {name});
+  app.add("remove", "Delete an application and its keys, tokens and login rules.",
+          {remove_application, given}, {name, {"--dry-run", given.dry_run, "show what would be deleted"}});
+}
+
+}  // namespace patronus::ctl

@@ -1,0 +1,190 @@
+// patronusctl app list and show: what applications own, and what they do.
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/contract/applications/activity.h"
+#include "io/contract/applications/rule_text.h"
+#include "io/programs/patronusctl/base/counted.h"
+#include "io/programs/patronusctl/client/verbs.h"
+#include "io/programs/patronusctl/commands/accounts/access_commands.h"
+#include "io/programs/patronusctl/commands/applications/app_commands.h"
+
+namespace patronus::ctl {
+namespace {
+
+constexpr size_t kShownKeys = 3;  // of each kind
+
+struct AppNameGiven {
+  std::string name;
+};
+
+std::string one_decimal(double number) {
+  const auto tenths = static_cast<uint64_t>(std::llround(number * 10));
+  return shown(tenths / 10) + "." + shown(tenths % 10);
+}
+
+std::string uses_text(const contract::Application& application) {
+  std::vector<std::string> uses;
+  if (application.redis) uses.emplace_back("redis");
+  if (application.etcd) uses.emplace_back("etcd");
+  if (!application.hosts.empty()) uses.emplace_back("login");
+  return (uses.empty() ? "http" : shown(uses)) +
+         (application.adopted || application.name.empty() ? "" : " (not adopted)");
+}
+
+void warn_of_incomplete_figures(const HttpReply& reply, const contract::Gathered& gathered) {
+  flush_output();
+  if (!is_success(reply)) print_warning("the nodes did not report application activity");
+  if (!gathered.missing_nodes.empty())
+    print_warning("statistics are missing for these nodes: " + shown(gathered.missing_nodes));
+}
+
+int list_applications(Cluster& cluster) {
+  const bool is_table = !cluster.printer().is_json();
+  const auto activity =
+      is_table ? attempt(cluster, to(contract::kGetActivity)) : Answer<contract::ActivitySummary>({});
+  std::map<std::string, contract::ActivityRow> figures;
+  for (const contract::ActivityRow& row : activity->items) figures[row.name] = row;
+  const auto known = [&](const std::string& text) { return is_success(activity) ? text : "-"; };
+  const int code =
+      print_list(cluster, to(contract::kListApplications), [&](const contract::Application& one) {
+        const contract::ActivityFigures& own = figures[one.name];
+        return Rows{{"APPLICATION", one.name},
+                    {"USES", uses_text(one)},
+                    {"KEYS", shown(one.usage.keys)},
+                    {"SIZE", shown_size(one.usage.bytes)},
+                    {"QUOTA", shown_size(one.usage.limit_bytes, "none")},
+                    {"EVICTION", std::string(eviction_text(one.eviction))},
+                    {"REQ/S", known(one_decimal(own.requests_per_second))},
+                    {"ERRORS", known(shown(own.errors))},
+                    {"CLIENTS", known(shown(own.connections))}};
+      });
+  if (is_table) warn_of_incomplete_figures(activity, *activity);
+  return code;
+}
+
+void add_namespace_rows(const contract::Application& application, Rows& rows) {
+  for (const contract::OwnedNamespace& one : application.usage.namespaces) {
+    std::string text = one.name + ": " + counted(one.keys, "key") + ", " + shown_size(one.bytes);
+    if (one.quota_bytes) text += ", own quota " + shown_size(one.quota_bytes);
+    if (one.eviction != application.eviction)
+      text += ", eviction " + std::string(eviction_text(one.eviction));
+    if (!one.is_private) text += ", not private";
+    rows.emplace_back(one.database ? "database " + shown(one.database) : "namespace", text);
+  }
+}
+
+void add_login_rows(const contract::Application& application, Rows& rows) {
+  for (const contract::LoginHost& one : application.hosts) {
+    rows.emplace_back("host",
+                      one.host + (one.upstreams.empty() ? "" : ", served by " + shown(one.upstreams)));
+    for (const contract::LoginRule& rule : one.rules.value_or(std::vector<contract::LoginRule>()))
+      rows.emplace_back("  rule", rule.path + ": " + api::who_may_open(rule));
+  }
+}
+
+void add_activity_rows(const contract::ApplicationActivity& activity, Rows& rows) {
+  const contract::ActivityFigures& recent = activity.recent;
+  rows.emplace_back("last " + shown(activity.window_seconds) + " s",
+                    counted(recent.requests, "request") + ", " + counted(recent.errors, "error") + ", " +
+                        shown(recent.slow) + " slow, " + one_decimal(recent.work_percent) +
+                        " % of total load");
+  if (recent.latency_p50_ms && recent.latency_p99_ms) {
+    rows.emplace_back("latency", "median " + one_decimal(*recent.latency_p50_ms) + " ms, 99th percentile " +
+                                     one_decimal(*recent.latency_p99_ms) + " ms");
+  }
+  rows.emplace_back("reads", counted(recent.hits, "hit") + ", " + shown(recent.misses) + " missed, " +
+                                 counted(recent.evictions, "key") + " evicted");
+  rows.emplace_back("clients", shown(recent.connections));
+  for (size_t i = 0; i < std::min(kShownKeys, activity.busiest_keys.size()); ++i) {
+    const contract::BusyKey& one = activity.busiest_keys[i];
+    rows.emplace_back("busy key", one.key + " in " + one.ns + ": about " + counted(one.requests, "request"));
+  }
+}
+
+void add_key_rows(const char* heading, const std::vector<contract::SizedKey>& keys, Rows& rows) {
+  for (size_t i = 0; i < std::min(kShownKeys, keys.size()); ++i) {
+    const contract::SizedKey& one = keys[i];
+    rows.emplace_back(heading, (one.key.empty() ? "(hidden)" : one.key) + " in " + one.ns + ": " + one.type +
+                                   ", " + (one.length ? counted(*one.length, "element") + ", " : "") +
+                                   shown_size(one.bytes));
+  }
+}
+
+int show_application(Cluster& cluster, const AppNameGiven& given) {
+  const auto application = call(cluster, to(contract::kGetApplication, given.name));
+  const auto activity = attempt(cluster, to(contract::kGetApplicationActivity, given.name));
+  const auto survey = attempt(cluster, to(contract::kSurveyApplication, given.name));
+  if (cluster.printer().is_json()) {
+    picojson::object all = json_of(application).get<picojson::object>();
+    all["activity"] = is_success(activity) ? json_of(activity) : picojson::value();
+    all["keys"] = is_success(survey) ? json_of(survey) : picojson::value();
+    print_line(picojson::value(all).serialize());
+    return kOk;
+  }
+  Rows rows{{"application", application->name},
+            {"uses", uses_text(*application)},
+            {"keys", shown(application->usage.keys)},
+            {"size", shown_size(application->usage.bytes)},
+            {"quota", application_quota_text(*application)},
+            {"eviction", std::string(eviction_text(application->eviction))},
+            {"history", shown_size(application->history_bytes, "shared")}};
+  if (application->connections_max)
+    rows.emplace_back("connections", "at most " + shown(application->connections_max) + " per node");
+  if (application->work_percent)
+    rows.emplace_back("load", "at most " + shown(application->work_percent) + " % of each node's time");
+  if (application->script_seconds)
+    rows.emplace_back("scripts", "at most " + shown(application->script_seconds) + " s each");
+  add_namespace_rows(*application, rows);
+  add_login_rows(*application, rows);
+  for (const contract::ListedToken& one :
+       application->tokens.value_or(std::vector<contract::ListedToken>())) {
+    rows.emplace_back(
+        "token",
+        one.name + " (" + one.id + "), " + one.role +
+            (one.expires_at.unix_ms == 0 ? "" : ", expires at " + shown(one.expires_at)) +
+            (one.last_used_at.unix_ms == 0 ? ", never used" : ", last used at " + shown(one.last_used_at)));
+  }
+  if (is_success(activity)) add_activity_rows(*activity, rows);
+  add_key_rows("large key", survey->largest, rows);
+  add_key_rows("queue", survey->queues, rows);
+  print_rows(rows);
+  print_warnings_of(*application);
+  warn_of_incomplete_figures(activity, *activity);
+  return kOk;
+}
+
+int show_who_has_access(Cluster& cluster, const AppNameGiven& given) {
+  return show_application_access(cluster, given.name);
+}
+
+}  // namespace
+
+void print_warnings_of(const contract::Application& application) {
+  flush_output();
+  for (const std::string& warning : application.warnings) print_warning(warning);
+}
+
+std::string application_quota_text(const contract::Application& application) {
+  const bool is_implied = !application.quota_bytes && application.usage.limit_bytes;
+  return shown_size(application.usage.limit_bytes, "none") +
+         (is_implied ? ", half of the cluster quota" : "");
+}
+
+void add_app_view_commands(const Verb& app) {
+  auto& given = app.keep<AppNameGiven>();
+  app.add("list", "List all applications with their size and request rate over the last minute.",
+          list_applications);
+  app.add("show", "Show an application's settings, keys, tokens and activity.", {show_application, given},
+          {{"NAME", given.name}});
+  app.add("access",
+          "List the users and tokens with access to an application, the role or group that grants it, and "
+          "when it was last used.",
+          {show_who_has_access, given}, {{"NAME", given.name}});
+}
+
+}  // namespace patronus::ctl

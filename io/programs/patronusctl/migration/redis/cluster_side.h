@@ -1,0 +1,15 @@
+// The databases of an application in the cluster, through the HTTP API (io/services/keys/redis_commands.cpp).
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "io/programs/patronusctl/client/cluster.h"
+#include "io/programs/patronusctl/migration/redis/side.h"
+
+namespace patronus::ctl::moving {
+
+// `application` is the namespace of database 0. A source warns of databases that the user may not read.
+[[nodiscard]] std::unique_ptr<Side> cluster_side(Cluster& cluster, std::string application, bool is_source);
+
+}  // namespace patronus::ctl::moving

@@ -1,0 +1,54 @@
+// Compares a key at the source with its copy, and tells which side has caused a difference.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "io/programs/patronusctl/migration/common/differences.h"
+#include "io/programs/patronusctl/migration/redis/reading.h"
+
+namespace patronus::ctl::moving {
+
+// What the copy did with a key, and what the key was then.
+struct CopyRecord {
+  enum class State : uint8_t { kAbsent, kStored, kTaken, kFailed };
+
+  State state = State::kAbsent;
+  uint64_t digest = 0;
+  std::optional<Expiry> expiry = {};
+  std::optional<Expiry> first_expiry = {};  // see Reading
+  std::optional<Expiry> last_expiry = {};
+
+  [[nodiscard]] static CopyRecord of(const Reading& source, State state) {
+    return {state, source.digest(), source.expiry, source.first_expiry(), source.last_expiry()};
+  }
+};
+
+struct DestinationLimits {
+  int64_t ttl_ms_max = INT64_MAX;
+  bool has_field_expiry = true;
+
+  [[nodiscard]] bool shortens(const std::optional<Expiry>& expiry) const {
+    return expiry && expiry->latest_ms - steady_ms() > ttl_ms_max;
+  }
+};
+
+struct Comparison {
+  enum class Outcome : uint8_t { kNothing, kEqual, kExpired, kDifferent };
+
+  Outcome outcome = Outcome::kNothing;
+  Difference::Kind kind = Difference::Kind::kNotCopied;  // these two only with kDifferent
+  std::string reason = {};
+};
+
+[[nodiscard]] Comparison compare_key(const Reading& source, const Reading& copy, const CopyRecord& record,
+                                     const DestinationLimits& destination);
+// For a key that the source doesn't have any more.
+[[nodiscard]] Comparison compare_vanished_key(const CopyRecord& record);
+// Whether the destination has the key as the copy has left it, apart from expiry.
+[[nodiscard]] bool is_as_recorded(const Reading& copy, const CopyRecord& record,
+                                  const DestinationLimits& destination);
+
+}  // namespace patronus::ctl::moving

@@ -1,0 +1,338 @@
+#include "io/programs/patronusctl/migration/redis/reading.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstdlib>
+#include <utility>
+
+#include "core/base/hash.h"
+#include "core/state/kv/collections/collection.h"
+#include "core/state/redis/text.h"
+#include "io/programs/patronusctl/migration/redis/limits.h"
+
+namespace patronus::ctl::moving {
+namespace {
+
+// By ValueType, but for streams.
+constexpr std::array<const char*, 5> kSizeCommands{"STRLEN", "HLEN", "SCARD", "LLEN", "ZCARD"};
+
+std::optional<ValueType> type_called(std::string_view name) {
+  for (uint8_t number = 0; number <= static_cast<uint8_t>(kLastValueType); ++number) {
+    if (type_name(ValueType{number}) == name) return ValueType{number};
+  }
+  return std::nullopt;
+}
+
+// Versions of Redis write the same score with different digits.
+std::string usual_score(const std::string& text) {
+  const double score = std::strtod(text.c_str(), nullptr);
+  return redis::real_text(score == 0 ? 0 : score);
+}
+
+uint64_t hash_of_element(const Element& element, uint64_t hash = 0) {
+  for (const std::string& word : element) hash = hash64(word, hash + word.size() + 1);
+  return hash;
+}
+
+Expiry expiry_after(int64_t left_ms, int64_t asked_ms, int64_t answered_ms) {
+  left_ms = std::min(left_ms, INT64_MAX / 2);
+  return {asked_ms + left_ms, answered_ms + left_ms};
+}
+
+}  // namespace
+
+int64_t steady_ms() {
+  const auto now = std::chrono::steady_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+}
+
+std::vector<Reading> Reading::look_up(Side& side, std::span<const std::string> keys) {
+  Commands commands;
+  for (const std::string& key : keys) {
+    commands.push_back({"TYPE", key});
+    commands.push_back({"PTTL", key});
+  }
+  const int64_t asked_ms = steady_ms();
+  Replies replies = side.read(commands);
+  const int64_t answered_ms = steady_ms();
+  std::vector<Reading> all(keys.size());
+  std::vector<Reading*> measured;
+  commands.clear();
+  for (size_t i = 0; i < keys.size(); ++i) {
+    Reading& one = all[i];
+    const Reply& name = replies[2 * i];
+    const Reply& ttl = replies[2 * i + 1];
+    const std::optional<ValueType> known = type_called(name.text);
+    one.key = keys[i];
+    one.exists = name.text != "none" && ttl.number != -2;
+    if (!one.exists) continue;
+    if (name.is_error() || ttl.is_error()) {
+      one.fault = name.is_error() ? name.text : ttl.text;
+    } else if (!known) {
+      one.fault = "unsupported module type " + name.text;
+      one.is_of_module = true;
+    } else {
+      one.type = *known;
+      if (ttl.number >= 0) one.expiry = expiry_after(ttl.number, asked_ms, answered_ms);
+      commands.push_back(one.type == ValueType::kStream
+                             ? Command{"XINFO", "STREAM", one.key}
+                             : Command{kSizeCommands.at(static_cast<size_t>(one.type)), one.key});
+      measured.push_back(&one);
+    }
+  }
+  replies = side.read(commands);
+  for (size_t i = 0; i < measured.size(); ++i) {
+    Reading& one = *measured[i];
+    // The short form has two entries, the first and the last.
+    if (replies[i].text.starts_with("TOOLARGE"))
+      replies[i] = side.read_one({"XINFO", "STREAM", one.key, "FULL", "COUNT", "1"});
+    if (replies[i].text.starts_with("TOOLARGE")) one.fault = replies[i].text;
+    if (replies[i].is_error()) one.take_error(replies[i].text);
+    const bool is_stream = one.type == ValueType::kStream;
+    one.size = static_cast<size_t>((is_stream ? replies[i].field("length") : replies[i]).number);
+    if (is_stream) one.stream = std::move(replies[i]);
+  }
+  return all;
+}
+
+size_t Reading::group_end(std::span<const Reading> all, size_t first) {
+  size_t bytes = 0;
+  size_t end = first;
+  for (; end < all.size(); ++end) {
+    bytes += all[end].size * (all[end].type == ValueType::kBytes ? 1 : limits::kMoveElementBytes);
+    if (end > first && bytes > limits::kMoveGroupBytes) break;
+  }
+  return end;
+}
+
+bool Reading::read_pieces(Side& side, std::span<Reading> group,
+                          const std::function<void(size_t, std::vector<Element>&&)>& take) {
+  Commands commands;
+  std::vector<size_t> asked;
+  for (size_t i = 0; i < group.size(); ++i) {
+    if (!group[i].has_more()) continue;
+    commands.push_back(group[i].next_command());
+    asked.push_back(i);
+  }
+  Replies replies = side.read(commands);
+  std::vector<std::vector<Element>> pieces(group.size());
+  for (size_t i = 0; i < asked.size(); ++i)
+    pieces[asked[i]] = group[asked[i]].take_reply(std::move(replies[i]));
+  read_field_expiries(side, group, pieces);
+  for (const size_t position : asked) take(position, std::move(pieces[position]));
+  return !asked.empty();
+}
+
+void Reading::read_to_end(Side& side, std::span<Reading> all,
+                          const std::function<void(size_t, std::vector<Element>&&)>& take) {
+  for (size_t first = 0, end = 0; first < all.size(); first = end) {
+    end = group_end(all, first);
+    const auto take_of_group = [&](size_t at, std::vector<Element>&& piece) {
+      take(first + at, std::move(piece));
+    };
+    while (read_pieces(side, all.subspan(first, end - first), take_of_group)) continue;
+  }
+}
+
+void Reading::read_field_expiries(Side& side, std::span<Reading> group,
+                                  std::span<std::vector<Element>> pieces) {
+  Commands commands;
+  std::vector<std::pair<Reading*, std::span<Element>>> asked;
+  for (size_t i = 0; i < group.size(); ++i) {
+    if (group[i].type != ValueType::kHash || pieces[i].empty() || !side.has_field_expiry()) continue;
+    for (std::span<Element> rest = pieces[i]; !rest.empty();) {
+      Command command{"HPTTL", group[i].key, "FIELDS", ""};
+      size_t count = 0;
+      size_t bytes = 0;
+      for (; count < rest.size() && (count == 0 || bytes + rest[count][0].size() < limits::kMoveCommandBytes);
+           ++count) {
+        bytes += rest[count][0].size() + 16;
+        command.push_back(rest[count][0]);
+      }
+      command[3] = std::to_string(count);
+      commands.push_back(std::move(command));
+      asked.emplace_back(&group[i], rest.first(count));
+      rest = rest.subspan(count);
+    }
+  }
+  const int64_t asked_ms = steady_ms();
+  const Replies replies = side.read(commands);
+  const int64_t answered_ms = steady_ms();
+  for (size_t i = 0; i < asked.size(); ++i) {
+    const auto [hash, fields] = asked[i];
+    // No read over HTTP can name a huge field. The hash is still copied.
+    if (replies[i].is_error() && fields.front().front().size() > limits::kMoveCommandBytes) {
+      hash->has_unknown_field_expiry = true;
+    } else if (replies[i].is_error()) {
+      hash->take_error(replies[i].text);
+    }
+    for (size_t n = 0; n < std::min(fields.size(), replies[i].items.size()); ++n) {
+      const int64_t left_ms = replies[i].items[n].number;
+      if (left_ms >= 0) {
+        const Expiry when = expiry_after(left_ms, asked_ms, answered_ms);
+        hash->field_expiries[hash_of_element(fields[n])] = when;
+        fields[n].push_back(std::to_string(when.latest_ms));
+      } else if (left_ms == -2) {
+        hash->digest_ -= hash_of_element(std::exchange(fields[n], {}));
+      }
+    }
+  }
+  for (std::vector<Element>& piece : pieces) std::erase(piece, Element());
+}
+
+bool Reading::is_read_in_ranges() const {
+  return type == ValueType::kBytes && size > limits::kRedisValueBytesMax;
+}
+
+// The full form of XINFO STREAM lists the groups instead of counting them.
+bool Reading::has_groups() const {
+  const Reply& groups = stream.field("groups");
+  return groups.number > 0 || !groups.items.empty();
+}
+
+void Reading::skip_entries() {
+  reads_groups_ = has_groups();
+  is_complete_ = !reads_groups_;
+}
+
+Command Reading::next_command() const {
+  if (reads_groups_) return groups_.next_command(key);
+  const size_t count = limits::kMovePieceElements >> halvings_;
+  const std::string first = std::to_string(offset_);
+  const std::string last = std::to_string(offset_ + count - 1);
+  if (is_read_in_ranges())
+    return {"GETRANGE", key, first, std::to_string(offset_ + limits::kMoveStringPieceBytes - 1)};
+  if (type == ValueType::kBytes) return {"GET", key};
+  if (type == ValueType::kList) return {"LRANGE", key, first, last};
+  if (type == ValueType::kSortedSet) return {"ZRANGE", key, first, last, "WITHSCORES"};
+  // Without the entries that were added since its last id was read.
+  if (type == ValueType::kStream) {
+    return {"XRANGE",
+            key,
+            cursor_.empty() ? "-" : cursor_,
+            stream.field("last-generated-id").text,
+            "COUNT",
+            std::to_string(count)};
+  }
+  if (needs_fields_) return fields_.empty() ? Command{"HKEYS", key} : Command{"HGET", key, fields_[offset_]};
+  return {type == ValueType::kHash ? "HSCAN" : "SSCAN", key, cursor_.empty() ? "0" : cursor_, "COUNT",
+          std::to_string(count)};
+}
+
+void Reading::take_error(const std::string& error) {
+  const bool is_too_large = error.starts_with("TOOLARGE");
+  if (error.starts_with("WRONGTYPE") || error == "ERR no such key") {
+    exists = false;  // it was deleted or replaced meanwhile
+  } else if (is_too_large && (limits::kMovePieceElements >> halvings_) > 1) {
+    ++halvings_;
+  } else if (is_too_large && type == ValueType::kHash && !needs_fields_) {
+    needs_fields_ = true;
+  } else {
+    fault = error;
+  }
+}
+
+std::vector<Element> Reading::take_reply(Reply&& reply) {
+  if (reply.is_error()) {
+    take_error(reply.text);
+    return {};
+  }
+  std::vector<Element> piece;
+  if (reads_groups_) {
+    piece = groups_.take_reply(reply);
+    is_complete_ = groups_.is_complete();
+    return piece;
+  }
+  const bool is_grouped = has_groups();
+  for (Element& element : elements_in(std::move(reply))) {
+    if (is_grouped) groups_.note_entry(element.front());
+    if (add_to_digest(element)) piece.push_back(std::move(element));
+  }
+  if (is_complete_) seen_ = std::unordered_set<uint64_t>();
+  if (is_grouped) reads_groups_ = std::exchange(is_complete_, false);
+  return piece;
+}
+
+std::vector<Element> Reading::elements_in(Reply&& reply) {
+  const size_t count = limits::kMovePieceElements >> halvings_;
+  std::vector<Element> found;
+  if (is_read_in_ranges()) {
+    offset_ += reply.text.size();
+    is_complete_ = reply.text.size() < limits::kMoveStringPieceBytes;
+    if (!reply.text.empty()) found.push_back({std::move(reply.text)});
+  } else if (type == ValueType::kBytes) {
+    is_complete_ = true;
+    exists = !reply.is_null();
+    if (exists) found.push_back({std::move(reply.text)});
+  } else if (needs_fields_) {
+    if (fields_.empty()) {
+      for (Reply& field : reply.items) fields_.push_back(std::move(field.text));
+    } else if (const std::string& field = fields_[offset_++]; !reply.is_null()) {
+      found.push_back({field, std::move(reply.text)});
+    }
+    is_complete_ = offset_ == fields_.size();
+  } else if (type == ValueType::kStream) {
+    for (const Reply& entry : reply.items) {
+      found.push_back({entry.at(0).text});
+      for (const Reply& word : entry.at(1).items) found.back().push_back(word.text);
+    }
+    if (!found.empty()) cursor_ = id_after(found.back().front());
+    is_complete_ = found.size() < count || cursor_.empty();
+  } else {
+    const bool is_scan = type == ValueType::kHash || type == ValueType::kSet;
+    const Reply& words = is_scan ? reply.at(1) : reply;
+    const size_t width = type == ValueType::kHash || type == ValueType::kSortedSet ? 2 : 1;
+    for (size_t i = 0; i + width <= words.items.size(); i += width) {
+      const std::string& name = words.items[i].text;
+      found.push_back(width == 1                 ? Element{name}
+                      : type == ValueType::kHash ? Element{name, words.items[i + 1].text}
+                                                 : Element{usual_score(words.items[i + 1].text), name});
+    }
+    if (is_scan) cursor_ = reply.at(0).text;
+    if (!is_scan) offset_ += found.size();
+    is_complete_ = is_scan ? cursor_ == "0" || cursor_.empty() : found.size() < count;
+  }
+  return found;
+}
+
+bool Reading::add_to_digest(const Element& element) {
+  const bool has_order = type != ValueType::kHash && type != ValueType::kSet;
+  const uint64_t hash = hash_of_element(element, has_order ? digest_ : 0);
+  if (!has_order && !seen_.insert(hash).second) return false;
+  digest_ = has_order ? hash : digest_ + hash;
+  return true;
+}
+
+uint64_t Reading::digest_of(uint64_t elements) const {
+  return hash64(stream.field("last-generated-id").text, hash64(type_name(type), elements));
+}
+
+uint64_t Reading::digest() const { return digest_of(digest_ + groups_.digest()); }
+
+uint64_t Reading::lasting_digest() const {
+  uint64_t elements = digest_ + groups_.digest();
+  for (const auto& [hash, when] : field_expiries) elements -= hash;
+  return digest_of(elements);
+}
+
+uint64_t Reading::group_digest() const { return digest_of(groups_.unfiltered_digest()); }
+
+std::optional<Expiry> Reading::first_expiry() const {
+  std::optional<Expiry> first = expiry;
+  for (const auto& [hash, when] : field_expiries) {
+    if (!first || when.earliest_ms < first->earliest_ms) first = when;
+  }
+  return first;
+}
+
+std::optional<Expiry> Reading::last_expiry() const {
+  if (field_expiries.empty() || lasting_digest() != digest_of(0)) return expiry;
+  Expiry last;
+  for (const auto& [hash, when] : field_expiries) {
+    if (when.earliest_ms > last.earliest_ms) last = when;
+  }
+  return expiry && expiry->earliest_ms < last.earliest_ms ? expiry : last;
+}
+
+}  // namespace patronus::ctl::moving

@@ -1,0 +1,30 @@
+// The load balancers as the other services see them (README.md).
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "io/contract/cluster/balancer_views.h"
+#include "io/node/operations/problem.h"
+#include "io/services/cluster/records/balancer_records.h"
+#include "io/services/cluster/service.h"
+
+namespace patronus::api {
+
+// Call it after each event. Returns true if `settings` may have changed.
+[[nodiscard]] bool follow_balancers(ClusterService& node, SettingsInUse& settings, Now now);
+// Notes a request for /health/ready if it is a health check of HAProxy.
+void note_health_check(ClusterService& node, const Call& call, Now now);
+
+// With what the other nodes have heard.
+[[nodiscard]] contract::BalancerList known_balancers(const ClusterService& node, Now now);
+// For this node's report; nullopt if it knows of no load balancer.
+[[nodiscard]] std::optional<contract::BalancerList> reported_balancers(const ClusterService& node, Now now);
+// In Prometheus's text format.
+[[nodiscard]] std::string balancer_metrics(const ClusterService& node, Now now);
+
+// Why the load balancers can't have these settings instead of the present ones.
+[[nodiscard]] std::optional<Problem> check_front_settings(const ClusterService& node,
+                                                          const FrontSettings& wanted);
+
+}  // namespace patronus::api

@@ -1,0 +1,42 @@
+// DNS-01 and external account binding: what the state holds about them, from cluster version 4 on. The record
+// is separate from the certificate's, so that one keeps its format.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/state/state_view.h"
+#include "io/base/json/fields.h"
+#include "io/contract/cluster/balancer_agent.h"
+#include "io/contract/cluster/balancers.h"
+#include "io/protocols/auth/cluster_secrets.h"
+#include "io/services/cluster/records/join_writes.h"
+
+namespace patronus::api {
+
+// In kJoinNamespace. It is written only together with kFrontCertificateKey.
+inline constexpr std::string_view kAcmeOptionsKey = "front.acme";
+
+// Empty with HTTP-01.
+[[nodiscard]] std::string acme_dns_provider(const StateView& state);
+
+// Normalizes these fields of a request, and reports those that are invalid.
+void check_acme_options(json::Fields& in, contract::AcmeWanted& wanted);
+// The record with the wanted options; nullopt if it has them already. New options order a certificate at
+// once, so that wrong credentials don't stay unnoticed until the next renewal.
+[[nodiscard]] Checked<std::optional<std::string>> changed_acme_options(const StateView& state,
+                                                                       const contract::AcmeWanted& wanted,
+                                                                       bool is_other_authority,
+                                                                       auth::Crypto& crypto);
+void erase_acme_options(const StateView& state, JoinChange& change);
+// Returns false if this node can't decrypt them.
+[[nodiscard]] bool add_acme_options(const StateView& state, auth::Crypto& crypto, contract::AcmeTask& task);
+
+// The record with its secrets encrypted by the active cluster secret, if the state has them under another
+// one.
+[[nodiscard]] std::optional<BatchOp> rewrapped_acme_options(const StateView& state,
+                                                            auth::ClusterSecrets& secrets);
+
+}  // namespace patronus::api

@@ -1,0 +1,120 @@
+#include "io/services/cluster/records/balancer_records.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/archive.h"
+#include "io/base/json/base64.h"
+#include "io/node/operations/rewrap.h"
+#include "io/protocols/auth/remote.h"
+#include "io/services/cluster/records/balancer_names.h"
+
+namespace patronus::api {
+namespace {
+
+constexpr std::string_view kCredentialHashKey = "the credential of load balancers";
+static_assert(kCredentialHashKey.size() == auth::kMacBytes);
+constexpr size_t kRevocationsForgottenAtOnce = 16;
+
+struct RevokedBalancer {
+  int64_t until_ms = 0;
+
+  void serialize(auto& ar) { ar(until_ms); }
+};
+
+template <typename Stored>
+Stored front_record(const StateView& state, std::string_view key) {
+  const std::optional<KeyView> record = state.get(kJoinNamespace, key);
+  return record ? deserialized<Stored>(record->value).value_or(Stored{}) : Stored{};
+}
+
+// By the rest of their keys.
+template <typename Stored>
+std::map<std::string, Stored> front_records(const StateView& state, std::string_view prefix) {
+  std::map<std::string, Stored> all;
+  const std::string first(prefix);
+  state.kv().for_each(kJoinNamespace, {first, kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
+    if (!one.key.starts_with(prefix)) return false;
+    if (std::optional<Stored> stored = deserialized<Stored>(one.value))
+      all.emplace(one.key.substr(prefix.size()), std::move(*stored));
+    return true;
+  });
+  return all;
+}
+
+}  // namespace
+
+std::map<std::string, StoredBalancer> stored_balancers(const StateView& state) {
+  return front_records<StoredBalancer>(state, kBalancerPrefix);
+}
+
+std::string balancer_credential_hash(std::string_view credential, auth::Crypto& crypto) {
+  return json::base64url_encode(crypto.keyed_mac(kCredentialHashKey, credential));
+}
+
+bool is_revoked_balancer(const StateView& state, const std::string& id) {
+  return state.get(kJoinNamespace, std::string(kRevokedBalancerPrefix) + id).has_value();
+}
+
+void revoke_balancer_ids(const StateView& state, const std::vector<std::string>& ids, int64_t now_ms,
+                         JoinChange& change) {
+  const std::string prefix(kRevokedBalancerPrefix);
+  std::vector<std::pair<int64_t, std::string>> earlier;
+  for (const auto& [id, revoked] : front_records<RevokedBalancer>(state, prefix)) {
+    if (std::ranges::count(ids, id) == 0) earlier.emplace_back(revoked.until_ms, id);
+  }
+  std::ranges::sort(earlier);
+  // Each load balancer has two ids. At the limit the oldest go early, since a removal must never be refused.
+  for (size_t i = 0; i < std::min(earlier.size(), kRevocationsForgottenAtOnce); ++i) {
+    if (earlier[i].first <= now_ms || earlier.size() + ids.size() - i > 2 * limits::kRemovedBalancersMax)
+      change.erase(prefix + earlier[i].second);
+  }
+  for (const std::string& id : ids)
+    change.put(prefix + id, serialized(RevokedBalancer{now_ms + in_ms(limits::kRemovedBalancerKept)}));
+}
+
+std::vector<std::string> FrontSettings::all_names() const {
+  std::vector<std::string> all = names;
+  std::erase(all, host);
+  if (!host.empty()) all.insert(all.begin(), host);
+  return all;
+}
+
+std::vector<std::string> FrontSettings::host_names() const {
+  std::vector<std::string> all = all_names();
+  std::erase_if(all, [](const std::string& name) { return name.starts_with('*') || parse_ip(name); });
+  return all;
+}
+
+FrontSettings front_settings(const StateView& state) {
+  return front_record<FrontSettings>(state, kFrontSettingsKey);
+}
+
+void StoredAcme::start_afresh(int64_t renewal_ms) {
+  renew_at_ms = renewal_ms;
+  lock_holder.clear();
+  lock_until_ms = 0;
+  failures = 0;
+  error.clear();
+  retry_at_ms = 0;
+}
+
+FrontCertificate front_certificate(const StateView& state) {
+  return front_record<FrontCertificate>(state, kFrontCertificateKey);
+}
+
+bool may_begin_acme(const StateView& state, const FrontCertificate& shared, int64_t now_ms) {
+  if (!shared.acme || now_ms < shared.acme->retry_at_ms || shared.acme->is_locked(now_ms)) return false;
+  return now_ms >= shared.acme->renew_at_ms ||
+         !names_not_covered(front_settings(state).host_names(), shared.info.names).empty();
+}
+
+std::optional<BatchOp> rewrapped_shared_certificate(const StateView& state, auth::ClusterSecrets& secrets) {
+  FrontCertificate shared = front_certificate(state);
+  bool has_changed = !shared.chain.empty() && rewrap(shared.wrapped_key, kSharedKeyPlace, secrets);
+  if (shared.acme && rewrap(shared.acme->wrapped_account_key, kAccountKeyPlace, secrets)) has_changed = true;
+  if (!has_changed) return std::nullopt;
+  return replacement_of(state, kJoinNamespace, kFrontCertificateKey, serialized(shared));
+}
+
+}  // namespace patronus::api

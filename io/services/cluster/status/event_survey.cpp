@@ -1,0 +1,62 @@
+#include "io/services/cluster/status/event_survey.h"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+
+#include "io/services/cluster/status/cluster.h"
+
+namespace patronus::api {
+namespace {
+
+// The first follows from another finding, the second is an operator's choice, and the third is recorded
+// afterwards.
+constexpr std::array<std::string_view, 3> kFindingsWithoutEvent{"no_spare", "reduced_weight", "no_quorum"};
+// The cluster works, so this is only advice. But somebody must learn of it.
+constexpr std::string_view kAdviceWithEvent = "memory_full";
+
+contract::EventSubject subject_of_finding(const findings::Finding& finding) {
+  contract::EventSubject subject = finding.subject;
+  // All nodes report a target that fails.
+  if (subject.id.empty() && !finding.node.empty() && finding.code != "backup")
+    subject = {contract::SubjectKind::kNode, finding.node};
+  if (subject.name.empty()) subject.name = subject.id;
+  return subject;
+}
+
+events::Survey survey_findings(const ClusterService& node, Now now) {
+  const contract::ClusterStatus status = status_without_advice(node, now);
+  const ReportsById reports = all_reports(node, now);
+  events::Survey survey{.is_upgrading = status.upgrade_held};
+  for (findings::Finding& finding : findings_in(node.self, status, reports, now.wall.unix_ms)) {
+    survey.is_upgrading = survey.is_upgrading || finding.code == "mixed_versions";
+    if ((finding.severity == findings::Severity::kOk && finding.code != kAdviceWithEvent) ||
+        std::ranges::count(kFindingsWithoutEvent, finding.code) > 0)
+      continue;
+    const bool is_critical = finding.severity == findings::Severity::kCritical;
+    survey.problems.push_back(
+        {.code = finding.code,
+         .subject = subject_of_finding(finding),
+         .severity = is_critical ? contract::EventSeverity::kCritical : contract::EventSeverity::kWarning,
+         .text = std::move(finding.text),
+         .remedy = std::move(finding.remedy),
+         .command = std::move(finding.command),
+         .is_last_resort = finding.is_last_resort});
+  }
+  for (const contract::NodeView& one : status.nodes) {
+    if (one.state != "expected" && (!one.healthy || !reports.contains(one.id))) survey.unheard.insert(one.id);
+  }
+  return survey;
+}
+
+}  // namespace
+
+events::Surveyor surveyor_of(const ClusterService& node, Now now) {
+  return {
+      [&node, now] { return survey_findings(node, now); },
+      [&node, now](const events::SubjectIds& subjects) { return node.bundled.survey_alarms(subjects, now); },
+      node.bundled.alarm_context(now), node.bundled.rows()};
+}
+
+}  // namespace patronus::api
