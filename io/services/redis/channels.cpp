@@ -1,11 +1,12 @@
-// Subscribers. Messages are entries of the log, so every node has all of them in the same order, and passes
-// them to its own clients. A client is told of a subscription once the cluster counts it.
+#include "io/services/redis/channels.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "core/base/number_text.h"
-#include "io/services/redis/sentinel.h"
-#include "io/services/redis/server.h"
+#include "core/state/redis/run.h"
+#include "core/state/redis/text.h"
+#include "io/services/redis/limits.h"
 
 namespace patronus::redis {
 namespace {
@@ -28,7 +29,7 @@ size_t subscriber_bytes(std::string_view name) { return name.size() + limits::kR
 
 }  // namespace
 
-uint64_t Server::set_subscribed(ConnId conn, const Channel& channel, bool is_subscribed, Now now) {
+uint64_t Channels::set_subscribed(ConnId conn, const Channel& channel, bool is_subscribed, Now now) {
   const auto [at, is_new] = channels_.try_emplace(channel);
   std::map<ConnId, uint64_t>& clients = at->second;
   gateway_.meter().add(limits::kChangedKeyWork);
@@ -43,7 +44,7 @@ uint64_t Server::set_subscribed(ConnId conn, const Channel& channel, bool is_sub
   if (changes) {
     const size_t own = is_subscribed ? subscriber_bytes(name) : 0 - subscriber_bytes(name);
     all.subscriber_bytes += own;
-    conns_.at(conn)->subscription_bytes += own;
+    clients_.at(conn).subscription_bytes += own;
   }
   all.pattern_bytes += kind == ChannelKind::kPattern ? more : 0;
   if (all.bytes == 0) listening_.erase(application);
@@ -51,8 +52,8 @@ uint64_t Server::set_subscribed(ConnId conn, const Channel& channel, bool is_sub
   return changes ? holder_.note({application, kind, name, count}, now) : 0;
 }
 
-std::string Server::subscription_obstacle(const Conn& one, ChannelKind kind,
-                                          const std::vector<std::string>& names) const {
+std::string Channels::subscription_obstacle(const Connection& one, ChannelKind kind,
+                                            const std::vector<std::string>& names) const {
   const Session& session = one.session;
   const size_t count_max =
       one.gets_messages() ? limits::kRedisSubscriptionsMax : limits::kRedisSentinelChannelsMax;
@@ -85,7 +86,7 @@ std::string Server::subscription_obstacle(const Conn& one, ChannelKind kind,
   return {};
 }
 
-void Server::change_subscriptions(ConnId conn, Conn& one, Task&& task, Now now) {
+std::string Channels::change_subscriptions(ConnId conn, Connection& one, const Task& task, Now now) {
   const bool subscribes = task.is(Handling::kSubscribe);
   const ChannelKind kind = channel_kind_of(task.info->name);
   Subscribing change{task.info, {task.words.begin() + 1, task.words.end()}};
@@ -93,8 +94,8 @@ void Server::change_subscriptions(ConnId conn, Conn& one, Task&& task, Now now) 
     if (task.words.size() > 1) break;
     if (own_kind == kind) change.names.push_back(name);
   }
-  const std::string error = subscribes ? subscription_obstacle(one, kind, change.names) : "";
-  if (!error.empty()) return run(conn, one, Task::failed(task.info, error), true, now);
+  std::string error = subscribes ? subscription_obstacle(one, kind, change.names) : "";
+  if (!error.empty()) return error;
   for (const std::string& name : change.names) {
     if (subscribes && !one.gets_messages()) break;
     const uint64_t note = set_subscribed(conn, {one.session.first_namespace, kind, name}, subscribes, now);
@@ -103,9 +104,10 @@ void Server::change_subscriptions(ConnId conn, Conn& one, Task&& task, Now now) 
   }
   one.subscribing = std::move(change);
   one.subscribing->last_note == 0 ? confirm_subscriptions(conn, one) : void(subscribing_.insert(conn));
+  return {};
 }
 
-void Server::confirm_subscriptions(ConnId conn, Conn& one) {
+void Channels::confirm_subscriptions(ConnId conn, Connection& one) {
   const Subscribing change = *std::exchange(one.subscribing, std::nullopt);
   subscribing_.erase(conn);
   const std::string_view command = change.info->name;
@@ -125,21 +127,21 @@ void Server::confirm_subscriptions(ConnId conn, Conn& one) {
       one.subscriptions.erase({kind, name});
     } else {
       one.subscriptions.emplace(kind, name);
-      if (one.is_at_sentinel_port || is_sentinel_channel(name)) failovers_.listeners.insert(conn);
+      if (one.is_at_sentinel_port || is_sentinel_channel(name)) failovers_.add_listener(conn);
     }
     if (kind == ChannelKind::kShard) one.shard_channels += one.subscriptions.size() - before;
     reply(&name);
   }
-  count(one, {.info = change.info}, reply_at);
+  counter_.count(one, {.info = change.info}, reply_at);
   if (!one.is_at_sentinel_port) tracker_.note_subscriber(one);
 }
 
-void Server::end_subscriptions(ConnId conn, Conn& one, Now now) {
+void Channels::end_subscriptions(ConnId conn, Connection& one, Now now) {
   const std::string& application = one.session.first_namespace;
   for (const auto& [kind, name] : std::exchange(one.subscriptions, {}))
     set_subscribed(conn, {application, kind, name}, false, now);
   one.shard_channels = 0;
-  if (failovers_.listeners.erase(conn) > 0 && failovers_.listeners.empty()) failovers_ = {};
+  failovers_.remove_listener(conn);
   if (!one.subscribing) return;
   for (const std::string& name : one.subscribing->names)
     set_subscribed(conn, {application, channel_kind_of(one.subscribing->info->name), name}, false, now);
@@ -147,23 +149,19 @@ void Server::end_subscriptions(ConnId conn, Conn& one, Now now) {
   subscribing_.erase(conn);
 }
 
-void Server::follow_holder(Now now) {
-  if (holder_.take_loss(now)) {
-    // They connect again, to a node that the cluster hears.
-    std::set<ConnId> lost = subscribing_;
-    for (const auto& [channel, clients] : std::exchange(channels_, {})) {
-      for (const auto& [conn, since] : clients) lost.insert(conn);
-    }
-    listening_.clear();
-    channel_bytes_ = 0;
-    for (const auto& [until, conn] : blocked_) lost.insert(conn);
-    for (const ConnId conn : lost) {
-      ports_.close(conn);
-      ended(conn);
-    }
+std::set<ConnId> Channels::forget_all() {
+  std::set<ConnId> lost = subscribing_;
+  for (const auto& [channel, clients] : std::exchange(channels_, {})) {
+    for (const auto& [conn, since] : clients) lost.insert(conn);
   }
+  listening_.clear();
+  channel_bytes_ = 0;
+  return lost;
+}
+
+void Channels::follow_holder(Now now) {
   for (const ConnId conn : std::set(subscribing_)) {
-    Conn& one = *conns_.at(conn);
+    Connection& one = clients_.at(conn);
     const Subscribing& change = *one.subscribing;
     if (change.first_note <= holder_.refused() && !change.info->name.ends_with("unsubscribe")) {
       one.out().error(kOutOfMemory);
@@ -174,11 +172,11 @@ void Server::follow_holder(Now now) {
     } else {
       continue;
     }
-    touch(conn, one);
+    clients_.touch(one);
   }
 }
 
-void Server::pass_on(Message&& message, Now now) {
+void Channels::pass_on(Message&& message, Now now) {
   const std::string application = std::get<0>(message.channel);
   if (!listening_.contains(application)) return;
   message.number = ++last_message_;
@@ -191,14 +189,15 @@ void Server::pass_on(Message&& message, Now now) {
     drop_subscribers(application, std::nullopt);
 }
 
-void Server::queue(Message&& message) {
+void Channels::queue(Message&& message) {
   auto& [application, bytes] = *backlog_.try_emplace(std::get<0>(message.channel)).first;
   bytes += message.bytes();
   backlog_bytes_ += message.bytes();
   messages_.add(application, std::move(message));
 }
 
-void Server::serve_messages(Now now) {
+void Channels::serve_messages(Now now) {
+  announced_.clear();
   for_messages_.renew();
   while (!messages_.empty() && !for_messages_.is_spent()) {
     const Message message = messages_.take();
@@ -208,21 +207,21 @@ void Server::serve_messages(Now now) {
     if (own->second == 0) backlog_.erase(own);
     if (message.resumes == 0) {
       deliver(message, now);
-    } else if (const auto at = conns_.find(message.resumes); at != conns_.end()) {
-      at->second->has_waited = true;
-      held_.add(at->second->place.application, at->first);
+    } else if (Connection* client = clients_.find(message.resumes)) {
+      client->has_waited = true;
+      resumed_.add(client->place.application, message.resumes);
     }
   }
 }
 
-bool Server::is_behind_messages(const Conn& one) const {
+bool Channels::is_behind_messages(const Connection& one, bool is_draining) const {
   const auto own = backlog_.find(one.session.first_namespace);
   if (own == backlog_.end() || one.has_waited || !one.gets_messages()) return false;
-  if (!one.subscriptions.empty()) return one.has_commands() || is_draining_;
+  if (!one.subscriptions.empty()) return one.has_commands() || is_draining;
   return one.has_published && one.has_commands() && own->second > limits::kRedisNewsEnough;
 }
 
-void Server::deliver(const Message& message, Now now) {
+void Channels::deliver(const Message& message, Now now) {
   const TurnBudget::Piece piece(for_messages_);
   gateway_.meter().add(limits::kRedisDeliveryWork);
   const Channel& channel = message.channel;
@@ -234,10 +233,10 @@ void Server::deliver(const Message& message, Now now) {
     const std::pair wanted(own_kind, own_name);
     for (const auto& [conn, since] : subscribed.second) {
       gateway_.meter().add(limits::kRedisVisitWork);
-      Conn& one = *conns_.at(conn);
+      Connection& one = clients_.at(conn);
       if (message.number <= since || one.closes || one.is_overrun || !one.subscriptions.contains(wanted))
         continue;
-      touch(conn, one);
+      clients_.touch(one);
       const auto may_read = [&](std::string_view space) {
         return gateway_.authorize(one.session.caller, Action::kRead, space) == Permission::kGiven;
       };
@@ -274,19 +273,19 @@ void Server::deliver(const Message& message, Now now) {
 }
 
 // They miss messages, and must learn of it.
-void Server::drop_subscribers(const std::string& application, std::optional<ChannelKind> kind) {
+void Channels::drop_subscribers(const std::string& application, std::optional<ChannelKind> kind) {
   for (auto at = channels_.lower_bound({application, ChannelKind::kChannel, ""});
        at != channels_.end() && std::get<0>(at->first) == application; ++at) {
     if (kind && std::get<1>(at->first) != *kind) continue;
     for (const auto& [conn, since] : at->second) {
-      conns_.at(conn)->is_overrun = true;
-      touch(conn, *conns_.at(conn));
+      clients_.at(conn).is_overrun = true;
+      clients_.touch(clients_.at(conn));
     }
   }
 }
 
 // The namespace shop-1 is database 1 of shop, and database 0 of shop-1.
-void Server::announce_key_event(const News& news, Now now) {
+void Channels::announce_key_event(const News& news, Now now) {
   const size_t dash = news.space.rfind('-');
   const int64_t number =
       dash == std::string::npos ? 0 : exact_number(news.space.substr(dash + 1)).value_or(0);
@@ -308,15 +307,15 @@ void Server::announce_key_event(const News& news, Now now) {
   }
 }
 
-void Server::announce(const std::vector<News>& all, Now now) {
+void Channels::announce(const std::vector<News>& all, Now now) {
   if (channels_.empty()) return;
   // Those whose subscription an earlier entry has counted get this message.
   for (const ConnId conn : std::set(subscribing_)) {
-    Conn& one = *conns_.at(conn);
+    Connection& one = clients_.at(conn);
     if (one.subscribing->first_note <= holder_.refused() || one.subscribing->last_note > holder_.confirmed())
       continue;
     confirm_subscriptions(conn, one);
-    touch(conn, one);
+    clients_.touch(one);
   }
   for (const News& news : all) {
     if (news.kind == News::Kind::kKeyEvent) {

@@ -18,6 +18,7 @@
 #include "core/state/redis/scans.h"
 #include "io/node/activity/ledger.h"
 #include "io/node/clients/connection_table.h"
+#include "io/node/gateway/gateway.h"
 #include "io/protocols/resp/request_reader.h"
 #include "io/services/redis/key_listing.h"
 #include "io/services/redis/session.h"
@@ -169,5 +170,17 @@ struct Connection {
   bool is_killed = false;  // it is closed without the rest of its output
   bool closes = false;     // once the output is written
 };
+
+// In which the client's commands run on this node.
+[[nodiscard]] inline Context context_of(const Gateway& gateway, const Connection& one, Now now) {
+  const Session& session = one.session;
+  return {.application = session.first_namespace,
+          .who = gateway.store().principal(session.caller.user, true).value_or(Principal{}),
+          .protocol = session.protocol,
+          .now = gateway.cluster_stamp(now),
+          .seed = static_cast<uint64_t>(now.mono.ns) + session.id,
+          .database = session.database,
+          .version = gateway.store().version()};
+}
 
 }  // namespace patronus::redis

@@ -1,5 +1,6 @@
 // Connections of Redis clients: reading, writing, closing, and what they may take of the node's memory.
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/node/limits.h"
@@ -21,9 +22,8 @@ Server::Server(Options options, Gateway& gateway, Ports& ports, ConnectionTable&
       ports_(ports),
       table_(table),
       activity_(activity),
-      metrics_(metrics),
       started_(ports.now().mono),
-      holder_(gateway) {
+      counter_(activity, metrics) {
   activity.set_redis_part([this](auto&&... all) { report_part(all...); });
 }
 
@@ -36,22 +36,22 @@ void Server::accept(ConnId conn, const Remote& remote, Now now) {
     one->reader.trust();
     one->reader.refuse_browsers();
   }
-  if (is_draining_) touch(conn, *one);  // it came before the listener was closed
+  if (is_draining_) clients_.touch(*one);  // it came before the listener was closed
   tracker_.add(*one);
-  conns_.emplace(conn, std::move(one));
+  clients_.add(conn, std::move(one));
 }
 
 void Server::accept_at_sentinel_port(ConnId conn, const Remote& remote, Now now) {
   accept(conn, remote, now);
-  conns_.at(conn)->is_at_sentinel_port = true;
+  clients_.at(conn).is_at_sentinel_port = true;
 }
 
 void Server::received(ConnId conn, std::string_view bytes, Now now) {
-  const auto at = conns_.find(conn);
-  if (at == conns_.end()) return;
-  Conn& one = *at->second;
+  Connection* client = clients_.find(conn);
+  if (client == nullptr) return;
+  Conn& one = *client;
   table_.touch(one.place);
-  now_ = now;
+  counter_.set_time(now);
   one.client.heard_at = now.mono;
   one.reader.feed(bytes);
   work(conn, one, now);
@@ -59,45 +59,41 @@ void Server::received(ConnId conn, std::string_view bytes, Now now) {
   if (one.place.input > limits::kCrowdedInputBytes && !table_.may_read(one.place, now.mono, now.mono) &&
       !std::exchange(one.is_paused, true))
     ports_.pause_reading(conn, true);
-  touch(conn, one);
+  clients_.touch(one);
   table_.enforce();
 }
 
 void Server::end_of_input(ConnId conn, Now) {
-  const auto at = conns_.find(conn);
-  if (at == conns_.end()) return;
-  at->second->input_ended = true;
-  touch(conn, *at->second);
+  Connection* client = clients_.find(conn);
+  if (client == nullptr) return;
+  client->input_ended = true;
+  clients_.touch(*client);
 }
 
 void Server::ended(ConnId conn) {
-  const auto at = conns_.find(conn);
-  if (at == conns_.end()) return;
-  Conn& one = *at->second;
+  Connection* client = clients_.find(conn);
+  if (client == nullptr) return;
+  Conn& one = *client;
   if (one.is_busy && one.group.front().unit.waiter) {
     orphans_.emplace(conn, *one.group.front().unit.waiter);
   } else if (one.blocked && one.blocked->task.unit.waiter) {
     holder_.end_wait(*one.blocked->task.unit.waiter, false);
   }
   for (const Waiter& waiter : one.undelivered) holder_.end_wait(waiter, false);
-  unblock(conn, one);
-  end_subscriptions(conn, one, ports_.now());
-  end_monitor(conn, one);
-  end_long_reply(one);
+  waits_.unblock(conn, one);
+  channels_.end_subscriptions(conn, one, ports_.now());
+  monitoring_.end(conn, one);
+  long_outputs_.end_reply(one);
   tracker_.remove(one);
   table_.remove(one.place);
-  conns_.erase(at);
+  clients_.remove(conn);
 }
 
 void Server::written(ConnId conn, size_t bytes, Now) {
-  const auto at = conns_.find(conn);
-  if (at == conns_.end()) return;
-  table_.set_output(at->second->place, at->second->place.output - bytes);
-  touch(conn, *at->second);
-}
-
-void Server::touch(ConnId conn, Conn& one) {
-  if (!std::exchange(one.is_touched, true)) touched_.push_back(conn);
+  Connection* client = clients_.find(conn);
+  if (client == nullptr) return;
+  table_.set_output(client->place, client->place.output - bytes);
+  clients_.touch(*client);
 }
 
 void Server::pace_reading(ConnId conn, Conn& one, Now now) {
@@ -127,55 +123,61 @@ void Server::recount(Conn& one) {
 }
 
 void Server::flush(Now now) {
-  now_ = now;
+  counter_.set_time(now);
   for_reads_.renew();
-  announced_.clear();
   peaks_.sample_all(gateway_.store(), now.mono);
   follow_holder(now);
-  if (!failovers_.listeners.empty() && now.mono >= failovers_.next_look) announce_failover(now);
-  serve_messages(now);
+  if (now.mono >= failovers_.deadline()) failovers_.serve(now);
+  channels_.serve_messages(now);
   take_key_changes(now);
   tracker_.serve(now);
-  wake_blocked(now);
-  if (has_monitoring() && now.mono >= next_monitor_look_) serve_monitors(now);
+  waits_.wake_blocked(now);
+  if (now.mono >= monitoring_.deadline()) monitoring_.serve(now);
   while (!for_reads_.is_spent()) {
     std::optional<PostponedReads::Read> read = postponed_.take(gateway_.store(), now);
     if (!read) break;
     finish(read->request, std::move(read->result), now);
   }
   serve_held(now);
-  serve_long_outputs(now);
+  long_outputs_.serve(now);
   // Clients whose commands were answered at once are touched again. Their turn comes after the other events.
-  for (const ConnId conn : std::exchange(touched_, {})) flush_one(conn, now);
+  for (const ConnId conn : clients_.take_touched()) flush_one(conn, now);
   table_.enforce();
-  holder_.flush(now, [this] { return !channels_.empty() || !blocked_.empty() || has_pops(); });
+  holder_.flush(now, [this] { return channels_.has_subscribers() || !waits_.empty() || has_pops(); });
 }
 
 Instant Server::deadline() const {
-  if (!touched_.empty() || !held_.empty() || !postponed_.empty() || !to_offer_.empty() ||
-      !messages_.empty() || !long_outputs_.empty() || !gateway_.store().change_log().feed().empty())
+  if (clients_.has_touched() || !held_.empty() || !postponed_.empty() || channels_.has_messages() ||
+      long_outputs_.has_queued() || !gateway_.store().change_log().feed().empty())
     return Instant{};
-  Instant next = std::min(holder_.deadline(), tracker_.deadline());
-  if (!failovers_.listeners.empty()) next = std::min(next, failovers_.next_look);
-  if (has_monitoring()) next = std::min(next, next_monitor_look_);
-  const auto idle =
-      std::ranges::find_if(blocked_, [&](const auto& one) { return !conns_.at(one.second)->is_busy; });
-  if (idle != blocked_.end()) next = std::min(next, idle->first);
-  for (const auto& [name, stall] : stalls_) next = std::min(next, stall.until);
-  return next;
+  return std::min({holder_.deadline(), tracker_.deadline(), failovers_.deadline(), monitoring_.deadline(),
+                   waits_.deadline()});
+}
+
+void Server::follow_holder(Now now) {
+  if (holder_.take_loss(now)) {
+    // They connect again, to a node that the cluster hears.
+    std::set<ConnId> lost = channels_.forget_all();
+    lost.merge(waits_.all());
+    for (const ConnId conn : lost) {
+      ports_.close(conn);
+      ended(conn);
+    }
+  }
+  channels_.follow_holder(now);
 }
 
 bool Server::has_pops() const {
-  return std::ranges::any_of(conns_, [](const auto& conn) {
+  return std::ranges::any_of(clients_.all(), [](const auto& conn) {
     const Conn& one = *conn.second;
     return !one.undelivered.empty() || (one.is_busy && one.group.front().unit.waiter);
   });
 }
 
 void Server::flush_one(ConnId conn, Now now) {
-  const auto at = conns_.find(conn);
-  if (at == conns_.end()) return;
-  Conn& one = *at->second;
+  Connection* client = clients_.find(conn);
+  if (client == nullptr) return;
+  Conn& one = *client;
   one.is_touched = false;
   if (one.is_killed) {
     one.place.output == 0 && !one.long_output ? ports_.close(conn) : ports_.reset(conn);
@@ -185,15 +187,15 @@ void Server::flush_one(ConnId conn, Now now) {
     return table_.disconnect(
         one.place,
         "Pub/Sub messages are arriving faster than subscribers can read them or the node can deliver them");
-  if (tracker_.holds_back(one)) return touch(conn, one);
+  if (tracker_.holds_back(one)) return clients_.touch(one);
   work(conn, one, now);
   // What follows a long output joins it, so that it counts as unread. Only an unfinished reply must come
   // first.
   if (one.long_output ? !one.long_output->reply && !one.output.empty()
                       : work_of_bytes(one.output.size()) > reply_step_work())
-    add_piece(one, std::exchange(one.output, {}));
+    long_outputs_.add_piece(one, std::exchange(one.output, {}));
   if (one.long_output) {
-    queue_long_output(conn, one);
+    long_outputs_.queue(conn, one);
     return pace_reading(conn, one, now);
   }
   if (!one.output.empty()) {
@@ -201,7 +203,7 @@ void Server::flush_one(ConnId conn, Now now) {
     const size_t sent = ports_.write(conn, std::exchange(one.output, {}));
     table_.set_output(one.place, one.place.output + size - sent);
     gateway_.meter().add(limits::kSocketWork);
-    if (one.has_commands() && one.place.output == 0) touch(conn, one);
+    if (one.has_commands() && one.place.output == 0) clients_.touch(one);
   }
   if (one.place.output == 0) {
     for (const Waiter& waiter : std::exchange(one.undelivered, {})) holder_.end_wait(waiter, true);
@@ -221,14 +223,14 @@ void Server::close_listener() {
   ports_.stop_listening(ListenPort::kRedis);
   if (options_.sentinel_address.port != 0) ports_.stop_listening(ListenPort::kSentinel);
   std::vector<ConnId> all;
-  for (const auto& [conn, one] : conns_) all.push_back(conn);
+  for (const auto& [conn, one] : clients_.all()) all.push_back(conn);
   // Sorted, because the order of a hash table must not influence what happens: simulations are repeatable.
   std::sort(all.begin(), all.end());
-  for (const ConnId conn : all) touch(conn, *conns_.at(conn));
+  for (const ConnId conn : all) clients_.touch(clients_.at(conn));
 }
 
 bool Server::is_busy(ConnId conn) const {
-  const Conn& one = *conns_.at(conn);
+  const Conn& one = clients_.at(conn);
   return one.is_occupied() || one.is_held || !one.subscriptions.empty() || one.is_monitor ||
          one.session.tracking.has_listener();
 }

@@ -14,7 +14,8 @@
 #include "core/state/redis/deliveries.h"
 #include "core/state/redis/holdings.h"
 #include "core/state/redis/run.h"
-#include "io/services/redis/server.h"
+#include "io/services/redis/limits.h"
+#include "io/services/redis/waits.h"
 
 namespace patronus::redis {
 namespace {
@@ -23,15 +24,6 @@ std::optional<int64_t> timeout_of_group_read(const Task& task) {
   Unpacker commands(task.unit.commands.view());
   const GroupRead read = GroupRead::of(commands.next());
   return read.error.empty() ? read.timeout_ms : std::nullopt;
-}
-
-// nullopt if the command would change the state, or takes more work than a poll.
-std::optional<Ran> run_as_read(const Keys& state, Context context, const Unit& unit) {
-  Overlay keys(&state);
-  context.work_max = limits::kRedisPollWork;
-  Ran ran = run_unit(keys, context, unit);
-  if (ran.is_too_much || keys.changes() > 0) return std::nullopt;
-  return ran;
 }
 
 }  // namespace
@@ -52,25 +44,23 @@ bool takes_place(const Task& task) {
   return timeout_ms && (*timeout_ms == 0 || *timeout_ms > limits::kRedisBriefWaitMs);
 }
 
-bool Server::is_idle_poll(const Conn& one, Now now) const {
+std::optional<Ran> run_as_read(const Gateway& gateway, const Connection& one, const Unit& unit, Now now) {
+  Overlay keys(&gateway.store().kv());
+  Context context = context_of(gateway, one, now);
+  context.work_max = limits::kRedisPollWork;
+  Ran ran = run_unit(keys, context, unit);
+  if (ran.is_too_much || keys.changes() > 0) return std::nullopt;
+  return ran;
+}
+
+bool is_idle_poll(const Gateway& gateway, const Connection& one, Now now) {
   const Task& task = one.group.front();
   return one.group.size() == 1 && task.kind == TaskKind::kWrite &&
          (reads_group(task) || task.info->name == "xautoclaim") && !takes_place(task) &&
-         run_as_read(gateway_.store().kv(), context_of(one, now), task.unit).has_value();
+         run_as_read(gateway, one, task.unit, now).has_value();
 }
 
-void Server::finish_poll(ConnId conn, Conn& one, std::vector<Task>&& group, Now now) {
-  const TurnBudget::Piece piece(for_reads_);
-  gateway_.meter().add(limits::kRequestWork);
-  if (const auto ran = run_as_read(gateway_.store().kv(), context_of(one, now), group.front().unit)) {
-    return finish_unit(conn, one, std::move(group.front()), ran->result,
-                       {ran->work + limits::kRequestWork, ran->hits, ran->misses}, now);
-  }
-  one.group = std::move(group);
-  begin_writes(conn, one, now);
-}
-
-void Server::enlist_consumer(ConnId conn, Conn& one) {
+void Waits::enlist_consumer(ConnId conn, Connection& one) {
   Blocked& blocked = *one.blocked;
   Unpacker commands(blocked.task.unit.commands.view());
   const GroupRead read = GroupRead::of(commands.next());
@@ -83,8 +73,8 @@ void Server::enlist_consumer(ConnId conn, Conn& one) {
 
 // Those whose turn it is try again. The others send nothing, unless they have waited too long for a client of
 // another node.
-void Server::choose_consumers(const KeyName& name, const std::string& group, Consumers& waiting,
-                              size_t entries, std::vector<std::pair<ConnId, bool>>& chosen, Now now) {
+void Waits::choose_consumers(const KeyName& name, const std::string& group, Consumers& waiting,
+                             size_t entries, std::vector<std::pair<ConnId, bool>>& chosen, Now now) {
   const std::optional<Stall> stall = std::exchange(waiting.stall, std::nullopt);
   if (entries == 0) return;
   const size_t served_max = std::min(entries, limits::kRedisWaitersSeen);
@@ -94,7 +84,7 @@ void Server::choose_consumers(const KeyName& name, const std::string& group, Con
   size_t taken = first.size();  // places, and consumers without one that have their turn
   for (const auto& [ticket, conn] : waiting.blocked) {
     gateway_.meter().add(limits::kRedisFindWork);
-    const Conn& one = *conns_.at(conn);
+    const Connection& one = clients_.at(conn);
     const std::optional<Waiter>& waiter = one.blocked->task.unit.waiter;
     const auto place = waiter ? std::ranges::find(first, *waiter) : first.end();
     const size_t ahead = place != first.end() ? static_cast<size_t>(place - first.begin()) : taken++;
@@ -110,7 +100,7 @@ void Server::choose_consumers(const KeyName& name, const std::string& group, Con
   }
 }
 
-void Server::offer_to_consumers(const KeyName& name, Now now) {
+void Waits::offer_to_consumers(const KeyName& name, Now now) {
   const auto interest = interests_.find(name);
   if (interest == interests_.end() || interest->second.groups.empty()) return;
   // A long write may delete the stream and create it again, so the consumers wait for its end.
@@ -133,19 +123,19 @@ void Server::offer_to_consumers(const KeyName& name, Now now) {
     if (entries) continue;
     // A command that is under way gets the error from its entry.
     for (const auto& [ticket, conn] : waiting.blocked) {
-      if (!conns_.at(conn)->is_busy) ended.push_back(conn);
+      if (!clients_.at(conn).is_busy) ended.push_back(conn);
     }
   }
   for (const ConnId conn : ended) {
     gateway_.meter().add(limits::kRedisChangeWork);
-    Conn& one = *conns_.at(conn);
+    Connection& one = clients_.at(conn);
     one.blocked->reply.clear();
     ReplyWriter out(one.blocked->reply, one.session.protocol);
     out.error(value && !is_stream ? std::string(kWrongType)
                                   : no_group_to_read(name.second, *one.blocked->group));
     give_up(conn, one);
   }
-  for (const auto& [conn, overtakes] : chosen) try_again(conn, overtakes, now);
+  for (const auto& [conn, overtakes] : chosen) try_again_(conn, overtakes, now);
 }
 
 }  // namespace patronus::redis

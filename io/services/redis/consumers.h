@@ -4,6 +4,9 @@
 #include <cstdint>
 #include <optional>
 
+#include "core/state/redis/run.h"
+#include "io/node/gateway/gateway.h"
+#include "io/services/redis/connection.h"
 #include "io/services/redis/task.h"
 
 namespace patronus::redis {
@@ -13,5 +16,10 @@ namespace patronus::redis {
 [[nodiscard]] bool may_wait(const Task& task);
 // True if a write gets a place in the cluster's queues while it waits.
 [[nodiscard]] bool takes_place(const Task& task);
+// nullopt if the command would change the state, or takes more work than a poll.
+[[nodiscard]] std::optional<Ran> run_as_read(const Gateway& gateway, const Connection& one, const Unit& unit,
+                                             Now now);
+// True if the client's group is a consumer's command that would change nothing in this node's state.
+[[nodiscard]] bool is_idle_poll(const Gateway& gateway, const Connection& one, Now now);
 
 }  // namespace patronus::redis

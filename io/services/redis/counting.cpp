@@ -1,4 +1,5 @@
-// Counts commands: for the node's metrics, and in their application's ledger.
+#include "io/services/redis/counting.h"
+
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -6,8 +7,6 @@
 #include <string_view>
 #include <utility>
 #include <vector>
-
-#include "io/services/redis/server.h"
 
 namespace patronus::redis {
 namespace {
@@ -39,25 +38,7 @@ void drop_reply(Connection& one, std::string_view command, size_t reply_at) {
 
 }  // namespace
 
-void Server::join_application(Conn& one) {
-  const std::shared_ptr<activity::Ledger> ledger = activity_.ledger_of(one.session.caller);
-  if (ledger == one.client.ledger()) return;
-  end_monitor(one.place.conn, one);
-  ++ledger->accepted_redis;
-  one.client.join(ledger);
-}
-
-void Server::observe(Conn& one, const Task& task, Words words, int64_t database, Now now) {
-  activity::Ledger& ledger = *one.client.ledger();
-  // EVAL and its kin have the number of their keys before the first one.
-  const bool is_script = task.info->has(kRunsScripts) && words.size() > 3 && words[2] != "0";
-  const size_t key_at = is_script ? 3 : static_cast<size_t>(task.info->keys.first);
-  if (key_at > 0 && key_at < words.size() && ledger.keys.wants_sample())
-    ledger.keys.add(redis_database(one.session.first_namespace, database), words[key_at]);
-  if (!taps_.empty()) tap(one, task, words, database, now);
-}
-
-void Server::count(Conn& one, const Task& task, size_t reply_at, const Cost& cost) {
+void CommandCounter::count(Connection& one, const Task& task, size_t reply_at, const Cost& cost) {
   const CommandInfo* info = task.info;
   const std::string_view name = info == nullptr       ? kUnknownName
                                 : info->is_internal() ? kConfigName
@@ -90,7 +71,7 @@ void Server::count(Conn& one, const Task& task, size_t reply_at, const Cost& cos
   if (served.is_slow()) note_slow(one, task, served);
 }
 
-void Server::note_slow(const Conn& one, const Task& task, const activity::Served& served) {
+void CommandCounter::note_slow(const Connection& one, const Task& task, const activity::Served& served) {
   activity::SlowEntry entry = activity_.new_slow_entry(now_);
   const bool is_shared = task.info != nullptr && task.info->has(kShared);
   entry.ns = is_shared ? one.session.first_namespace : one.session.ns();

@@ -48,12 +48,12 @@ void Server::begin_lookup(ConnId conn, Conn& one, Task&& task, Now now) {
   one.lookup =
       std::make_unique<CursorLookup>(CursorLookup{{selected_namespace(one), cursor}, std::move(task)});
   const auto done = [this, conn, cursor](const std::shared_ptr<const activity::Gathered>& all) {
-    const auto at = conns_.find(conn);
-    if (at == conns_.end()) return;
+    Connection* client = clients_.find(conn);
+    if (client == nullptr) return;
     if (std::optional<std::string> place = last_place_in(*all))
       cursors_.remember({cursor, std::move(*place)});
-    at->second->lookup->awaits_nodes = false;
-    touch(conn, *at->second);
+    client->lookup->awaits_nodes = false;
+    clients_.touch(*client);
   };
   activity::Query query{.topic = activity::Topic::kRedisCursor,
                         .application = std::string(gateway_.application_of(one.session.caller.user)),

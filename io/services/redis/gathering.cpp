@@ -19,10 +19,10 @@ const activity::Gathered* Server::ask_nodes(Conn& one, activity::Query&& query, 
   }
   one.gathering = std::make_unique<Gathering>();
   const auto done = [this, conn = one.place.conn](const std::shared_ptr<const activity::Gathered>& all) {
-    const auto at = conns_.find(conn);
-    if (at == conns_.end()) return;
-    at->second->gathering->result = all;
-    touch(conn, *at->second);
+    Connection* client = clients_.find(conn);
+    if (client == nullptr) return;
+    client->gathering->result = all;
+    clients_.touch(*client);
   };
   if (!activity_.gatherer().ask(std::move(query), done, now)) {
     one.gathering.reset();
@@ -37,14 +37,15 @@ void Server::finish_gathering(Conn& one, Now now) {
   const size_t reply_at = one.output.size();
   const Task& task = one.gathering->task;
   answer_own(one, *task.own, views_of(task.words), one.out(), true, now);
-  count(one, task, reply_at);
+  counter_.count(one, task, reply_at);
   one.gathering.reset();
 }
 
 void Server::report_part(const activity::Query& query, const NodeId& asker, const activity::Ledger* ledger,
                          activity::RedisReport& report, Now now) {
   using activity::Topic;
-  if (query.topic == Topic::kRedisMonitor) return drain_tap(query.application, asker, report, now);
+  if (query.topic == Topic::kRedisMonitor)
+    return monitoring_.drain_tap(query.application, asker, report, now);
   if (query.topic == Topic::kRedisCursor) return report_place(query, report);
   if (query.topic >= Topic::kRedisRedirect) return tracker_.answer(query, report, now);
   const std::vector<std::string_view> words = views_of(query.arguments);
@@ -55,7 +56,7 @@ void Server::report_part(const activity::Query& query, const NodeId& asker, cons
   std::set<std::string_view> tracked;
   for (const activity::Client* client : ledger->clients()) {
     if (client->protocol != activity::Protocol::kRedis) continue;
-    Conn& one = *conns_.at(client->conn);
+    Conn& one = clients_.at(client->conn);
     const Address& local = one.is_at_sentinel_port ? options_.sentinel_address : options_.address;
     if (one.is_killed || !filter->selects(one, local, query.client, now.mono)) continue;
     ++report.connected;
@@ -70,7 +71,7 @@ void Server::report_part(const activity::Query& query, const NodeId& asker, cons
     ++report.killed;
     // The client that has sent the command gets its reply first.
     (one.session.id == query.client ? one.closes : one.is_killed) = true;
-    touch(client->conn, one);
+    clients_.touch(one);
   }
 }
 

@@ -1,4 +1,5 @@
-// Large replies, which are written and sent in steps, so that other clients are served in between.
+#include "io/services/redis/long_output.h"
+
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -6,7 +7,7 @@
 
 #include "core/base/work.h"
 #include "io/base/limits.h"
-#include "io/services/redis/server.h"
+#include "io/services/redis/limits.h"
 
 namespace patronus::redis {
 namespace {
@@ -19,61 +20,60 @@ bool port_takes_piece(const Connection& one) {
 
 }  // namespace
 
-void Server::add_piece(Conn& one, std::string&& bytes) {
+void LongOutputs::add_piece(Connection& one, std::string&& bytes) {
   if (!one.long_output) one.long_output = std::make_unique<LongOutput>();
   one.long_output->bytes += bytes.size();
   table_.set_output(one.place, one.place.output + bytes.size());
   one.long_output->pieces.push_back(std::move(bytes));
 }
 
-void Server::begin_long_reply(Conn& one, Task&& task, Ran&& ran, Now now) {
+void LongOutputs::begin_reply(Connection& one, Task&& task, Ran&& ran) {
   one.out().raw(ran.result.reply);
   add_piece(one, std::exchange(one.output, {}));
-  if (one.session.tracking.is_on()) tracker_.note_reply(one, task, ran.result.footprint, now);
   const Cost cost{ran.work + limits::kRequestWork, ran.hits, ran.misses, ran.result.reply.size()};
   const std::string application(one.place.application);
   one.long_output->reply = LongReply{std::move(ran.rest), std::move(task), cost, application};
-  long_replies_.try_emplace(application);
+  replies_.try_emplace(application);
 }
 
-void Server::end_long_reply(Conn& one) {
+void LongOutputs::end_reply(Connection& one) {
   if (!one.long_output || !one.long_output->reply) return;
-  auto waiting = long_replies_.extract(one.long_output->reply->application);
-  for (PostponedReads::Read& read : waiting.mapped()) postponed_.add(waiting.key(), std::move(read));
+  auto waiting = replies_.extract(one.long_output->reply->application);
+  for (PostponedReads::Read& read : waiting.mapped()) resumed_.add(waiting.key(), std::move(read));
   one.long_output->reply.reset();
 }
 
-void Server::queue_long_output(ConnId conn, Conn& one) {
+void LongOutputs::queue(ConnId conn, Connection& one) {
   LongOutput& output = *one.long_output;
   if ((output.reply || port_takes_piece(one)) && !std::exchange(output.is_queued, true))
-    long_outputs_.add(one.place.application, conn);
+    queued_.add(one.place.application, conn);
 }
 
-void Server::serve_long_outputs(Now now) {
-  for_long_outputs_.renew();
-  const TurnBudget::Piece piece(for_long_outputs_);
-  while (!long_outputs_.empty() && !for_long_outputs_.is_spent()) {
-    const ConnId conn = long_outputs_.take();
-    const auto at = conns_.find(conn);
-    if (at == conns_.end()) continue;
-    Conn& one = *at->second;
+void LongOutputs::serve(Now now) {
+  budget_.renew();
+  const TurnBudget::Piece piece(budget_);
+  while (!queued_.empty() && !budget_.is_spent()) {
+    const ConnId conn = queued_.take();
+    Connection* client = clients_.find(conn);
+    if (client == nullptr) continue;
+    Connection& one = *client;
     LongOutput& output = *one.long_output;
     output.is_queued = false;
     // However slowly the client reads, since its application's other long replies wait for this one.
     if (output.reply) write_reply_step(one, now);
     if (port_takes_piece(one)) send_piece(conn, one);
     if (output.reply || output.bytes > 0) {
-      queue_long_output(conn, one);
+      queue(conn, one);
     } else {
       one.long_output.reset();
-      touch(conn, one);
+      clients_.touch(one);
     }
   }
 }
 
-void Server::write_reply_step(Conn& one, Now now) {
+void LongOutputs::write_reply_step(Connection& one, Now now) {
   LongReply& reply = *one.long_output->reply;
-  Context context = context_of(one, now);
+  Context context = context_of(gateway_, one, now);
   context.step_work = reply_step_work();
   // A step ends after the element that exceeds its work, and each element must get out.
   context.work_max = UINT64_MAX;
@@ -85,11 +85,11 @@ void Server::write_reply_step(Conn& one, Now now) {
   reply.cost.sent_bytes += bytes.size();
   add_piece(one, std::move(bytes));
   if (!is_complete) return;
-  count(one, reply.task, one.output.size(), reply.cost);
-  end_long_reply(one);
+  counter_.count(one, reply.task, one.output.size(), reply.cost);
+  end_reply(one);
 }
 
-void Server::send_piece(ConnId conn, Conn& one) {
+void LongOutputs::send_piece(ConnId conn, Connection& one) {
   LongOutput& output = *one.long_output;
   std::string& first = output.pieces.front();
   // A step's piece is a little larger than piece_bytes(), and needs no copy.

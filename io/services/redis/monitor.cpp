@@ -1,5 +1,5 @@
-// MONITOR. A node with monitors asks all nodes again and again for the commands that the application has sent
-// them meanwhile. A node keeps these for each node that asks, in a tap, until the questions end.
+#include "io/services/redis/monitor.h"
+
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/services/redis/server.h"
+#include "io/services/redis/limits.h"
 
 namespace patronus::redis {
 namespace {
@@ -48,7 +48,7 @@ std::string monitor_line(const Connection& one, Words words, bool is_secret, int
 
 }  // namespace
 
-void Server::tap(const Conn& one, const Task& task, Words words, int64_t database, Now now) {
+void Monitoring::tap(const Connection& one, const Task& task, Words words, int64_t database, Now now) {
   const auto taps = taps_.find(one.client.ledger()->name);
   const std::string_view name = task.info->name;
   // Redis doesn't show these either.
@@ -71,15 +71,15 @@ void Server::tap(const Conn& one, const Task& task, Words words, int64_t databas
   }
 }
 
-void Server::drain_tap(const std::string& application, const NodeId& asker, activity::RedisReport& report,
-                       Now now) {
+void Monitoring::drain_tap(const std::string& application, const NodeId& asker, activity::RedisReport& report,
+                           Now now) {
   Tap drained = std::exchange(taps_[application][asker], {.until = now.mono + limits::kRedisTapLease});
   tapped_bytes_ -= drained.bytes;
   report.lines = std::move(drained.lines);
   report.has_lost_lines = drained.has_lost_lines;
 }
 
-void Server::begin_monitor(ConnId conn, Conn& one, const Task& task) {
+void Monitoring::begin(ConnId conn, Connection& one, const Task& task) {
   const size_t reply_at = one.output.size();
   // Redis ignores a second one too.
   if (one.is_monitor) return;
@@ -87,20 +87,20 @@ void Server::begin_monitor(ConnId conn, Conn& one, const Task& task) {
   if (monitors.all.size() == limits::kRedisMonitorsMax) {
     one.out().error("ERR an application can have at most " + std::to_string(limits::kRedisMonitorsMax) +
                     " monitors per node");
-    return count(one, task, reply_at);
+    return counter_.count(one, task, reply_at);
   }
   one.is_monitor = true;
   one.gathering = std::make_unique<Gathering>(Gathering{task});
   monitors.all[conn] = monitors.polls + 1;
-  next_monitor_look_ = Instant{};
+  next_look_ = Instant{};
 }
 
-void Server::end_monitor(ConnId conn, Conn& one) {
+void Monitoring::end(ConnId conn, Connection& one) {
   if (std::exchange(one.is_monitor, false)) monitors_.at(one.client.ledger()->name).all.erase(conn);
 }
 
-void Server::serve_monitors(Now now) {
-  next_monitor_look_ = now.mono + limits::kRedisMonitorInterval;
+void Monitoring::serve(Now now) {
+  next_look_ = now.mono + limits::kRedisMonitorInterval;
   for (auto& [application, taps] : taps_) {
     std::erase_if(taps, [&](const auto& one) {
       if (one.second.until <= now.mono) tapped_bytes_ -= one.second.bytes;
@@ -116,12 +116,11 @@ void Server::serve_monitors(Now now) {
       own.is_polling = false;
       show_lines(own, *all, ports_.now());
     };
-    if (!activity_.gatherer().ask({activity::Topic::kRedisMonitor, application}, done, now))
-      monitors.is_polling = false;
+    if (!gatherer_.ask({activity::Topic::kRedisMonitor, application}, done, now)) monitors.is_polling = false;
   }
 }
 
-void Server::show_lines(const Monitors& monitors, const activity::Gathered& all, Now now) {
+void Monitoring::show_lines(const Monitors& monitors, const activity::Gathered& all, Now now) {
   std::vector<const activity::MonitorLine*> lines;
   bool has_lost_lines = false;
   for (const auto& [node, report] : all.reports) {
@@ -130,14 +129,14 @@ void Server::show_lines(const Monitors& monitors, const activity::Gathered& all,
   }
   std::ranges::stable_sort(lines, {}, &activity::MonitorLine::wall_ms);
   for (const auto& [conn, first_poll] : monitors.all) {
-    Conn& one = *conns_.at(conn);
+    Connection& one = clients_.at(conn);
     if (first_poll > monitors.polls || one.is_killed) continue;
-    touch(conn, one);
+    clients_.touch(one);
     if (one.gathering && one.gathering->task.is(Handling::kMonitor)) {
       // All nodes have a tap now, so the monitor sees whatever a client sends after this reply.
       const size_t reply_at = one.output.size();
       one.out().ok();
-      count(one, std::exchange(one.gathering, nullptr)->task, reply_at);
+      counter_.count(one, std::exchange(one.gathering, nullptr)->task, reply_at);
       continue;
     }
     const auto may_read = [&](std::string_view ns) {

@@ -9,7 +9,6 @@
 #include "core/state/redis/text.h"
 #include "io/services/redis/limits.h"
 #include "io/services/redis/node_info.h"
-#include "io/services/redis/server.h"
 
 namespace patronus::redis {
 namespace {
@@ -142,11 +141,11 @@ std::optional<Master> common_master(const Gateway& gateway, Now now) {
   return chosen == all.end() ? std::nullopt : std::optional(Master{chosen->first, chosen->second});
 }
 
-void Server::announce_failover(Now now) {
-  failovers_.next_look = now.mono + limits::kRedisFailoverLook;
+void FailoverNotices::serve(Now now) {
+  seen_.next_look = now.mono + limits::kRedisFailoverLook;
   if (!gateway_.vouches(now) || gateway_.is_draining() || gateway_.leader().empty()) return;
   if (const std::optional<Master> master = common_master(gateway_, now)) {
-    const std::optional<Master> earlier = std::exchange(failovers_.master, master);
+    const std::optional<Master> earlier = std::exchange(seen_.master, master);
     if (earlier && earlier->address != master->address)
       announce_switch(true, earlier->address, master->address);
   }
@@ -154,16 +153,16 @@ void Server::announce_failover(Now now) {
   std::map<NodeId, Address> heard = other_sentinels(gateway_, false);
   std::erase_if(heard, [&](const auto& other) { return gateway_.is_silent(other.first, now); });
   // One look is not enough, since a new leader has heard nobody at first.
-  const auto earlier = std::exchange(failovers_.heard_before, std::exchange(failovers_.heard, heard));
+  const auto earlier = std::exchange(seen_.heard_before, std::exchange(seen_.heard, heard));
   for (const auto& [id, address] : earlier) {
-    if (!heard.contains(id) && !failovers_.heard_before.contains(id))
-      announce_switch(false, address, options_.address);
+    if (!heard.contains(id) && !seen_.heard_before.contains(id))
+      announce_switch(false, address, own_address_);
   }
 }
 
-void Server::announce_switch(bool at_sentinel_port, const Address& from, const Address& to) {
-  for (const ConnId conn : failovers_.listeners) {
-    Conn& one = *conns_.at(conn);
+void FailoverNotices::announce_switch(bool at_sentinel_port, const Address& from, const Address& to) {
+  for (const ConnId conn : listeners_) {
+    Connection& one = clients_.at(conn);
     if (one.is_at_sentinel_port != at_sentinel_port) continue;
     gateway_.meter().add(limits::kRedisDeliveryWork + one.subscriptions.size() * limits::kRedisFindWork);
     const auto tell = [&](std::string_view name) {
@@ -173,7 +172,7 @@ void Server::announce_switch(bool at_sentinel_port, const Address& from, const A
       tell_listener(one, "+switch-master", old + " " + in_two_words(to));
     };
     one.session.master.empty() ? void(std::ranges::for_each(kMasterNames, tell)) : tell(one.session.master);
-    touch(conn, one);
+    clients_.touch(one);
   }
 }
 

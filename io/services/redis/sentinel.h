@@ -3,11 +3,14 @@
 #pragma once
 
 #include <array>
+#include <map>
 #include <optional>
+#include <set>
 #include <string_view>
 
 #include "io/base/values/address.h"
 #include "io/node/gateway/gateway.h"
+#include "io/services/redis/clients.h"
 
 namespace patronus::redis {
 
@@ -24,5 +27,37 @@ struct Master {
 // The master that the Sentinel ports name: the leader, or another member if the leader has no Redis port.
 // nullopt if this node can't serve, or no member has a Redis port.
 [[nodiscard]] std::optional<Master> common_master(const Gateway& gateway, Now now);
+
+// Tells the clients that listen for a failover which node to use instead.
+class FailoverNotices {
+ public:
+  FailoverNotices(Gateway& gateway, Clients& clients, const Address& own_address)
+      : gateway_(gateway), clients_(clients), own_address_(own_address) {}
+
+  void add_listener(ConnId conn) { listeners_.insert(conn); }
+  void remove_listener(ConnId conn) {
+    if (listeners_.erase(conn) > 0 && listeners_.empty()) seen_ = {};
+  }
+  // Call it at the deadline.
+  void serve(Now now);
+  [[nodiscard]] Instant deadline() const { return listeners_.empty() ? Instant::never() : seen_.next_look; }
+
+ private:
+  struct Seen {
+    std::map<NodeId, Address> heard;  // at the last look
+    std::map<NodeId, Address> heard_before;
+    std::optional<Master> master;  // that the Sentinel port has named at the last look
+    Instant next_look;
+  };
+
+  // To the listeners at the Sentinel port, or to those at the Redis port.
+  void announce_switch(bool at_sentinel_port, const Address& from, const Address& to);
+
+  Gateway& gateway_;
+  Clients& clients_;
+  const Address& own_address_;
+  std::set<ConnId> listeners_;
+  Seen seen_;
+};
 
 }  // namespace patronus::redis

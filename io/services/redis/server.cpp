@@ -70,9 +70,9 @@ void Server::work(ConnId conn, Conn& one, Now now) {
   if (one.uncharged > 0) gateway_.charge(one.place.application, std::exchange(one.uncharged, 0), now);
   const TurnBudget::Piece piece(for_commands_);
   while (!one.is_held && (one.listing || one.searches_cursor() || one.has_gathered() || may_begin())) {
-    if (!backlog_.empty() && is_behind_messages(one)) {
+    if (channels_.has_messages() && channels_.is_behind_messages(one, is_draining_)) {
       one.is_held = true;
-      queue({.channel = {one.session.first_namespace, ChannelKind::kChannel, ""}, .resumes = conn});
+      channels_.resume_after_messages(one);
     } else if (for_commands_.is_spent() &&
                (one.listing || one.lookup || one.gathering || one.has_commands())) {
       one.is_held = true;
@@ -83,7 +83,7 @@ void Server::work(ConnId conn, Conn& one, Now now) {
       const bool is_done = one.listing->keys.step(gateway_.store(), one.out());
       one.listing->work += gateway_.meter().done() - work_before;
       if (!is_done) continue;
-      count(one, one.listing->task, reply_at, {one.listing->work, 0, 0});
+      counter_.count(one, one.listing->task, reply_at, {one.listing->work, 0, 0});
       one.listing.reset();
     } else if (one.lookup) {
       continue_lookup(one);
@@ -114,11 +114,11 @@ void Server::begin(ConnId conn, Conn& one, Task&& task, Now now) {
 void Server::serve_held(Now now) {
   for_commands_.renew();
   while (!held_.empty() && !for_commands_.is_spent()) {
-    const auto at = conns_.find(held_.take());
-    if (at == conns_.end()) continue;
-    at->second->is_held = false;
-    touch(at->first, *at->second);
-    work(at->first, *at->second, now);
+    Conn* client = clients_.find(held_.take());
+    if (client == nullptr) continue;
+    client->is_held = false;
+    clients_.touch(*client);
+    work(client->place.conn, *client, now);
   }
 }
 
@@ -141,14 +141,14 @@ void Server::begin_group(ConnId conn, Conn& one, Task&& first, Now now) {
   one.last_group_size = one.group.size();
   if (kind == TaskKind::kRead) return begin_reads(conn, true, now);
   // Another node may have acknowledged changes of a watched key that this node hasn't applied yet.
-  const bool must_catch_up = one.group.front().watch_set || is_idle_poll(one, now);
+  const bool must_catch_up = one.group.front().watch_set || is_idle_poll(gateway_, one, now);
   must_catch_up ? begin_reads(conn, false, now) : begin_writes(conn, one, now);
 }
 
 void Server::begin_reads(ConnId conn, bool may_be_stale, Now now) {
   // A node that is cut off can't know which tokens were revoked.
   const bool allows_stale = (options_.reads_are_stale && gateway_.vouches(now)) || MUTANT(kReadOwnState);
-  Conn& one = *conns_.at(conn);
+  Conn& one = clients_.at(conn);
   // The target's node may have sent the invalidation for a change that this one hasn't applied yet.
   const bool is_stale = may_be_stale && allows_stale && !one.session.tracking.mode.is_remote;
   const Consistency consistency = is_stale ? Consistency::kStale : Consistency::kLinearizable;
@@ -162,7 +162,7 @@ void Server::begin_writes(ConnId conn, Conn& one, Now now) {
   // A node whose disk hangs holds back what it would send to the leader, for as long as that takes.
   if (!gateway_.vouches(now)) return refuse_all(conn, one, std::exchange(one.group, {}), kNoLeader);
   Task& first = one.group.front();
-  if (!first.unit.waiter && takes_place(first)) first.unit.waiter = Waiter{holder_.id(now), ++last_ticket_};
+  if (!first.unit.waiter && takes_place(first)) first.unit.waiter = waits_.new_waiter(now);
   const Session& session = one.session;
   RedisOp commands{session.first_namespace, first.kind == TaskKind::kScript,
                    static_cast<uint8_t>(session.protocol)};
@@ -202,24 +202,24 @@ WriteOp Server::next_staged(Conn& one, RedisOp&& commands) {
 }
 
 void Server::answered(RequestId request, const Answer& answer, Now now) {
-  now_ = now;
+  counter_.set_time(now);
   const auto* read = std::get_if<ReadResult>(&answer);
-  const auto at = conns_.find(request.value);
-  if (read == nullptr || read->failure || at == conns_.end() || !for_reads_.is_spent())
+  Connection* client = clients_.find(request.value);
+  if (read == nullptr || read->failure || client == nullptr || !for_reads_.is_spent())
     return finish(request, answer, now);
-  postponed_.add(at->second->place.application, {request, *read, true, now.mono});
+  postponed_.add(client->place.application, {request, *read, true, now.mono});
 }
 
 void Server::finish(RequestId request, const Answer& answer, Now now) {
   const ConnId conn = request.value;
   --unanswered_;
-  const auto at = conns_.find(conn);
-  if (at == conns_.end()) {
+  Connection* client = clients_.find(conn);
+  if (client == nullptr) {
     // The client is gone; its writes were done all the same. What was popped for it returns.
     if (const auto orphan = orphans_.extract(conn)) holder_.end_wait(orphan.mapped(), false);
     return;
   }
-  Conn& one = *at->second;
+  Conn& one = *client;
   one.is_busy = false;
   std::vector<Task> group = std::exchange(one.group, {});
   if (const auto* write = std::get_if<WriteResult>(&answer)) {
@@ -227,7 +227,7 @@ void Server::finish(RequestId request, const Answer& answer, Now now) {
   } else if (const auto* read = std::get_if<ReadResult>(&answer)) {
     finish_reads(conn, one, std::move(group), *read, now);
   }
-  touch(conn, one);
+  clients_.touch(one);
 }
 
 void Server::finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, const WriteResult& result,
@@ -276,22 +276,22 @@ void Server::finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, co
 
 void Server::finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& result, const Cost& cost,
                          Now now) {
-  if (result.wait) return block(conn, one, std::move(task), result, now);
+  if (result.wait) return waits_.block(conn, one, std::move(task), result, now);
   if (result.lacks_holder) {
     holder_.lose(task.unit.waiter->holder);
     one.closes = true;
-    return unblock(conn, one);
+    return waits_.unblock(conn, one);
   }
   // An error, such as that of a full quota, may have left it in the queues.
   if (one.blocked && task.unit.waiter && result.reply.starts_with('-'))
     holder_.end_wait(*task.unit.waiter, false);
   if (result.is_held) one.undelivered.push_back(*task.unit.waiter);
-  unblock(conn, one);
+  waits_.unblock(conn, one);
   const size_t reply_at = one.output.size();
   one.out().raw(result.reply);
   if (task.selects && result.reply.starts_with('*') && !result.reply.starts_with("*-"))
     one.session.database = *task.selects;
-  count(one, task, reply_at, cost);
+  counter_.count(one, task, reply_at, cost);
   if (one.session.tracking.is_on()) tracker_.note_reply(one, task, result.footprint, now);
 }
 
@@ -319,7 +319,7 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
   }
   if (group.front().kind == TaskKind::kWrite) return finish_poll(conn, one, std::move(group), now);
   const StateView& store = gateway_.store();
-  Context context = context_of(one, now);
+  Context context = context_of(gateway_, one, now);
   context.now.lease_ms = read.lease_ms;
   if (one.session.replies == Replies::kOn) context.step_work = reply_step_work();
   Overlay keys(&store.kv());
@@ -338,14 +338,17 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
       Ran ran = run_unit(keys, context, task.unit);
       work += ran.work;
       if (ran.rest) {
-        const auto under_way = long_replies_.find(one.place.application);
-        if (under_way == long_replies_.end()) {
-          begin_long_reply(one, std::move(group[done++]), std::move(ran), now);
+        auto* waiting = long_outputs_.waiting_reads(one.place.application);
+        if (waiting == nullptr) {
+          const Footprint footprint = std::move(ran.result.footprint);
+          long_outputs_.begin_reply(one, std::move(group[done++]), std::move(ran));
+          if (one.session.tracking.is_on())
+            tracker_.note_reply(one, one.long_output->reply->task, footprint, now);
         } else if (done == 0) {
           one.group = std::move(group);
           one.is_busy = true;
           ++unanswered_;
-          return under_way->second.push_back({RequestId{conn}, read, true, now.mono});
+          return waiting->push_back({RequestId{conn}, read, true, now.mono});
         }
         break;
       }
@@ -364,12 +367,31 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
   put_back(one, group, done);
 }
 
+void Server::finish_poll(ConnId conn, Conn& one, std::vector<Task>&& group, Now now) {
+  const TurnBudget::Piece piece(for_reads_);
+  gateway_.meter().add(limits::kRequestWork);
+  if (const auto ran = run_as_read(gateway_, one, group.front().unit, now)) {
+    return finish_unit(conn, one, std::move(group.front()), ran->result,
+                       {ran->work + limits::kRequestWork, ran->hits, ran->misses}, now);
+  }
+  one.group = std::move(group);
+  begin_writes(conn, one, now);
+}
+
+void Server::try_again(ConnId conn, bool overtakes, Now now) {
+  Conn& one = clients_.at(conn);
+  Task& task = one.group.emplace_back(one.blocked->task);
+  if (task.unit.waiter) task.unit.waiter->overtakes = overtakes;
+  task.kind == TaskKind::kWrite ? begin_writes(conn, one, now) : begin_reads(conn, true, now);
+  clients_.touch(one);
+}
+
 void Server::refuse_all(ConnId conn, Conn& one, const std::vector<Task>& group, std::string_view error) {
   if (error == kNoLeader || error == kBusy || error == kOutdated) one.refusal = error;
   one.repeats_since = Instant::never();
   one.short_entries = 0;
   one.pieces.reset();
-  unblock(conn, one);
+  waits_.unblock(conn, one);
   // With these a worker announces itself. Other writes would count twice if the client repeated them.
   const bool is_start = !one.was_served && std::ranges::all_of(group, [](const Task& task) {
     const std::string_view name = task.info != nullptr ? task.info->name : "";
@@ -383,7 +405,7 @@ void Server::refuse_all(ConnId conn, Conn& one, const std::vector<Task>& group, 
     if (one.closes) continue;
     const size_t reply_at = one.output.size();
     one.out().error(error == kNoLeader ? one.no_leader() : error);
-    count(one, task, reply_at);
+    counter_.count(one, task, reply_at);
   }
 }
 

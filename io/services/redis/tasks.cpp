@@ -178,17 +178,6 @@ void Server::make_unit(Conn& one, Task& task) {
   }
 }
 
-Context Server::context_of(const Conn& one, Now now) const {
-  const Session& session = one.session;
-  return {.application = session.first_namespace,
-          .who = gateway_.store().principal(session.caller.user, true).value_or(Principal{}),
-          .protocol = session.protocol,
-          .now = gateway_.cluster_stamp(now),
-          .seed = static_cast<uint64_t>(now.mono.ns) + session.id,
-          .database = session.database,
-          .version = gateway_.store().version()};
-}
-
 void Server::answer_own(Conn& one, const NodeCommand& command, Words words, ReplyWriter out, bool may_wait,
                         Now now) {
   if (command.answer == nullptr) return out.ok();
@@ -226,12 +215,14 @@ void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
       return begin_reads(conn, false, now);
     }
   } else if (task.is(Handling::kSubscribe) || task.is(Handling::kUnsubscribe)) {
-    return change_subscriptions(conn, one, std::move(task), now);
+    const std::string error = channels_.change_subscriptions(conn, one, task, now);
+    if (error.empty()) return;
+    return run(conn, one, Task::failed(task.info, error), true, now);
   } else if (task.is(Handling::kMonitor)) {
-    return begin_monitor(conn, one, task);
+    return monitoring_.begin(conn, one, task);
   } else if (task.is(Handling::kReset)) {
     one.unwatch();
-    end_subscriptions(conn, one, now);
+    channels_.end_subscriptions(conn, one, now);
     one.transaction = {};
     tracker_.reset(one, now);
     log_out(one);
@@ -251,11 +242,11 @@ void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
     out.text(words.size() == 2 ? words[1] : "");
   } else {
     Overlay keys(&gateway_.store().kv());
-    Call call(keys, context_of(one, now), one.output);
+    Call call(keys, context_of(gateway_, one, now), one.output);
     call.execute(words);
     one.session.database = call.context.database;
   }
-  count(one, task, reply_at);
+  counter_.count(one, task, reply_at);
 }
 
 std::string_view Server::log_in(Conn& one, Identification&& who, Now now) {
@@ -273,7 +264,7 @@ std::string_view Server::log_in(Conn& one, Identification&& who, Now now) {
       token.redis_namespace.empty() ? kSharedNamespace : token.redis_namespace;
   if (application != session.first_namespace) {
     one.unwatch();
-    end_subscriptions(one.place.conn, one, now);
+    channels_.end_subscriptions(one.place.conn, one, now);
   }
   session.caller = std::move(*caller);
   one.confirmed.reset();
@@ -310,8 +301,26 @@ bool Server::greet(Conn& one, const Task& task, bool caught_up, Now now) {
   return true;
 }
 
+void Server::join_application(Conn& one) {
+  const std::shared_ptr<activity::Ledger> ledger = activity_.ledger_of(one.session.caller);
+  if (ledger == one.client.ledger()) return;
+  monitoring_.end(one.place.conn, one);
+  ++ledger->accepted_redis;
+  one.client.join(ledger);
+}
+
+void Server::observe(Conn& one, const Task& task, Words words, int64_t database, Now now) {
+  activity::Ledger& ledger = *one.client.ledger();
+  // EVAL and its kin have the number of their keys before the first one.
+  const bool is_script = task.info->has(kRunsScripts) && words.size() > 3 && words[2] != "0";
+  const size_t key_at = is_script ? 3 : static_cast<size_t>(task.info->keys.first);
+  if (key_at > 0 && key_at < words.size() && ledger.keys.wants_sample())
+    ledger.keys.add(redis_database(one.session.first_namespace, database), words[key_at]);
+  if (monitoring_.has_taps()) monitoring_.tap(one, task, words, database, now);
+}
+
 void Server::log_out(Conn& one) {
-  end_monitor(one.place.conn, one);
+  monitoring_.end(one.place.conn, one);
   one.client.join(nullptr);
   one.session.caller = {};
 }

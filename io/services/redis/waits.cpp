@@ -1,55 +1,16 @@
-// Clients that depend on changes of keys: by WATCH, or by a blocking command. A blocked pop has a place in
-// the cluster's queue for each of its keys (core/state/redis/holdings.h). Its node sends the command again
-// when it is the client's turn, so no element is popped for a client of a node that has died.
+#include "io/services/redis/waits.h"
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "core/state/redis/holdings.h"
 #include "io/services/redis/consumers.h"
-#include "io/services/redis/server.h"
+#include "io/services/redis/limits.h"
 
 namespace patronus::redis {
 
-void Server::watch(Conn& one, const Task& task) {
-  gateway_.meter().add(task.words.size() * limits::kRedisChangeWork);
-  const size_t reply_at = one.output.size();
-  const StateView& store = gateway_.store();
-  const std::string ns = one.session.ns();
-  if (one.watched.size() + task.words.size() - 1 > limits::kRedisWatchedMax) {
-    one.out().error("ERR a connection can watch at most " + std::to_string(limits::kRedisWatchedMax) +
-                    " keys");
-    return count(one, task, reply_at);
-  }
-  if (!one.watch_set) one.watch_set = std::make_shared<WatchSet>(watched_keys_);
-  for (const std::string& key : std::span(task.words).subspan(1)) {
-    if (key_fault(key) || !one.watch_set->add(ns, key)) continue;
-    const Index revision = store.get(ns, key).value_or(KeyView{}).mod_revision;
-    one.watched.push_back({static_cast<uint8_t>(one.session.database), key, revision});
-    one.watched_bytes += key.size();
-  }
-  one.out().ok();
-  count(one, task, reply_at);
-}
-
-void Server::take_key_changes(Now now) {
-  KeyFeed& feed = gateway_.store().change_log().feed();
-  if (feed.empty()) return;
-  const std::vector<KeyFeed::Change> changes = feed.take();
-  watched_keys_.note_changes(changes);
-  tracker_.note_changes(changes, now);
-}
-
-void Server::check_watched(Task& task, Now now) {
-  take_key_changes(now);
-  if (!std::exchange(task.watch_set, nullptr)->has_changed()) return;
-  // No key has had this revision.
-  const Watched changed{task.unit.watched.front().database, "", Index{UINT64_MAX}};
-  task.unit = {.database = task.unit.database, .is_transaction = true, .watched = {changed}};
-  task.kind = TaskKind::kRead;
-}
-
-void Server::block(ConnId conn, Conn& one, Task&& task, const UnitResult& result, Now now) {
+void Waits::block(ConnId conn, Connection& one, Task&& task, const UnitResult& result, Now now) {
   const std::string ns = one.session.ns();
   const Wait& wait = *result.wait;
   const std::optional<Waiter> waiter = task.unit.waiter;
@@ -82,7 +43,7 @@ void Server::block(ConnId conn, Conn& one, Task&& task, const UnitResult& result
   for (const std::string& key : one.blocked->keys) to_offer_.emplace(ns, key);
 }
 
-void Server::unblock(ConnId conn, Conn& one) {
+void Waits::unblock(ConnId conn, Connection& one) {
   if (!one.blocked) return;
   blocked_.erase({one.blocked->until, conn});
   KeyName name(one.session.ns(), "");
@@ -102,16 +63,16 @@ void Server::unblock(ConnId conn, Conn& one) {
   one.blocked.reset();
 }
 
-void Server::give_up(ConnId conn, Conn& one) {
+void Waits::give_up(ConnId conn, Connection& one) {
   const size_t reply_at = one.output.size();
   one.output += one.blocked->reply;
-  count(one, one.blocked->task, reply_at);
+  counter_.count(one, one.blocked->task, reply_at);
   if (const std::optional<Waiter>& waiter = one.blocked->task.unit.waiter) holder_.end_wait(*waiter, false);
   unblock(conn, one);
-  touch(conn, one);
+  clients_.touch(one);
 }
 
-void Server::follow_changes() {
+void Waits::follow_changes() {
   const StateView& store = gateway_.store();
   if (interests_.empty()) followed_.skip(store);
   if (followed_.seen() == store.applied()) return;
@@ -137,13 +98,13 @@ void Server::follow_changes() {
   }
 }
 
-void Server::wake_blocked(Now now) {
+void Waits::wake_blocked(Now now) {
   follow_changes();
   std::vector<ConnId> late;
   for (auto at = blocked_.begin(); at != blocked_.end() && at->first <= now.mono; ++at)
     late.push_back(at->second);
   for (const ConnId conn : late) {
-    Conn& one = *conns_.at(conn);
+    Connection& one = clients_.at(conn);
     // One whose command is under way gives up when that has found nothing.
     if (!one.is_busy) give_up(conn, one);
   }
@@ -156,7 +117,7 @@ void Server::wake_blocked(Now now) {
   }
 }
 
-void Server::offer(const KeyName& name, Now now) {
+void Waits::offer(const KeyName& name, Now now) {
   const auto stall = stalls_.extract(name);
   const auto interest = interests_.find(name);
   const Keys& keys = gateway_.store().kv();
@@ -168,7 +129,7 @@ void Server::offer(const KeyName& name, Now now) {
   std::vector<ConnId> chosen;
   std::optional<ConnId> next;
   for (const auto& [ticket, conn] : interest->second.blocked) {
-    const Conn& one = *conns_.at(conn);
+    const Connection& one = clients_.at(conn);
     if (one.is_busy || one.blocked->type != key->type) continue;
     const std::optional<Waiter>& waiter = one.blocked->task.unit.waiter;
     if (!waiter || std::ranges::find(first, *waiter) != first.end()) {
@@ -181,9 +142,9 @@ void Server::offer(const KeyName& name, Now now) {
   // This node's clients may have entered the queue in another order than that of their tickets.
   for (const Waiter& waiter : next ? first : std::vector<Waiter>()) {
     const auto later = interest->second.blocked.find(waiter.ticket);
-    if (later == interest->second.blocked.end() || waiter.ticket <= conns_.at(*next)->blocked->ticket)
+    if (later == interest->second.blocked.end() || waiter.ticket <= clients_.at(*next).blocked->ticket)
       continue;
-    const Conn& one = *conns_.at(later->second);
+    const Connection& one = clients_.at(later->second);
     if (!one.is_busy && one.blocked->type == key->type && one.blocked->task.unit.waiter == waiter)
       chosen.push_back(later->second);
   }
@@ -192,16 +153,23 @@ void Server::offer(const KeyName& name, Now now) {
     const Stall later{now.mono + limits::kRedisOvertaking, first.empty() ? Waiter{} : first.front()};
     stalls_.emplace(name, is_stalled && !overtakes ? stall.mapped() : later);
   }
-  for (const ConnId conn : chosen) try_again(conn, false, now);
-  if (overtakes && chosen.empty()) try_again(*next, true, now);
+  for (const ConnId conn : chosen) try_again_(conn, false, now);
+  if (overtakes && chosen.empty()) try_again_(*next, true, now);
 }
 
-void Server::try_again(ConnId conn, bool overtakes, Now now) {
-  Conn& one = *conns_.at(conn);
-  Task& task = one.group.emplace_back(one.blocked->task);
-  if (task.unit.waiter) task.unit.waiter->overtakes = overtakes;
-  task.kind == TaskKind::kWrite ? begin_writes(conn, one, now) : begin_reads(conn, true, now);
-  touch(conn, one);
+std::set<ConnId> Waits::all() const {
+  std::set<ConnId> all;
+  for (const auto& [until, conn] : blocked_) all.insert(conn);
+  return all;
+}
+
+Instant Waits::deadline() const {
+  if (!to_offer_.empty()) return Instant{};
+  const auto idle =
+      std::ranges::find_if(blocked_, [&](const auto& one) { return !clients_.at(one.second).is_busy; });
+  Instant next = idle == blocked_.end() ? Instant::never() : idle->first;
+  for (const auto& [name, stall] : stalls_) next = std::min(next, stall.until);
+  return next;
 }
 
 }  // namespace patronus::redis

@@ -1,0 +1,126 @@
+// Subscribers. Messages are entries of the log, so every node has all of them in the same order, and passes
+// them to its own clients. A client is told of a subscription once the cluster counts it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "core/state/news.h"
+#include "io/node/clients/turn.h"
+#include "io/node/gateway/gateway.h"
+#include "io/services/redis/clients.h"
+#include "io/services/redis/counting.h"
+#include "io/services/redis/holder.h"
+#include "io/services/redis/sentinel.h"
+#include "io/services/redis/tracker.h"
+
+namespace patronus::redis {
+
+class Channels {
+ public:
+  struct Parts {
+    Gateway& gateway;
+    ConnectionTable& table;
+    Clients& clients;
+    CommandCounter& counter;
+    Holder& holder;
+    Tracker& tracker;
+    FailoverNotices& failovers;
+    RoundRobin<ConnId>& resumed;  // gets the connections that have waited for messages
+  };
+  explicit Channels(const Parts& parts)
+      : gateway_(parts.gateway),
+        table_(parts.table),
+        clients_(parts.clients),
+        counter_(parts.counter),
+        holder_(parts.holder),
+        tracker_(parts.tracker),
+        failovers_(parts.failovers),
+        resumed_(parts.resumed) {}
+
+  // SUBSCRIBE and its kin. Returns the error, or an empty text.
+  [[nodiscard]] std::string change_subscriptions(ConnId conn, Connection& one, const Task& task, Now now);
+  void end_subscriptions(ConnId conn, Connection& one, Now now);
+  // Tells clients of the changes that the cluster has confirmed or refused.
+  void follow_holder(Now now);
+  // The cluster counts no subscription of this node any more. Returns the subscribers.
+  [[nodiscard]] std::set<ConnId> forget_all();
+
+  void announce(const std::vector<News>& all, Now now);
+  // Begins a turn, with the messages that wait.
+  void serve_messages(Now now);
+  // True if its next command must come after the messages that wait: it would overtake them, or add to too
+  // many.
+  [[nodiscard]] bool is_behind_messages(const Connection& one, bool is_draining) const;
+  void resume_after_messages(const Connection& one) {
+    queue({.channel = {one.session.first_namespace, ChannelKind::kChannel, ""}, .resumes = one.place.conn});
+  }
+
+  [[nodiscard]] bool has_subscribers() const { return !channels_.empty(); }
+  [[nodiscard]] bool has_messages() const { return !messages_.empty(); }
+  [[nodiscard]] size_t bytes() const { return channel_bytes_ + backlog_bytes_; }
+
+ private:
+  // Of one application's subscribers.
+  struct Listening {
+    size_t bytes = 0;
+    size_t pattern_bytes = 0;
+    size_t subscriber_bytes = 0;  // the sum of Connection::subscription_bytes
+  };
+  // What they have got since the last flush.
+  struct Announced {
+    size_t bytes = 0;
+    uint64_t work = 0;
+    bool has_dropped_all = false;
+  };
+  using Channel = std::tuple<std::string, ChannelKind, std::string>;  // application, kind, name
+  struct Message {
+    Channel channel;
+    std::string text = {};
+    std::string ns = {};  // that the receivers must be allowed to read
+    uint64_t number = 0;
+    ConnId resumes = 0;  // instead of a message: this connection goes on
+
+    [[nodiscard]] size_t bytes() const { return sizeof(Message) + std::get<2>(channel).size() + text.size(); }
+  };
+
+  // Why the client can't have these subscriptions too; empty if it can.
+  [[nodiscard]] std::string subscription_obstacle(const Connection& one, ChannelKind kind,
+                                                  const std::vector<std::string>& names) const;
+  void confirm_subscriptions(ConnId conn, Connection& one);
+  // Returns the number of the note.
+  uint64_t set_subscribed(ConnId conn, const Channel& channel, bool is_subscribed, Now now);
+  void deliver(const Message& message, Now now);
+  // Those of this kind, or all.
+  void drop_subscribers(const std::string& application, std::optional<ChannelKind> kind);
+  void announce_key_event(const News& news, Now now);
+  void pass_on(Message&& message, Now now);
+  void queue(Message&& message);
+
+  Gateway& gateway_;
+  ConnectionTable& table_;
+  Clients& clients_;
+  CommandCounter& counter_;
+  Holder& holder_;
+  Tracker& tracker_;
+  FailoverNotices& failovers_;
+  RoundRobin<ConnId>& resumed_;
+  std::map<Channel, std::map<ConnId, uint64_t>> channels_;  // and the last message before each has subscribed
+  size_t channel_bytes_ = 0;                                // the sum of Listening::bytes
+  uint64_t last_message_ = 0;
+  std::set<ConnId> subscribing_;
+  std::map<std::string, Listening> listening_;
+  std::map<std::string, Announced> announced_;
+  TurnBudget for_messages_{gateway_.meter()};
+  RoundRobin<Message> messages_;           // that wait for a later turn
+  std::map<std::string, size_t> backlog_;  // their bytes, by application
+  size_t backlog_bytes_ = 0;
+};
+
+}  // namespace patronus::redis

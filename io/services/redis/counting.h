@@ -1,0 +1,34 @@
+// Counts commands: for the node's metrics, and in their application's ledger.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <unordered_map>
+
+#include "io/node/activity/activity.h"
+#include "io/node/metrics/metrics.h"
+#include "io/services/redis/connection.h"
+
+namespace patronus::redis {
+
+class CommandCounter {
+ public:
+  CommandCounter(activity::Activity& activity, Metrics& metrics) : activity_(activity), metrics_(metrics) {}
+
+  // The time of the event that is being served.
+  void set_time(Now now) { now_ = now; }
+  // The command's reply begins at this position of the output, and is removed if the client wants none.
+  void count(Connection& one, const Task& task, size_t reply_at, const Cost& cost = {});
+
+ private:
+  void note_slow(const Connection& one, const Task& task, const activity::Served& served);
+
+  activity::Activity& activity_;
+  Metrics& metrics_;
+  Now now_;
+  // Places in Metrics::redis_commands, by the address of a command's name, which is found much faster.
+  std::unordered_map<const char*, std::array<uint64_t*, 2>> command_counts_;
+};
+
+}  // namespace patronus::redis

@@ -1,0 +1,67 @@
+// Large replies, which are written and sent in steps, so that other clients are served in between.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/state/redis/run.h"
+#include "io/node/clients/turn.h"
+#include "io/node/gateway/gateway.h"
+#include "io/node/ports.h"
+#include "io/services/redis/clients.h"
+#include "io/services/redis/counting.h"
+
+namespace patronus::redis {
+
+class LongOutputs {
+ public:
+  struct Parts {
+    Gateway& gateway;
+    Ports& ports;
+    ConnectionTable& table;
+    Clients& clients;
+    CommandCounter& counter;
+    PostponedReads& resumed;  // gets the reads that have waited for a long reply
+  };
+  explicit LongOutputs(const Parts& parts)
+      : gateway_(parts.gateway),
+        ports_(parts.ports),
+        table_(parts.table),
+        clients_(parts.clients),
+        counter_(parts.counter),
+        resumed_(parts.resumed) {}
+
+  // To the connection's long output, which this may begin.
+  void add_piece(Connection& one, std::string&& bytes);
+  // The reads that wait for the application's long reply; null if it has none under way. It has one at a
+  // time, since each keeps an old copy of its value.
+  [[nodiscard]] std::vector<PostponedReads::Read>* waiting_reads(std::string_view application) {
+    const auto found = replies_.find(application);
+    return found == replies_.end() ? nullptr : &found->second;
+  }
+  void begin_reply(Connection& one, Task&& task, Ran&& ran);
+  void end_reply(Connection& one);
+  // Queues it for serve(), if there is something to do.
+  void queue(ConnId conn, Connection& one);
+  void serve(Now now);
+  [[nodiscard]] bool has_queued() const { return !queued_.empty(); }
+
+ private:
+  void write_reply_step(Connection& one, Now now);
+  void send_piece(ConnId conn, Connection& one);
+
+  Gateway& gateway_;
+  Ports& ports_;
+  ConnectionTable& table_;
+  Clients& clients_;
+  CommandCounter& counter_;
+  PostponedReads& resumed_;
+  TurnBudget budget_{gateway_.meter()};
+  RoundRobin<ConnId> queued_;
+  std::map<std::string, std::vector<PostponedReads::Read>, std::less<>> replies_;  // by application
+};
+
+}  // namespace patronus::redis

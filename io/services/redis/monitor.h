@@ -1,0 +1,65 @@
+// MONITOR. A node with monitors asks all nodes again and again for the commands that the application has sent
+// them meanwhile. A node keeps these for each node that asks, in a tap, until the questions end.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "io/node/activity/gatherer.h"
+#include "io/node/gateway/gateway.h"
+#include "io/node/ports.h"
+#include "io/services/redis/clients.h"
+#include "io/services/redis/counting.h"
+
+namespace patronus::redis {
+
+class Monitoring {
+ public:
+  Monitoring(Gateway& gateway, Ports& ports, activity::Gatherer& gatherer, Clients& clients,
+             CommandCounter& counter)
+      : gateway_(gateway), ports_(ports), gatherer_(gatherer), clients_(clients), counter_(counter) {}
+
+  void begin(ConnId conn, Connection& one, const Task& task);
+  void end(ConnId conn, Connection& one);
+  [[nodiscard]] bool has_taps() const { return !taps_.empty(); }
+  void tap(const Connection& one, const Task& task, Words words, int64_t database, Now now);
+  void drain_tap(const std::string& application, const NodeId& asker, activity::RedisReport& report, Now now);
+  // Call it at the deadline.
+  void serve(Now now);
+  [[nodiscard]] Instant deadline() const {
+    return monitors_.empty() && taps_.empty() ? Instant::never() : next_look_;
+  }
+  [[nodiscard]] size_t bytes() const { return tapped_bytes_; }
+
+ private:
+  // Those of one application.
+  struct Monitors {
+    std::map<ConnId, uint64_t> all;  // and the number of the first poll that began after each
+    uint64_t polls = 0;
+    bool is_polling = false;
+  };
+  // An application's commands since a node with monitors has last asked for them.
+  struct Tap {
+    std::vector<activity::MonitorLine> lines = {};
+    size_t bytes = 0;
+    bool has_lost_lines = false;
+    Instant until = {};
+  };
+
+  void show_lines(const Monitors& monitors, const activity::Gathered& all, Now now);
+
+  Gateway& gateway_;
+  Ports& ports_;
+  activity::Gatherer& gatherer_;
+  Clients& clients_;
+  CommandCounter& counter_;
+  std::map<std::string, Monitors> monitors_;           // by application
+  std::map<std::string, std::map<NodeId, Tap>> taps_;  // by application, and by the node that asks
+  size_t tapped_bytes_ = 0;
+  Instant next_look_;
+};
+
+}  // namespace patronus::redis

@@ -1,0 +1,50 @@
+// WATCH: a transaction runs only if its keys haven't changed.
+#include <memory>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "io/services/redis/server.h"
+
+namespace patronus::redis {
+
+void Server::watch(Conn& one, const Task& task) {
+  gateway_.meter().add(task.words.size() * limits::kRedisChangeWork);
+  const size_t reply_at = one.output.size();
+  const StateView& store = gateway_.store();
+  const std::string ns = one.session.ns();
+  if (one.watched.size() + task.words.size() - 1 > limits::kRedisWatchedMax) {
+    one.out().error("ERR a connection can watch at most " + std::to_string(limits::kRedisWatchedMax) +
+                    " keys");
+    return counter_.count(one, task, reply_at);
+  }
+  if (!one.watch_set) one.watch_set = std::make_shared<WatchSet>(watched_keys_);
+  for (const std::string& key : std::span(task.words).subspan(1)) {
+    if (key_fault(key) || !one.watch_set->add(ns, key)) continue;
+    const Index revision = store.get(ns, key).value_or(KeyView{}).mod_revision;
+    one.watched.push_back({static_cast<uint8_t>(one.session.database), key, revision});
+    one.watched_bytes += key.size();
+  }
+  one.out().ok();
+  counter_.count(one, task, reply_at);
+}
+
+void Server::take_key_changes(Now now) {
+  KeyFeed& feed = gateway_.store().change_log().feed();
+  if (feed.empty()) return;
+  const std::vector<KeyFeed::Change> changes = feed.take();
+  watched_keys_.note_changes(changes);
+  tracker_.note_changes(changes, now);
+}
+
+void Server::check_watched(Task& task, Now now) {
+  take_key_changes(now);
+  if (!std::exchange(task.watch_set, nullptr)->has_changed()) return;
+  // No key has had this revision.
+  const Watched changed{task.unit.watched.front().database, "", Index{UINT64_MAX}};
+  task.unit = {.database = task.unit.database, .is_transaction = true, .watched = {changed}};
+  task.kind = TaskKind::kRead;
+}
+
+}  // namespace patronus::redis
