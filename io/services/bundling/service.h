@@ -44,6 +44,9 @@ struct BundledService : View {
   }
   // At most so many, for contract::OpenAccess::unencrypted.
   [[nodiscard]] virtual std::vector<std::string> unencrypted_traffic(size_t) const { return {}; }
+  // Its machines that must trust a new CA: the id of each, and its name for people.
+  using AgentVisitor = std::function<void(const std::string& id, const std::string& name)>;
+  virtual void for_each_agent(const AgentVisitor&) const {}
   virtual void add_to_report(contract::NodeReport&) const {}
   // In Prometheus's text format.
   [[nodiscard]] virtual std::string metrics_text(Now) { return {}; }

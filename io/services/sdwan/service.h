@@ -61,6 +61,12 @@ struct SdwanService final : BundledService {
   [[nodiscard]] std::vector<std::string> unencrypted_traffic(size_t count_max) const override {
     return sdwan::unencrypted_pairs(state, count_max);
   }
+  void for_each_agent(const AgentVisitor& visit) const override {
+    gateway.meter().add(state.tables().sites().size() * limits::kCopiedRowWork);
+    for (const auto& [id, site] : state.tables().sites()) {
+      if (state.tables().agents().active(id) != nullptr) visit(id, "site " + site.fields.name);
+    }
+  }
   void add_to_report(contract::NodeReport& report) const override {
     report.probes_cut_off = probes && probes->is_cut_off;
   }

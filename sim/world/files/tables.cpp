@@ -110,14 +110,14 @@ std::vector<std::string> readable_tables(const StateView& state) {
                      rfc3339(policy.created_wall_ms), whole_text(policy.create_revision.value),
                      whole_text(policy.mod_revision.value), whole_text(policy.version)}));
   }
-  for (const auto& [key, state] : tables.paths()) {
-    if (!state) continue;
-    const PathVerdict& verdict = state->verdict;
+  for (const auto& [key, path] : tables.paths()) {
+    if (!path) continue;
+    const PathVerdict& verdict = path->verdict;
     lines.push_back(table_line(
         "paths", {path_id(key), key.source_site, key.source_endpoint, key.destination_site,
                   key.destination_endpoint, word_for(verdict.status), fraction_text(verdict.latency_us / 1e3),
                   fraction_text(verdict.jitter_us / 1e3), fraction_text(verdict.loss_ppm / 1e4),
-                  whole_text(verdict.score), rfc3339(state->since_wall_ms)}));
+                  whole_text(verdict.score), rfc3339(path->since_wall_ms)}));
   }
   for (const auto& [index, record] : state.audit()) {
     lines.push_back(table_line("audit", {whole_text(index.value), rfc3339(record.wall_ms), record.user,

@@ -132,8 +132,8 @@ RC_GTEST_PROP(RestoreTables, MakesThemThoseOfTheSnapshot, (uint64_t seed)) {
     }
   }
   // The audit log is kept.
-  RC_ASSERT(now.audit().size() >= had.audit().size());
-  RC_ASSERT(std::equal(had.audit().begin(), had.audit().end(), now.audit().begin()));
+  RC_ASSERT(cluster.store.audit().size() >= before.audit().size());
+  RC_ASSERT(std::equal(before.audit().begin(), before.audit().end(), cluster.store.audit().begin()));
   // Size and hash equal those of a state loaded from its rows, and the state continues to work.
   const Store loaded = copy_of(cluster.store);
   RC_ASSERT(loaded.bytes() == cluster.store.bytes());
@@ -192,7 +192,7 @@ TEST(RestoreTables, WhatDoesNotFitTogetherIsRefused) {
   EXPECT_EQ(cluster.store.tables().sites().size(), 1U);
   // Other kinds of rows are never staged, nor can they look like a client's key.
   std::string others;
-  put_staged(others, {kStagedTables, AuditLog::key_of(Index{1}), {}, "x"});
+  put_staged(others, {kStagedTables, AuditLog::Table::key_of(Index{1}), {}, "x"});
   EXPECT_FALSE(StagedSum{}.add(others));
 }
 

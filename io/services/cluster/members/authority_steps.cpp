@@ -45,13 +45,9 @@ contract::AuthorityProgress authority_progress(const ClusterService& node, Now n
   }
   // An agent has no certificate, and drops the old CA whenever it next connects.
   if (progress.change->step != AuthorityStep::kTrust) return progress;
-  const Tables& tables = node.state.tables();
-  node.gateway.meter().add(tables.sites().size() * limits::kCopiedRowWork);
-  for (const auto& [id, site] : tables.sites()) {
-    if (tables.agents().active(id) != nullptr &&
-        !has_completed(node.state, std::string(kSiteStepPrefix) + id, step))
-      add({"site " + site.fields.name});
-  }
+  node.bundled.for_each_agent([&](const std::string& id, const std::string& name) {
+    if (!has_completed(node.state, std::string(kSiteStepPrefix) + id, step)) add({name});
+  });
   return progress;
 }
 

@@ -46,7 +46,7 @@ TEST_F(Balancers, AUsedInvitationChangesNothingAndOnlyTheFirstSetsTheHost) {
   EXPECT_EQ(enrol(enrolment("one", 9), invitation).outcome(), "401 invalid_join_token");
   EXPECT_FALSE(trusts("10.0.0.9"));
   Names enrolled;
-  for (const auto& [index, record] : state().tables().audit_log().rows()) {
+  for (const auto& [index, record] : state().audit()) {
     if (record.action == "balancer.add") enrolled.push_back(record.object);
   }
   EXPECT_EQ(enrolled, (Names{"one", "two"}));

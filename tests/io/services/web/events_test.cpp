@@ -1,15 +1,16 @@
 // The cluster's events: who watches them must learn that a backup was restored, and no more than a role
 // allows.
 #include "io/services/web/events.h"
-#include "core/base/result.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/state/store.h"
 #include "io/services/web/event_finder.h"
+#include "tests/io/services/api_node.h"
 
 namespace patronus::events_test {
 namespace {
@@ -20,7 +21,8 @@ Configuration cluster(uint64_t id) {
 
 // What a client hears that has seen everything up to `seen`.
 std::string heard(const Store& store, Index seen) {
-  Events events;
+  test::ApiNode api;
+  Events events(*api.services().bundled);
   EventReader reader(1, seen, true, store, Now{}, events);
   websocket::Connection to;
   (void)reader.send(to, 1000);

@@ -98,6 +98,7 @@ TEST(DatabaseTest, ColumnsFollowEachChange) {
   const DatabaseDirectory directory;
   Database database = open_database(directory.path());
   Tables tables;
+  AuditLog audit;
   Base base;
   const auto after = [&](const TableOp& op, const std::string& question) {
     base.index = base.index.next();
@@ -106,15 +107,17 @@ TEST(DatabaseTest, ColumnsFollowEachChange) {
     Project piece;
     piece.begins = piece.all = true;
     piece.end = base;
-    for_each_row(tables, [&](std::string_view key, const RowValue& value) {
+    const auto add = [&](std::string_view key, const RowValue& value) {
       piece.rows.push_back({std::string(key), value});
-    });
+    };
+    for_each_row(tables, add);
+    for_each_row(audit, add);
     EXPECT_EQ(test::write(database, piece).message(), "");
     return sql(directory.path(), question);
   };
   const std::string revisions = "unixepoch(created_at), create_revision, mod_revision, version";
   const SiteFields site{"Vienna", {{"10.0.0.1:7000", "fiber", 0}}, 1};
-  tables.note({Index{1}, 9'000, "u", "site.update", "s1", "in words"});
+  audit.add({Index{1}, 9'000, "u", "site.update", "s1", "in words"});
   EXPECT_EQ(
       after(PutSiteOp{"s2", true, {"Graz", {{"10.0.1.1:7000", "lte", 0}}, 1}, {}}, "SELECT * FROM audit"),
       "1|1970-01-01T00:00:09.000Z|u|site.update|s1|in words\n");

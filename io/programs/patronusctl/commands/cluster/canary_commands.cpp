@@ -92,7 +92,7 @@ class CanaryTrial {
 
  private:
   contract::NodeReport report_of(const std::string& id) {
-    return look_at_node(cluster_, id)->report.value_or(contract::NodeReport());
+    return look_at_node(cluster_, id).result.report.value_or(contract::NodeReport());
   }
 
   // Of all nodes, since one that has just started may have answered without the others' reports.

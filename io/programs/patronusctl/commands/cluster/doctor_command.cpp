@@ -96,7 +96,7 @@ Examined examine(const std::string& endpoint, const Connection& connection, cons
   const auto ready = ask(to(contract::kGetReady).query("verbose", "1"));
   one.ready = contract::from_json<contract::Readiness>(ready.body).components;
   add_figures(ask(to(contract::kGetMetrics)).body, one);
-  one.report = ask(to(contract::kGetNode, one.node))->report.value_or(contract::NodeReport());
+  one.report = ask(to(contract::kGetNode, one.node)).result.report.value_or(contract::NodeReport());
   one.has_backups = one.report.has_backups;
   one.backup_problem = one.report.backup_problem;
   return one;
