@@ -23,7 +23,7 @@ struct Lifetime {
 struct InitOptions {
   std::string directory;
   std::string name;      // name of the authority; empty: a generated one
-  std::string list_url;  // default for certificates issued later; empty: see list_url.h
+  std::string list_url;  // default for certificates issued later; empty: see authority.cpp
   Lifetime lifetime;
 };
 
@@ -33,7 +33,7 @@ struct IssueOptions {
   std::string node;  // set this for a node's certificate: its id, or kAnyReplica
   std::string host;  // or this for another server, such as a load balancer
   std::vector<std::string> names;
-  std::string list_url;  // empty: see list_url.h
+  std::string list_url;  // empty: see authority.cpp
   Lifetime lifetime;
 };
 

@@ -4,25 +4,62 @@
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
+#include <string>
 #include <system_error>
+#include <vector>
 
 #include "io/base/limits.h"
 #include "io/base/percent.h"
+#include "io/base/state_directory.h"
 #include "io/base/values/duration.h"
 #include "io/contract/accounts/sessions.h"
 #include "io/contract/cluster/cluster_status.h"
+#include "io/contract/codec.h"
+#include "io/contract/schema.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/limits.h"
 #include "io/programs/patronusctl/certificates/revoked_nodes.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/development_node.h"
-#include "io/programs/patronusctl/client/known_members.h"
 #include "io/protocols/auth/openssl_crypto.h"
 #include "io/protocols/auth/tokens/recovery_token.h"
 
 namespace patronus::ctl {
 namespace {
+
+struct KnownMembers {
+  std::vector<std::string> endpoints;  // that have named the members
+  std::string ca;                      // with which those were verified
+  std::vector<std::string> members;    // as endpoints
+
+  contract::Object table();
+};
+
+constexpr const char* kMembersFile = "/members.json";
+
+contract::Object KnownMembers::table() {
+  return {{"endpoints", endpoints}, {"ca", ca}, {"members", members}};
+}
+
+// Remembers the members of the cluster behind the default endpoints, so that a command still works when those
+// are down. They are in members.json beside the session; a failure to store them is ignored.
+// Empty unless they were stored for exactly these endpoints and this authority.
+std::vector<std::string> known_members(const std::vector<std::string>& endpoints, const std::string& ca) {
+  const std::string directory = state_directory();
+  if (directory.empty()) return {};
+  const auto known = contract::from_json<KnownMembers>(read_small_file(directory + kMembersFile).content);
+  return known.endpoints == endpoints && known.ca == ca ? known.members : std::vector<std::string>();
+}
+
+void remember_members(const KnownMembers& known) {
+  const std::string directory = state_directory();
+  if (directory.empty() || known_members(known.endpoints, known.ca) == known.members) return;
+  std::error_code ignored;
+  std::filesystem::create_directories(std::filesystem::path(directory).parent_path(), ignored);
+  if (make_directory(directory).ok())
+    (void)write_file(directory + kMembersFile, contract::to_json(known) + "\n", kPrivate, IfThere::kReplace);
+}
 
 constexpr std::string_view kDefaultEndpoint = "https://127.0.0.1:8443";
 constexpr int64_t kRefreshEarlySeconds = 10;

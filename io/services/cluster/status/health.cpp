@@ -1,8 +1,14 @@
 // Health checks and metrics. Load balancers and monitoring use them, with or without a leader.
 #include <algorithm>
+#include <cstddef>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "io/base/limits.h"
 #include "io/contract/cluster/health.h"
+#include "io/contract/findings/findings.h"
 #include "io/node/metrics/metrics.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/openapi.h"
@@ -13,12 +19,29 @@
 #include "io/services/cluster/enrolment/balancers.h"
 #include "io/services/cluster/service.h"
 #include "io/services/cluster/status/cluster.h"
-#include "io/services/cluster/status/finding_metrics.h"
 #include "io/services/endpoints.h"
 #include "io/services/keys/namespace_survey.h"
 
 namespace patronus::api {
 namespace {
+
+// The metric patronus_finding, so that Prometheus alerts on what doctor and the dashboard show.
+// In Prometheus's text format. It has only codes, since the metrics need no login.
+std::string finding_metrics(const std::vector<findings::Finding>& found) {
+  std::map<std::pair<std::string, std::string>, size_t> counts;
+  for (const findings::Finding& one : found) {
+    if (one.severity == findings::Severity::kOk) continue;
+    ++counts[{one.code, one.severity == findings::Severity::kCritical ? "critical" : "warning"}];
+  }
+  std::string text =
+      "# HELP patronus_finding Cluster problems seen by this node, by finding code\n# TYPE "
+      "patronus_finding gauge\n";
+  for (const auto& [labels, count] : counts) {
+    text += "patronus_finding{code=\"" + labels.first + "\",severity=\"" + labels.second + "\"} " +
+            std::to_string(count) + "\n";
+  }
+  return counts.empty() ? "" : text;
+}
 
 Step get_health(ClusterService& node, Call& call, Now) {
   const Status status = node.control.node_status();
