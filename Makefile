@@ -96,7 +96,7 @@ build-helpers:
 
 # A test would install its own, but meanwhile hold up the others.
 npm-packages:
-	@for folder in $(filter-out %/moleculer,$(wildcard tests/npm/*)) deploy/example; do \
+	@for folder in $(filter-out %/moleculer %/openapi,$(wildcard tests/npm/*)) deploy/example; do \
 	  deploy/deps/npm.sh $$folder build-tools/npm/$${folder##*/} || [ '$(INSTALL)' = 0 ] || exit; done
 
 build-asan:

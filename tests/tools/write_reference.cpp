@@ -131,6 +131,8 @@ class ApiPage {
     if (schema.type == Type::kNone) return "";
     const std::string fields = is_in_place(schema) ? rows(*schema.object, "") : "";
     if (!fields.empty()) return heading({what, "type", "meaning"}) + fields;
+    if (media_type == "text/event-stream")
+      return "\nThe " + what + " is a stream of events. The data of each is a " + type_of(schema) + ".\n";
     return "\nThe body of the " + what + " is " +
            (schema.type == Type::kObject ? type_of(schema) : code(media_type)) + ".\n";
   }

@@ -41,6 +41,7 @@ class Document {
     out_.begin_object().field("openapi", "3.1.0").begin_object("info");
     out_.field("title", "Patronus").field("version", version).field("description", kIntroduction);
     out_.begin_object("license").field("name", "Apache-2.0").field("identifier", "Apache-2.0").end().end();
+    out_.begin_array("servers").begin_object().field("url", "/").end().end();  // the one that served it
     out_.begin_array("security").begin_object().begin_array("token").end().end().end();
     out_.begin_object("paths");
     for (const Endpoint& endpoint : endpoints) {

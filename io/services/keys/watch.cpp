@@ -205,6 +205,21 @@ constexpr Parameter kLastEventId{
     "Last-Event-ID", kInteger,
     "The last revision that the client has seen. Takes precedence over from_revision."};
 
+// The events `progress` and `compacted` have only the last field.
+Object event_data() {
+  Object data = contract::joined_tables(
+      Object(contract::table_of<contract::KeyEvent>()),
+      {{"revision", optional(kInteger), "The only field of progress and compacted events."}});
+  data.name = "WatchEvent";
+  return data;
+}
+const Object kEventData = event_data();
+const DeclaredResponse kEventStream{200,
+                                    "The stream. The schema describes the data of each event.",
+                                    {},
+                                    object(kEventData),
+                                    "text/event-stream"};
+
 const Operation kWatchOperations[] = {
     // Keys may be called "watch" too, so only a GET leads here. To read that key, clients escape a letter:
     // /%77atch.
@@ -223,7 +238,7 @@ const Operation kWatchOperations[] = {
      .query = {{"prefix", kText, "Filter by key prefix."},
                {"from_revision", integer(1), contract::kAboutFromRevision}},
      .headers = {kLastEventId},
-     .results = {{200, "The stream.", {}, kText, "text/event-stream"}},
+     .results = {kEventStream},
      .errors = {410},
      .handler = watch_keys},
     // A namespace may be called "watch", so only a POST leads here.
@@ -241,7 +256,7 @@ const Operation kWatchOperations[] = {
      .is_exact = true,
      .headers = {kLastEventId},
      .body = {.schema = object<contract::WantedWatches>(), .is_large = true},
-     .results = {{200, "The stream.", {}, kText, "text/event-stream"}},
+     .results = {kEventStream},
      .errors = {410},
      .handler = watch_lists},
 };

@@ -51,6 +51,15 @@ TEST_F(OpenApi, DescribesAnOperation) {
   EXPECT_EQ(login.get("security").serialize(), "[]");
 }
 
+TEST_F(OpenApi, DescribesTheEventsOfAWatch) {
+  const picojson::value& watch = document().get("paths").get("/api/v1/state/{namespace}/watch").get("get");
+  const picojson::value& stream = watch.get("responses").get("200").get("content").get("text/event-stream");
+  EXPECT_EQ(stream.get("schema").get("$ref").to_str(), "#/components/schemas/WatchEvent");
+  const picojson::value& fields =
+      document().get("components").get("schemas").get("WatchEvent").get("properties");
+  EXPECT_TRUE(fields.contains("key") && fields.contains("mod_revision") && fields.contains("revision"));
+}
+
 // Every reference must have a target.
 void check_references(const picojson::value& value, const picojson::value& document) {
   if (value.is<picojson::array>()) {
@@ -73,6 +82,7 @@ void check_references(const picojson::value& value, const picojson::value& docum
 TEST_F(OpenApi, IsCompleteAndNamesItsVersion) {
   EXPECT_EQ(document().get("openapi").to_str(), "3.1.0");
   EXPECT_EQ(document().get("info").get("version").to_str(), "1.2");
+  EXPECT_EQ(document().get("servers").get(0).get("url").to_str(), "/");
   check_references(document(), document());
 }
 
