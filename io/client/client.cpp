@@ -21,10 +21,11 @@
 namespace patronus {
 namespace {
 
-using client::Answer, client::to;
+using client::to;
 using std::chrono::milliseconds, std::chrono::seconds, std::chrono::steady_clock;
 
 constexpr size_t kWatchBacklogBytesMax = 8 * limits::kMiB;  // then a watch stops reading
+constexpr size_t kKeyInUrlBytesMax = 2 * limits::kKiB;      // with percent escapes, three times as many
 constexpr Duration kWatchSilenceMax = limits::kWatchProgressInterval + seconds(1);
 constexpr seconds kLockPollMax{4};
 constexpr seconds kLeaseEndMax{5};          // then it is left to expire
@@ -34,11 +35,18 @@ steady_clock::time_point deadline_after(milliseconds wait) {
   return steady_clock::now() + std::min<milliseconds>(wait, kWaitMax);
 }
 
-// No URL can name the others.
-std::string as_path_segment(std::string_view name) {
-  if (name.empty() || name == "." || name == "..")
-    throw Client::Error("invalid_argument", "'" + std::string(name) + "' is not a valid name");
-  return std::string(name);
+// Other keys need a batch.
+bool fits_in_url(std::string_view name) {
+  return !name.empty() && name != "." && name != ".." && name.size() <= kKeyInUrlBytesMax &&
+         !name.contains('\0') && json::is_valid_utf8(name);
+}
+
+contract::Batch batch_of_one(const char* op, std::string_view key) {
+  return {.then = {{op, contract::AnyBytes::of(key)}}};
+}
+
+contract::BatchResult only_result(client::HttpReply&& reply) {
+  return client::Answer<contract::BatchResults>(std::move(reply)).result.results.at(0);
 }
 
 // The API takes 0 for none.
@@ -64,9 +72,15 @@ Client Client::with_timeout(milliseconds timeout) const {
 }
 
 std::optional<Client::Entry> Client::find(std::string_view key) const {
-  auto request = client::to_key_named(contract::kGetKey, connections_->name_space(), as_path_segment(key));
+  if (!fits_in_url(key)) {
+    auto request =
+        to(contract::kRunBatch, connections_->name_space()).with(batch_of_one("get", key)).repeatable();
+    const contract::BatchResult result = only_result(connections_->call(request, deadline_after(timeout_)));
+    return result.found == true ? std::optional(entry_of(result)) : std::nullopt;
+  }
+  auto request = client::to_key_named(contract::kGetKey, connections_->name_space(), std::string(key));
   request.response = nullptr;  // it is the value itself
-  Connections::Response response = connections_->call(request, deadline_after(timeout_), "key_not_found");
+  client::HttpReply response = connections_->call(request, deadline_after(timeout_), "key_not_found");
   if (!client::is_success(response)) return std::nullopt;
   if (!response.header("x-patronus-type").empty())
     return entry_of(contract::from_json<contract::WholeKey>(response.body));
@@ -83,7 +97,7 @@ Client::Listing Client::list(std::string_view prefix) const {
     auto request =
         to(contract::kListKeys, connections_->name_space()).query("limit", "1000").query("prefix", prefix);
     if (!cursor.empty()) request.query("cursor", cursor).query("revision", std::to_string(listing.revision));
-    const Answer<contract::KeyPage> page(connections_->call(request, deadline));
+    const client::Answer<contract::KeyPage> page(connections_->call(request, deadline));
     for (const contract::ListedKey& item : page->items) listing.entries.push_back(entry_of(item));
     if (cursor.empty()) listing.revision = page->revision.value;
     cursor = page->cursor;
@@ -92,19 +106,20 @@ Client::Listing Client::list(std::string_view prefix) const {
 }
 
 Client::Revision Client::set_bytes(std::string_view key, std::string bytes, const Expiry& expiry) const {
+  if (!fits_in_url(key)) return batch(Batch().set(key, bytes, expiry)).value_or(0);
   auto request =
-      to(contract::kPutKey, connections_->name_space(), as_path_segment(key)).query("lease", expiry.lease_);
+      to(contract::kPutKey, connections_->name_space(), std::string(key)).query("lease", expiry.lease_);
   if (expiry.ttl_) request.query("ttl_seconds", std::to_string(ttl_seconds(*expiry.ttl_)));
   request.content_type =
       json::is_valid_utf8(bytes) ? "text/plain; charset=utf-8" : "application/octet-stream";
   request.body = std::move(bytes);
-  return Answer<contract::WrittenKey>(connections_->call(request.once(), deadline_after(timeout_)))
+  return client::Answer<contract::WrittenKey>(connections_->call(request.once(), deadline_after(timeout_)))
       .result.mod_revision.value;
 }
 
 bool Client::remove(std::string_view key) const {
-  auto request = to(contract::kDeleteKey, connections_->name_space(), as_path_segment(key));
-  return client::is_success(connections_->call(request.once(), deadline_after(timeout_), "key_not_found"));
+  auto request = to(contract::kRunBatch, connections_->name_space()).with(batch_of_one("delete", key)).once();
+  return only_result(connections_->call(request, deadline_after(timeout_))).deleted > 0U;
 }
 
 std::optional<Client::Revision> Client::batch(const Batch& batch) const {
@@ -124,12 +139,13 @@ std::optional<Client::Revision> Client::batch(const Batch& batch) const {
           {key, kind == Batch::Kind::kIfHeld ? "lock" : "mod_revision", "=", {std::to_string(number)}});
     }
   }
-  const Connections::Response response = connections_->ask(
+  const auto [response, maybe_applied] = connections_->ask(
       to(contract::kRunBatch, connections_->name_space()).with(body).once(), deadline_after(timeout_));
-  if (client::is_success(response)) return Answer<contract::BatchResults>(response).result.revision.value;
+  if (client::is_success(response))
+    return client::Answer<contract::BatchResults>(response).result.revision.value;
   const std::string code = client::problem_of(response).code;
   if (code == "compare_failed" || code == "lock_not_held") return std::nullopt;
-  throw Connections::error_of(response, response.maybe_applied);
+  throw Connections::error_of(response, maybe_applied);
 }
 
 // A thread follows the stream, and next() takes what it has read.
@@ -177,7 +193,7 @@ Client::Watch Client::watch(std::string_view prefix, Revision from) const {
   // This also finds out whether the client may read the keys.
   auto first =
       to(contract::kListKeys, connections_->name_space()).query("limit", "1").query("keys_only", "1");
-  const Answer<contract::KeyPage> present(connections_->call(first, deadline_after(timeout_)));
+  const client::Answer<contract::KeyPage> present(connections_->call(first, deadline_after(timeout_)));
   auto request = to(contract::kWatchKeys, connections_->name_space()).query("prefix", prefix);
   request.query("from_revision", std::to_string(from != 0 ? from : present->revision.value + 1)).patience =
       kWatchSilenceMax;
@@ -214,8 +230,8 @@ std::optional<Client::Change> Client::Watch::next(milliseconds wait) {
 
 struct Client::Lease::State {
   // A lease without a lock has no name in `held`.
-  State(const Client& maker, client::HeldLock lock, seconds time_to_live)
-      : owner(maker),
+  State(Client maker, client::HeldLock lock, seconds time_to_live)
+      : owner(std::move(maker)),
         held(std::move(lock)),
         ttl(time_to_live),
         renewer(owner.connections_->new_router(
@@ -255,21 +271,23 @@ Client::Lease Client::lease(seconds ttl) const {
   const auto deadline = deadline_after(timeout_);
   auto grant = to(contract::kGrantLease).with({ttl_seconds(ttl)}).repeatable();
   client::HeldLock held{"", "", 0, client::LockClock::now()};
-  held.lease = Answer<contract::Lease>(connections_->call(grant, deadline)).result.id;
+  held.lease = client::Answer<contract::Lease>(connections_->call(grant, deadline)).result.id;
   Lease lease;
   lease.state_.reset(new Lease::State(*this, std::move(held), ttl));
   return lease;
 }
 
 std::optional<Client::Lock> Client::lock(std::string_view name, seconds wait, seconds ttl) const {
+  if (!fits_in_url(name))
+    throw Error("invalid_argument", "'" + std::string(name) + "' is not a valid name for a lock");
   wait = std::clamp<seconds>(wait, seconds(0), kWaitMax);
   const auto deadline = deadline_after(timeout_) + wait;
   auto held = client::acquire_lock(
       [&](const client::Question& request) -> client::HttpReply {
-        return connections_->ask(request, std::min(deadline, deadline_after(timeout_) + request.patience));
+        return connections_->ask(request, std::min(deadline, deadline_after(timeout_) + request.patience))
+            .reply;
       },
-      connections_->name_space() + "/" + as_path_segment(name), seconds(ttl_seconds(ttl)), wait,
-      kLockPollMax);
+      connections_->name_space() + "/" + std::string(name), seconds(ttl_seconds(ttl)), wait, kLockPollMax);
   if (!held && client::problem_of(held.error()).code == "lock_held") return std::nullopt;
   if (!held) throw Connections::error_of(held.error());
   Lock lock;
@@ -288,7 +306,7 @@ std::optional<Client::User> Client::check_session(std::string_view access_token)
   if (!client::is_plain_token(access_token)) return std::nullopt;
   auto request = to(contract::kGetMe).without_token();
   request.headers = {"Authorization: Bearer " + std::string(access_token)};
-  const Answer<contract::Me> me(connections_->ask(request, deadline_after(timeout_)));
+  const client::Answer<contract::Me> me(connections_->ask(request, deadline_after(timeout_)).reply);
   if (me.status != 200 && me.status != 401 && me.status != 403) throw Connections::error_of(me);
   // Such a user may do nothing but add a second factor.
   if (!me->user || !me->session || me->user->lacks_factor) return std::nullopt;

@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "io/base/json/members.h"
 #include "io/base/text.h"
 #include "io/contract/cluster/cluster_status.h"
 
@@ -40,7 +41,10 @@ class Client::Connections::TokenRouter final : public client::Router {
 
   client::HttpReply ask(const client::Question& question) override {
     // Also with one endpoint, to learn the members while it works.
-    if (!outlook_) outlook_ = look_around();
+    if (!outlook_) {
+      outlook_ = look_around();
+      if (outlook_->status.status == 200) learn_members(outlook_->endpoints.front());
+    }
     client::HttpReply reply = ask_in_turn(question);
     if (may_pass(reply) && reply.status != 429) outlook_.reset();
     return reply;
@@ -54,9 +58,23 @@ class Client::Connections::TokenRouter final : public client::Router {
     return question;
   }
   client::Question status_request() const override {
-    client::Question request = client::to(contract::kGetStatus).without_token();
-    request.headers = {"Authorization: Bearer " + shared_.options_.token};
-    return request;
+    return client::to(contract::kGetStatus).without_token();
+  }
+  // The status names them only for viewers, but etcd's API does so for everybody.
+  void learn_members(const std::string& endpoint) {
+    client::Question request = client::question_to(http::Method::kPost, "/v3/cluster/member/list", {});
+    request.body = "{}";
+    request.with_token = false;
+    request.is_safe_to_repeat = true;
+    const picojson::value listed = client::json_of(http_->ask(endpoint, with_identity(request)));
+    std::vector<std::string> members;
+    for (const picojson::value& member : json::array_of(listed, "members")) {
+      for (const picojson::value& url : json::array_of(member, "clientURLs")) {
+        std::string other = url.to_str();  // left out if it would expose the token
+        if (client::complete_endpoint(other).ok()) members.push_back(std::move(other));
+      }
+    }
+    if (!members.empty()) found_members(members);
   }
   std::vector<std::string> fallback_members() const override {
     const std::scoped_lock guard(shared_.mutex_);
@@ -115,12 +133,12 @@ Client::Connections::Response Client::Connections::ask(client::Question question
   return response;
 }
 
-Client::Connections::Response Client::Connections::call(const client::Question& question, Deadline deadline,
-                                                        std::string_view expected) {
-  Response response = ask(question, deadline);
-  if (client::is_success(response) || (!expected.empty() && client::problem_of(response).code == expected))
-    return response;
-  throw error_of(response, response.maybe_applied);
+client::HttpReply Client::Connections::call(const client::Question& question, Deadline deadline,
+                                            std::string_view expected) {
+  auto [reply, maybe_applied] = ask(question, deadline);
+  if (client::is_success(reply) || (!expected.empty() && client::problem_of(reply).code == expected))
+    return std::move(reply);
+  throw error_of(reply, maybe_applied);
 }
 
 Client::Error Client::Connections::error_of(const client::HttpReply& reply, bool maybe_applied) {

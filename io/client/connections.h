@@ -16,7 +16,8 @@ namespace patronus {
 class Client::Connections {
  public:
   using Deadline = std::chrono::steady_clock::time_point;
-  struct Response : client::HttpReply {
+  struct Response {
+    client::HttpReply reply;
     bool maybe_applied = false;  // by this or an earlier attempt
   };
 
@@ -30,8 +31,8 @@ class Client::Connections {
   // Repeats the request, which must be safe to repeat, as long as that may help.
   [[nodiscard]] Response ask(client::Question question, Deadline deadline);
   // Throws Error unless the response is a success, or has this problem's code.
-  [[nodiscard]] Response call(const client::Question& question, Deadline deadline,
-                              std::string_view expected = {});
+  [[nodiscard]] client::HttpReply call(const client::Question& question, Deadline deadline,
+                                       std::string_view expected = {});
   [[nodiscard]] static Error error_of(const client::HttpReply& reply, bool maybe_applied = false);
 
  private:

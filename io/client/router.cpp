@@ -179,8 +179,8 @@ Router::Outlook Router::look_around() {
   }
   std::vector<size_t> order(endpoints.size());
   std::iota(order.begin(), order.end(), size_t{0});
-  std::vector<int> worths;
-  for (const HttpReply& reply : replies) worths.push_back(worth(reply));
+  std::vector<int> worths(replies.size());
+  std::ranges::transform(replies, worths.begin(), worth);
   std::stable_sort(order.begin(), order.end(), [&](size_t a, size_t b) { return worths[a] > worths[b]; });
   Outlook outlook;
   for (const size_t i : order) outlook.endpoints.push_back(endpoints[i]);

@@ -200,6 +200,7 @@ def add_installation_tests(tests: list[Test]) -> None:
     packages.e2e("install/tarball", "full_install", "tarball", make=["dist", "build-sim"])
     packages.e2e("install/debian_package", "full_install", "debian_package", make=["package", "build-sim"])
     packages.e2e("install/plain_cmake", "full_install", "plain_cmake", make=["build-plain", "build-sim"])
+    packages.e2e("e2e/full_own_clients", "full_own_clients")
     packages.add("lint/includes", "make", "-C", ROOT, "lint-includes", background=True, lock="lint",
                  inputs=rf"{inputs.PRODUCT}|{inputs.CODE}sim/|tests/lint/")
     packages.add("deploy/full_package", TESTS / "deploy/package_test.sh", make=["package"], inputs=inputs.of_script("full_install"))

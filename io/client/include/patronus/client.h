@@ -124,9 +124,11 @@ class Client {
   class Expiry {
    public:
     Expiry() : ttl_(std::nullopt) {}
+    // NOLINTBEGIN(google-explicit-constructor): callers pass a duration or a lease
     template <typename Rep, typename Period>
     Expiry(std::chrono::duration<Rep, Period> ttl) : ttl_(std::chrono::ceil<std::chrono::seconds>(ttl)) {}
     Expiry(const Lease& lease);
+    // NOLINTEND(google-explicit-constructor)
 
    private:
     friend class Client;
