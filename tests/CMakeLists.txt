@@ -77,3 +77,7 @@ add_executable(write-logs EXCLUDE_FROM_ALL tools/write_logs.cpp)
 target_link_libraries(write-logs PRIVATE patronus_options patronus_core patronus_sim_hooks lib::zstd ${TEST_LIBRARIES})
 add_executable(write-reference EXCLUDE_FROM_ALL tools/write_reference.cpp)
 target_link_libraries(write-reference PRIVATE patronus_options patronus_driver)
+
+# Its test builds it against the installed library. This target tells the linter and editors how.
+add_library(library_user OBJECT EXCLUDE_FROM_ALL e2e/keys/library_user.cpp)
+target_include_directories(library_user PRIVATE ${PROJECT_SOURCE_DIR}/io/client/include)
