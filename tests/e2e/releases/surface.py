@@ -104,7 +104,7 @@ def _command(program: Path, verbs: tuple[str, ...] = ()) -> Iterator[str]:
 def _tables(root: Path) -> Iterator[str]:
     """A running node shows some metrics only when they apply, so these come from the tables in the sources."""
     for subject, name, pattern in (("metric", "io/node/metrics/metrics.cpp", r'\(\s*all,\s*"(\w+)"'),
-                                   ("metric", "io/services/sdwan/network_metrics.cpp", r'\(\s*"(patronus_\w+)",'),
+                                   ("metric", "io/services/sdwan/network_metrics.cpp", r'(?:number|total|seen)\("(\w+)",'),
                                    ("redis", "io/services/redis/command_table.cpp", r'\{"([a-z]+)", k'),
                                    ("redis", "io/services/redis/command_table.cpp", r'(?:about\(|\{\{)"([a-z]+)",'),
                                    *(("redis", file, r'\{"([a-z_|]+)",\s+(?:\w+,|\[\])')
