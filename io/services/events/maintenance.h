@@ -1,4 +1,4 @@
-// Planned work, which is no event: a node that an operator has drained.
+// Tells whether an operator has drained a node. Such planned work raises no event.
 #pragma once
 
 #include <optional>
