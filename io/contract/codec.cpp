@@ -185,7 +185,7 @@ void write_fields(json::Writer& out, const Object& table, const void* body) {
   if (table.base != nullptr) write_fields(out, *table.base, body);
   for (const Field& field : table.fields) {
     const Schema& schema = field.schema;
-    const void* member = table.in(body, field);
+    const void* member = field.in(body);
     if (!(schema.is_optional || schema.is_nullable) || !is_blank(*field.member.binding, member)) {
       write_value(out.plain_key(field.name), schema, *field.member.binding, member);
     } else if (!schema.is_optional) {
@@ -210,7 +210,7 @@ protocol::Version read_fields(json::Fields& in, const Object& table, void* body)
       table.base == nullptr ? protocol::Version{0} : read_fields(in, *table.base, body);
   for (const Field& field : table.fields) {
     const Schema& schema = field.schema;
-    void* member = table.in(body, field);
+    void* member = field.in(body);
     const picojson::value* value = in.optional_value(field.name);
     if (schema.is_read_only && value != nullptr)
       check_value(in, field.name, {.type = schema.is_list ? Type::kAny : schema.type}, 0);
@@ -255,7 +255,7 @@ void take_fields(const picojson::value& object, const Object& table, void* body)
   for (const Field& field : table.fields) {
     const auto found = members.find(std::string(field.name));
     if (found != members.end())
-      take_value(found->second, field.schema, *field.member.binding, table.in(body, field));
+      take_value(found->second, field.schema, *field.member.binding, field.in(body));
   }
 }
 

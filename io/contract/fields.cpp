@@ -47,10 +47,6 @@ Schema completed(Schema schema, const Binding& binding) {
   return schema;
 }
 
-ptrdiff_t offset_of(const Object& table, const Field& field) {
-  return static_cast<const char*>(field.member.sample) - static_cast<const char*>(table.sample);
-}
-
 }  // namespace
 
 Field::Field(const char* key, BoundMember bound, const char* about) : Field(key, bound, {}, about) {}
@@ -69,16 +65,12 @@ Object::Object(std::string_view title, std::initializer_list<Field> rows, const 
 
 Object::Object(std::initializer_list<Field> rows) : fields(rows) {}
 
-const void* Object::in(const void* body, const Field& field) const {
-  return static_cast<const char*>(body) + offset_of(*this, field);
-}
-
-void* Object::in(void* body, const Field& field) const {
-  return static_cast<char*>(body) + offset_of(*this, field);
-}
-
 Object anchored(Object&& table, const void* sample) {
-  table.sample = sample;
+  for (Field& field : table.fields) {
+    // Rows that were copied from a base's table have their offsets already.
+    if (field.offset == Field::kUnanchored)
+      field.offset = static_cast<const char*>(field.member.sample) - static_cast<const char*>(sample);
+  }
   return std::move(table);
 }
 
@@ -94,6 +86,14 @@ Object joined_tables(Object&& first, const Object& second, std::string_view alwa
     }
   }
   return std::move(first);
+}
+
+Object make_table(std::vector<Field> rows, std::string_view title, BaseBody base) {
+  Object table("", {}, base.is_included ? nullptr : base.table);
+  table.fields = std::move(rows);
+  if (base.is_included) table = joined_tables(Object(*base.table), table, base.required);
+  table.name = title;
+  return table;
 }
 
 Object as_replacement(Object&& table) {

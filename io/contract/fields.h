@@ -1,6 +1,14 @@
-// A body of the API is a struct with a table of its fields (README.md).
+// A *body* is a struct that is read and written as a JSON object. Its *table* (an Object) has a *row* (a
+// Field) for each JSON field. The macros at the end declare a member and its row together (README.md):
+//
+//   struct Note {
+//     BODY("Note");
+//     std::string FIELD(text, contract::text(1, 200), "The content of the note.");
+//     Time FIELD(read_at, kOrNull);
+//   };
 #pragma once
 
+#include <cstddef>
 #include <initializer_list>
 #include <string>
 #include <string_view>
@@ -31,10 +39,16 @@ struct Field {
   // Without a member it only describes: for a body whose fields another table has.
   Field(std::string_view key, const Schema& whole, std::string_view about = {});
 
+  // The field's member in a body of its table.
+  [[nodiscard]] const void* in(const void* body) const { return static_cast<const char*>(body) + offset; }
+  [[nodiscard]] void* in(void* body) const { return static_cast<char*>(body) + offset; }
+
   std::string_view name;
   Schema schema;
   std::string_view description;
   BoundMember member;
+  static constexpr ptrdiff_t kUnanchored = -1;
+  ptrdiff_t offset = kUnanchored;  // of the member in its body
 };
 
 struct Object {
@@ -45,18 +59,13 @@ struct Object {
          bool open = false);
   Object(std::initializer_list<Field> rows);
 
-  // The member of one of its fields in a body.
-  [[nodiscard]] const void* in(const void* body, const Field& field) const;
-  [[nodiscard]] void* in(void* body, const Field& field) const;
-
   std::string_view name;
   std::vector<Field> fields;
   const Object* base = nullptr;  // an object whose fields it has too
   bool is_open = false;          // it may have other fields
-  const void* sample = nullptr;  // a body with all defaults
 };
 
-// Completes the table that `sample` has returned.
+// Sets the offsets in the table that `sample` has returned.
 [[nodiscard]] Object anchored(Object&& table, const void* sample);
 // The fields of both, without a name. The optional ones that `always` lists, separated by spaces, are
 // required.
@@ -76,6 +85,75 @@ template <typename T>
   return object(table_of<T>());
 }
 
+// The only base class of a body, if that is a body too.
+struct BaseBody {
+  const Object* table = nullptr;
+  bool is_included = false;
+  std::string_view required = {};
+};
+
+// In openapi.json, the derived body refers to the base.
+template <typename Base>
+[[nodiscard]] BaseBody extends() {
+  return {&table_of<Base>()};
+}
+
+// In openapi.json, the derived body repeats the base's fields. `required` lists optional fields of the base
+// that the derived body always has.
+template <typename Base>
+[[nodiscard]] BaseBody includes(std::string_view required = {}) {
+  return {&table_of<Base>(), true, required};
+}
+
+[[nodiscard]] Object make_table(std::vector<Field> rows, std::string_view title = {}, BaseBody base = {});
+
+template <int>
+struct RowNumber {};
+
+template <typename Body, int... kNumbers>
+std::vector<Field> declared_rows(Body& body) {
+  if constexpr (requires { Body::row(body, RowNumber<sizeof...(kNumbers)>()); }) {
+    return declared_rows<Body, kNumbers..., sizeof...(kNumbers)>(body);
+  } else {
+    return {Body::row(body, RowNumber<kNumbers>())...};
+  }
+}
+
+}  // namespace patronus::contract
+
+// Begins a body. The optional arguments are its name in openapi.json, and its BaseBody. The functions here
+// are templates, so that only the files that use a table compile it.
+#define BODY(...)                                                                                     \
+  template <typename = void>                                                                          \
+  ::patronus::contract::Object table() {                                                              \
+    return ::patronus::contract::make_table(::patronus::contract::declared_rows(*this) __VA_OPT__(, ) \
+                                                __VA_ARGS__);                                         \
+  }                                                                                                   \
+  static void row() = delete; /* hides the rows of a base */                                          \
+  enum { kFirstRow = __COUNTER__ + 1 }
+
+// A row for a member that is declared elsewhere, as in a struct of the core. The optional arguments, here and
+// below, are the field's rules and its description.
+#define ROW(key, member, ...)                                                                        \
+  static ::patronus::contract::Field row(auto& body,                                                 \
+                                         ::patronus::contract::RowNumber<__COUNTER__ - kFirstRow>) { \
+    return {key, body.member __VA_OPT__(, ) __VA_ARGS__};                                            \
+  }                                                                                                  \
+  static_assert(true)
+
+// A member and its row. FIELD_OR has a default that isn't blank, and FIELD_AS another name in JSON.
+// NOLINTBEGIN(bugprone-macro-parentheses): `member` is a name
+#define FIELD(member, ...) FIELD_OR(member, {} __VA_OPT__(, ) __VA_ARGS__)
+#define FIELD_OR(member, initial, ...) \
+  member = initial;                    \
+  ROW(#member, member __VA_OPT__(, ) __VA_ARGS__)
+#define FIELD_AS(key, member, ...) \
+  member = {};                     \
+  ROW(key, member __VA_OPT__(, ) __VA_ARGS__)
+// NOLINTEND(bugprone-macro-parentheses)
+
+namespace patronus::contract {
+
 template <typename Body>
 struct Replacement {
   Body wanted = {};
@@ -85,24 +163,24 @@ struct Replacement {
 // A list that is answered whole.
 template <typename Item>
 struct List {
-  std::vector<Item> items = {};
-  Object table() { return {{"items", items}}; }
+  BODY();
+  std::vector<Item> FIELD(items);
 };
 
 // A page that names no revision.
 template <typename Item>
 struct Slice {
-  std::vector<Item> items = {};
-  std::string cursor = {};
-  Object table() { return {{"items", items}, {"cursor", cursor, kOrNull}}; }
+  BODY();
+  std::vector<Item> FIELD(items);
+  std::string FIELD(cursor, kOrNull);
 };
 
 template <typename Item>
 struct Page {
-  std::vector<Item> items = {};
-  std::string cursor = {};
-  Index revision = {};
-  Object table() { return {{"items", items}, {"cursor", cursor, kOrNull}, {"revision", revision}}; }
+  BODY();
+  std::vector<Item> FIELD(items);
+  std::string FIELD(cursor, kOrNull);
+  Index FIELD(revision);
 };
 
 }  // namespace patronus::contract

@@ -9,40 +9,25 @@
 namespace patronus::contract {
 
 struct WrongField {
-  std::string field;
-  std::string reason;
-  Object table() { return {{"field", field}, {"reason", reason}}; }
+  BODY();
+  std::string FIELD(field);
+  std::string FIELD(reason);
 };
 
 struct Problem {
-  std::string type;
-  std::string title;
-  int status = 0;
-  std::string code;
-  std::string detail;
-  std::string request_id;
-  bool retryable = false;
-  bool maybe_applied = false;
-  std::string leader;
-  std::vector<std::string> passkey_ids;
-  std::vector<WrongField> errors = {};
-
-  Object table() {
-    return {
-        "Problem",
-        {{"type", type},
-         {"title", title},
-         {"status", status},
-         {"code", code, "Machine-readable error code."},
-         {"detail", detail, "Human-readable error message."},
-         {"request_id", request_id},
-         {"retryable", retryable, "Whether the same request may succeed if retried later."},
-         {"maybe_applied", maybe_applied, "Whether the request may have taken effect or may still do so."},
-         {"leader", leader, kOrNull},
-         {"passkey_ids", passkey_ids, kOptional,
-          "With second_factor_required: base64url credential IDs for allowCredentials."},
-         {"errors", errors}}};
-  }
+  BODY("Problem");
+  std::string FIELD(type);
+  std::string FIELD(title);
+  int FIELD(status);
+  std::string FIELD(code, "Machine-readable error code.");
+  std::string FIELD(detail, "Human-readable error message.");
+  std::string FIELD(request_id);
+  bool FIELD(retryable, "Whether the same request may succeed if retried later.");
+  bool FIELD(maybe_applied, "Whether the request may have taken effect or may still do so.");
+  std::string FIELD(leader, kOrNull);
+  std::vector<std::string> FIELD(
+      passkey_ids, kOptional, "With second_factor_required: base64url credential IDs for allowCredentials.");
+  std::vector<WrongField> FIELD(errors);
 };
 
 }  // namespace patronus::contract

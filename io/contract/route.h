@@ -12,7 +12,7 @@ using http::Method;
 
 // Stands for no body, or for one that isn't JSON.
 struct Nothing {
-  Object table() { return {""}; }
+  BODY();
 };
 
 template <typename Answer = Nothing, typename Body = Nothing>

@@ -20,121 +20,71 @@ inline constexpr Schema kSsoList = optional(at_most(limits::kProviderListMax));
 
 // The state has the same JSON, so the node reads and writes these with io/protocols/oidc/settings.h.
 struct SsoFields {
-  SsoText issuer = {};
-  SsoText client_id = {};
-  SsoText name = {};
-  SsoText scopes = {};
-  SsoText email_claim = {};
-  SsoText groups_claim = {};
-  SsoList admin_groups = {};
-  SsoList operator_groups = {};
-  SsoList viewer_groups = {};
-  SsoList member_groups = {};
-  SsoList copied_groups = {};
-  SsoList domains = {};
-  SsoSwitch admit_all = {};
-  SsoText default_role = {};
-  SsoSwitch accept_unverified_email = {};
-  SsoSwitch secret_in_body = {};
-  SsoSeconds max_age_seconds = {};
-  SsoText ca = {};
-  SsoText proxy = {};
-
-  Object table() {
-    return {{"issuer", issuer, kOptional},
-            {"client_id", client_id, kOptional},
-            {"name", name, kOptional, "The name shown on the login page."},
-            {"scopes", scopes, kOptional,
-             "If empty, defaults to openid, email and profile, plus groups if groups are used and the "
-             "provider supports that scope."},
-            {"email_claim", email_claim, kOptional,
-             "The claim that contains the user's email address, such as upn."},
-            {"groups_claim", groups_claim, kOptional},
-            {"admin_groups", admin_groups, kSsoList,
-             "Provider groups that grant this role. The highest matching role applies."},
-            {"operator_groups", operator_groups, kSsoList},
-            {"viewer_groups", viewer_groups, kSsoList},
-            {"member_groups", member_groups, kSsoList},
-            {"copied_groups", copied_groups, kSsoList,
-             "GROUP or GROUP=NAME. At each login, the user is added to or removed from the corresponding "
-             "local group."},
-            {"domains", domains, kSsoList,
-             "Allow accounts that the provider has verified for one of these domains."},
-            {"admit_all", admit_all, kOptional},
-            {"default_role", default_role, optional(kRole),
-             "The initial role for users whose groups grant no role."},
-            {"accept_unverified_email", accept_unverified_email, kOptional},
-            {"secret_in_body", secret_in_body, kOptional,
-             "Use client_secret_post even if the provider supports client_secret_basic."},
-            {"max_age_seconds", max_age_seconds,
-             optional(integer(limits::kProviderSessionSecondsMin, limits::kProviderSessionSecondsMax)),
-             "Maximum session lifetime."},
-            {"ca", ca, kOptional,
-             "PEM-encoded CA certificates for the provider. If set, no other CAs are trusted."},
-            {"proxy", proxy, kOptional}};
-  }
+  BODY();
+  SsoText FIELD(issuer, kOptional);
+  SsoText FIELD(client_id, kOptional);
+  SsoText FIELD(name, kOptional, "The name shown on the login page.");
+  SsoText FIELD(scopes, kOptional,
+                "If empty, defaults to openid, email and profile, plus groups if groups are used and the "
+                "provider supports that scope.");
+  SsoText FIELD(email_claim, kOptional, "The claim that contains the user's email address, such as upn.");
+  SsoText FIELD(groups_claim, kOptional);
+  SsoList FIELD(admin_groups, kSsoList,
+                "Provider groups that grant this role. The highest matching role applies.");
+  SsoList FIELD(operator_groups, kSsoList);
+  SsoList FIELD(viewer_groups, kSsoList);
+  SsoList FIELD(member_groups, kSsoList);
+  SsoList FIELD(copied_groups, kSsoList,
+                "GROUP or GROUP=NAME. At each login, the user is added to or removed from the corresponding "
+                "local group.");
+  SsoList FIELD(domains, kSsoList, "Allow accounts that the provider has verified for one of these domains.");
+  SsoSwitch FIELD(admit_all, kOptional);
+  SsoText FIELD(default_role, optional(kRole), "The initial role for users whose groups grant no role.");
+  SsoSwitch FIELD(accept_unverified_email, kOptional);
+  SsoSwitch FIELD(secret_in_body, kOptional,
+                  "Use client_secret_post even if the provider supports client_secret_basic.");
+  SsoSeconds FIELD(max_age_seconds,
+                   optional(integer(limits::kProviderSessionSecondsMin, limits::kProviderSessionSecondsMax)),
+                   "Maximum session lifetime.");
+  SsoText FIELD(ca, kOptional,
+                "PEM-encoded CA certificates for the provider. If set, no other CAs are trusted.");
+  SsoText FIELD(proxy, kOptional);
 };
 
 struct SsoSettings : SsoFields {
-  bool has_client_secret = false;
-  std::string redirect_uri = {};
-  std::string logout_uri = {};
-  Index mod_revision = {};
-
-  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
-  Object table() {
-    return {"SsoSettings",
-            {{"has_client_secret", has_client_secret},
-             {"redirect_uri", redirect_uri, kOrNull, "Register this URI and logout_uri with the provider."},
-             {"logout_uri", logout_uri, kOrNull},
-             {"mod_revision", mod_revision}},
-            &table_of<SsoFields>()};
-  }
+  BODY("SsoSettings", extends<SsoFields>());
+  bool FIELD(has_client_secret);
+  std::string FIELD(redirect_uri, kOrNull, "Register this URI and logout_uri with the provider.");
+  std::string FIELD(logout_uri, kOrNull);
+  Index FIELD(mod_revision);
 };
 
 struct SsoChange : SsoFields {
-  SsoText client_secret = {};
-
-  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
-  Object table() {
-    return {"",
-            {{"client_secret", client_secret, kOptional, "Empty if the client has no secret."}},
-            &table_of<SsoFields>()};
-  }
+  BODY("", extends<SsoFields>());
+  SsoText FIELD(client_secret, kOptional, "Empty if the client has no secret.");
 };
 
 struct ProviderCheck {
-  std::string name = {};
-  std::string result = {};
-  std::string detail = {};
-
-  Object table() {
-    return {{"name", name}, {"result", result, one_of("ok warning failed")}, {"detail", detail}};
-  }
+  BODY();
+  std::string FIELD(name);
+  std::string FIELD(result, one_of("ok warning failed"));
+  std::string FIELD(detail);
 };
 
 struct SsoTest {
-  std::string node = {};
-  bool ok = false;
-  std::vector<ProviderCheck> checks = {};
-
-  Object table() { return {{"node", node}, {"ok", ok, "True if no check failed."}, {"checks", checks}}; }
+  BODY();
+  std::string FIELD(node);
+  bool FIELD(ok, "True if no check failed.");
+  std::vector<ProviderCheck> FIELD(checks);
 };
 
 struct ProviderAnswer {
-  std::string state = {};
-  std::string code = {};
-  std::string iss = {};
-  std::string error = {};
-  std::optional<std::string> error_description = {};
-
-  Object table() {
-    return {{"state", state, "Pass all fields exactly as the provider sent them to the callback."},
-            {"code", code, kOptional},
-            {"iss", iss, kOptional},
-            {"error", error, kOptional},
-            {"error_description", error_description, kOptional}};
-  }
+  BODY();
+  std::string FIELD(state, "Pass all fields exactly as the provider sent them to the callback.");
+  std::string FIELD(code, kOptional);
+  std::string FIELD(iss, kOptional);
+  std::string FIELD(error, kOptional);
+  std::optional<std::string> FIELD(error_description, kOptional);
 };
 
 constexpr Route<SsoSettings> kGetSso{"/api/v1/auth/sso"};

@@ -10,134 +10,85 @@ namespace patronus::contract {
 inline constexpr int64_t kBackupCredentialBytesMax = 512;
 
 struct WantedTarget {
-  std::string url = {};
-  std::string key = {};
-  std::string secret = {};
-  bool keeps_credentials = false;
-
-  Object table() {
-    return {{"url", url, text(1, limits::kBackupTargetBytesMax / 2),
-             "An existing target keeps the parameters that the URL omits. retention= requires a unit, and is "
-             "7d for a new target."},
-            {"key", key, optional(text(kBackupCredentialBytesMax)), "The access key ID. Not used for Azure."},
-            {"secret", secret, optional(text(kBackupCredentialBytesMax)),
-             "Stored encrypted. If omitted, each node uses credentials from its environment or its machine's "
-             "role."},
-            {"keeps_credentials", keeps_credentials, kOptional,
-             "Keep the stored credentials instead of providing key and secret."}};
-  }
+  BODY();
+  std::string FIELD(
+      url, text(1, limits::kBackupTargetBytesMax / 2),
+      "An existing target keeps the parameters that the URL omits. retention= requires a unit, and is "
+      "7d for a new target.");
+  std::string FIELD(key, optional(text(kBackupCredentialBytesMax)), "The access key ID. Not used for Azure.");
+  std::string FIELD(
+      secret, optional(text(kBackupCredentialBytesMax)),
+      "Stored encrypted. If omitted, each node uses credentials from its environment or its machine's "
+      "role.");
+  bool FIELD(keeps_credentials, kOptional,
+             "Keep the stored credentials instead of providing key and secret.");
 };
 
 struct WantedTargets {
-  std::vector<WantedTarget> targets = {};
-  bool prunes_now = false;
-  bool replaces = false;
-
-  Object table() {
-    return {{"targets", targets, at_most(limits::kBackupTargetsMax)},
-            {"prunes_now", prunes_now, kOptional,
-             "Apply a shorter retention immediately instead of after an hour."},
-            {"replace", replaces, kOptional,
-             "For PUT: stop archiving to the stored targets that are not listed."}};
-  }
+  BODY();
+  std::vector<WantedTarget> FIELD(targets, at_most(limits::kBackupTargetsMax));
+  bool FIELD(prunes_now, kOptional, "Apply a shorter retention immediately instead of after an hour.");
+  bool FIELD_AS("replace", replaces, kOptional,
+                "For PUT: stop archiving to the stored targets that are not listed.");
 };
 
 struct StoredTargetView {
-  std::string name = {};
-  std::string url = {};
-  bool has_credentials = false;
-  uint64_t retention_seconds = 0;
-
-  Object table() {
-    return {{"name", name},
-            {"url", url},
-            {"has_credentials", has_credentials},
-            {"retention_seconds", retention_seconds, kLater}};
-  }
+  BODY();
+  std::string FIELD(name);
+  std::string FIELD(url);
+  bool FIELD(has_credentials);
+  uint64_t FIELD(retention_seconds, kLater);
 };
 
 struct StoredTargets {
-  std::vector<StoredTargetView> targets = {};
-  std::string cluster_id = {};
-  std::string secret = {};
-  std::vector<std::string> warnings = {};
-
-  Object table() {
-    return {"BackupTargets",
-            {{"targets", targets},
-             {"cluster_id", cluster_id, "The name of the archive's directory at each target."},
-             {"secret", secret, "The fingerprint of the cluster secret that encrypts the archive."},
-             {"warnings", warnings, kOptional,
-              "Returned after a change: problems found while testing the targets, and data that will be "
-              "deleted."}}};
-  }
+  BODY("BackupTargets");
+  std::vector<StoredTargetView> FIELD(targets);
+  std::string FIELD(cluster_id, "The name of the archive's directory at each target.");
+  std::string FIELD(secret, "The fingerprint of the cluster secret that encrypts the archive.");
+  std::vector<std::string> FIELD(
+      warnings, kOptional,
+      "Returned after a change: problems found while testing the targets, and data that will be "
+      "deleted.");
 };
 
 struct ArchivedChange {
-  Time at = {};
-  Index revision = {};
-  std::string caller = {};
-  std::string caller_name = {};
-  std::string ns = {};
-  std::string operation = {};
-  uint64_t count = 0;
-  std::string undo_scope = {};
-  std::string undo_name = {};
-
-  Object table() {
-    return {
-        "ArchivedChange",
-        {{"at", at, kOrNull,
-          "Time of the first operation. If null, `count` entries are missing from the archive at this "
-          "point."},
-         {"revision", revision,
-          "Revision of the first operation. Restoring to the preceding revision undoes these operations."},
-         {"caller", caller, kOrNull, "The ID of the user or token."},
-         {"caller_name", caller_name, kOrNull, "null if the user or token has since been deleted."},
-         {"namespace", ns, kOrNull},
-         {"operation", operation, "The operation, such as put, delete range, clear or a Redis command."},
-         {"count", count, "Number of these operations within the same second, including rejected ones."},
-         {"undo_scope", undo_scope, kOptional,
-          "What to restore to undo these operations: namespace, app or everything. Omitted if no restore "
-          "undoes them."},
-         {"undo_name", undo_name, kOptional, "The name of that namespace or application."}}};
-  }
+  BODY("ArchivedChange");
+  Time FIELD(at, kOrNull,
+             "Time of the first operation. If null, `count` entries are missing from the archive at this "
+             "point.");
+  Index FIELD(
+      revision,
+      "Revision of the first operation. Restoring to the preceding revision undoes these operations.");
+  std::string FIELD(caller, kOrNull, "The ID of the user or token.");
+  std::string FIELD(caller_name, kOrNull, "null if the user or token has since been deleted.");
+  std::string FIELD_AS("namespace", ns, kOrNull);
+  std::string FIELD(operation, "The operation, such as put, delete range, clear or a Redis command.");
+  uint64_t FIELD(count, "Number of these operations within the same second, including rejected ones.");
+  std::string FIELD(
+      undo_scope, kOptional,
+      "What to restore to undo these operations: namespace, app or everything. Omitted if no restore "
+      "undoes them.");
+  std::string FIELD(undo_name, kOptional, "The name of that namespace or application.");
 };
 
 struct ReplayRequest {
-  std::string at = {};
-  uint64_t revision = 0;
-  std::string target = {};
-
-  Object table() {
-    return {{"at", at, optional(text(64)), "An RFC 3339 timestamp. Defaults to the end of the archive."},
-            {"revision", revision, optional(integer(1)), "Alternative to a timestamp."},
-            {"target", target, optional(text(128)),
-             "The target name. Defaults to the working target with the longest history."}};
-  }
+  BODY();
+  std::string FIELD(at, optional(text(64)), "An RFC 3339 timestamp. Defaults to the end of the archive.");
+  uint64_t FIELD(revision, optional(integer(1)), "Alternative to a timestamp.");
+  std::string FIELD(target, optional(text(128)),
+                    "The target name. Defaults to the working target with the longest history.");
 };
 
 struct ReplayStatus {
-  std::string state = {};
-  std::string node = {};
-  uint64_t request = 0;
-  std::string progress = {};
-  std::string id = {};
-  Index revision = {};
-  Time at = {};
-  std::string error = {};
-
-  Object table() {
-    return {"Replay",
-            {{"state", state, one_of("none running done failed")},
-             {"node", node},
-             {"request", request, "Unique for each replay on this node."},
-             {"progress", progress, kOptional},
-             {"id", id, kOptional, "The snapshot ID."},
-             {"revision", revision, kOptional},
-             {"at", at, kOptional, "Time of the last change in the snapshot."},
-             {"error", error, kOptional}}};
-  }
+  BODY("Replay");
+  std::string FIELD(state, one_of("none running done failed"));
+  std::string FIELD(node);
+  uint64_t FIELD(request, "Unique for each replay on this node.");
+  std::string FIELD(progress, kOptional);
+  std::string FIELD(id, kOptional, "The snapshot ID.");
+  Index FIELD(revision, kOptional);
+  Time FIELD(at, kOptional, "Time of the last change in the snapshot.");
+  std::string FIELD(error, kOptional);
 };
 
 constexpr Route<StoredTargets> kGetBackupTargets{"/api/v1/backup/targets"};

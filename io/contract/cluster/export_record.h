@@ -21,13 +21,10 @@ inline constexpr Duration kExportRecordInterval = std::chrono::seconds(5);
 inline constexpr Duration kExportRecordPatience = std::chrono::minutes(2);
 
 struct ExportRecord {
-  std::string place = "-";  // such as "schema patronus of …"
-  int64_t revision = 0;
-  int64_t interval_ms = 0;
-
-  contract::Object table() {
-    return {{"place", place}, {"revision", revision}, {"interval_ms", interval_ms}};
-  }
+  BODY();
+  std::string FIELD_OR(place, "-");  // such as "schema patronus of …"
+  int64_t FIELD(revision);
+  int64_t FIELD(interval_ms);
 };
 
 }  // namespace patronus

@@ -9,48 +9,35 @@
 namespace patronus::contract {
 
 struct NodeHealth {
-  std::string status = {};
-  NodeId node = {};
-  std::string role = {};
-  NodeId leader = {};
-  std::string health = {};
-  Term term = {};
-  std::string version = {};
-
-  Object table() {
-    return {{"status", status, one_of("ok degraded draining")},
-            {"node", node},
-            {"role", role},
-            {"leader", leader, kOrNull},
-            {"health", health, optional(one_of("true false")),
-             "Returned on the gRPC port, as in etcd. On that port, false is returned with status 503."},
-            {"term", term},
-            {"version", version}};
-  }
+  BODY();
+  std::string FIELD(status, one_of("ok degraded draining"));
+  NodeId FIELD(node);
+  std::string FIELD(role);
+  NodeId FIELD(leader, kOrNull);
+  std::string FIELD(
+      health, optional(one_of("true false")),
+      "Returned on the gRPC port, as in etcd. On that port, false is returned with status 503.");
+  Term FIELD(term);
+  std::string FIELD(version);
 };
 
 struct Liveness {
-  std::string status = "live";
-  NodeId node = {};
-
-  Object table() { return {{"status", status, one_of("live")}, {"node", node}}; }
+  BODY();
+  std::string FIELD_OR(status, "live", one_of("live"));
+  NodeId FIELD(node);
 };
 
 struct Readiness {
-  std::string status = {};
-  NodeId node = {};
-  std::vector<ComponentReport> components = {};
-
-  Object table() {
-    return {{"status", status, one_of("ready unready draining")}, {"node", node}, {"components", components}};
-  }
+  BODY();
+  std::string FIELD(status, one_of("ready unready draining"));
+  NodeId FIELD(node);
+  std::vector<ComponentReport> FIELD(components);
 };
 
 struct LeaderCheck {
-  bool is_leader = false;
-  NodeId leader = {};
-
-  Object table() { return {{"is_leader", is_leader}, {"leader", leader, kOrNull}}; }
+  BODY();
+  bool FIELD(is_leader);
+  NodeId FIELD(leader, kOrNull);
 };
 
 constexpr Route<NodeHealth> kGetHealth{"/health"};

@@ -11,57 +11,37 @@
 namespace patronus::contract {
 
 struct PastLeader {
-  Index index = {};
-  Term term = {};
-  NodeId leader = {};
-  std::string cause = {};
-  Time time = {};
-  std::optional<uint64_t> leaderless_ms = {};
-  bool estimated = false;
-
-  Object table() {
-    return {{"index", index},
-            {"term", term},
-            {"leader", leader},
-            {"cause", cause, one_of("start timeout crash transfer drain forced")},
-            {"time", time},
-            {"leaderless_ms", leaderless_ms,
-             "How long the cluster had no leader before this change, or null if unknown, as for the first "
-             "leader."},
-            {"estimated", estimated, kOptional,
+  BODY();
+  Index FIELD(index);
+  Term FIELD(term);
+  NodeId FIELD(leader);
+  std::string FIELD(cause, one_of("start timeout crash transfer drain forced"));
+  Time FIELD(time);
+  std::optional<uint64_t> FIELD(
+      leaderless_ms,
+      "How long the cluster had no leader before this change, or null if unknown, as for the first "
+      "leader.");
+  bool FIELD(estimated, kOptional,
              "True if the new leader had just started, in which case leaderless_ms is the time since its "
-             "last log entry; otherwise omitted."}};
-  }
+             "last log entry; otherwise omitted.");
 };
 
 struct PastDivergence {
-  NodeId node = {};
-  Index index = {};
-  Time time = {};
-  bool majority = false;
-
-  Object table() {
-    return {{"node", node},
-            {"index", index, "Index of the log entry at which the divergence was detected."},
-            {"time", time},
-            {"majority", majority,
+  BODY();
+  NodeId FIELD(node);
+  Index FIELD(index, "Index of the log entry at which the divergence was detected.");
+  Time FIELD(time);
+  bool FIELD(majority,
              "True if the node diverged from a majority. False if it diverged from another node and no state "
-             "had a majority."}};
-  }
+             "had a majority.");
 };
 
 struct ClusterHistory {
-  std::vector<PastLeader> changes = {};
-  uint64_t total = 0;
-  Index revision = {};
-  std::vector<PastDivergence> divergences = {};
-
-  Object table() {
-    return {{"changes", changes},
-            {"total", total},
-            {"revision", revision},
-            {"divergences", divergences, kLater, "Nodes whose state diverged within the past year."}};
-  }
+  BODY();
+  std::vector<PastLeader> FIELD(changes);
+  uint64_t FIELD(total);
+  Index FIELD(revision);
+  std::vector<PastDivergence> FIELD(divergences, kLater, "Nodes whose state diverged within the past year.");
 };
 
 constexpr Route<ClusterHistory> kGetClusterHistory{"/api/v1/cluster/history"};

@@ -9,52 +9,38 @@
 namespace patronus::contract {
 
 struct UnconfirmedToken {
-  std::string id = {};
-  std::string name = {};
-  std::string reason = {};
-  std::string application = {};
-
-  Object table() {
-    return {{"id", id}, {"name", name}, {"reason", reason}, {"application", application, kOptional}};
-  }
+  BODY();
+  std::string FIELD(id);
+  std::string FIELD(name);
+  std::string FIELD(reason);
+  std::string FIELD(application, kOptional);
 };
 
 struct WiderRule {
-  std::string application = {};
-  std::string host = {};
-  std::string path = {};
-  std::string enclosing = {};
-
-  Object table() {
-    return {{"application", application},
-            {"host", host},
-            {"path", path},
-            {"enclosing", enclosing, "The path of the enclosing rule."}};
-  }
+  BODY();
+  std::string FIELD(application);
+  std::string FIELD(host);
+  std::string FIELD(path);
+  std::string FIELD(enclosing, "The path of the enclosing rule.");
 };
 
 struct MissingGroup {
-  std::string group = {};
-  std::string named_by = {};
-
-  Object table() { return {{"group", group}, {"named_by", named_by, "A login rule or a namespace."}}; }
+  BODY();
+  std::string FIELD(group);
+  std::string FIELD(named_by, "A login rule or a namespace.");
 };
 
 struct OpenAccess {
-  std::vector<UnconfirmedToken> tokens = {};
-  std::vector<WiderRule> rules = {};
-  std::vector<MissingGroup> groups = {};
-  std::vector<std::string> unencrypted = {};
-
-  Object table() {
-    return {
-        "OpenAccess",
-        {{"tokens", tokens, kOptional, "API tokens that have outlived their creator's rights."},
-         {"rules", rules, kOptional, "Login rules that admit more than their enclosing rule, unconfirmed."},
-         {"groups", groups, kOptional, "Groups that are named in rules or grants, but do not exist."},
-         {"unencrypted", unencrypted, kOptional,
-          "Pairs of sites whose traffic is not encrypted, although one of them uses WireGuard."}}};
-  }
+  BODY("OpenAccess");
+  std::vector<UnconfirmedToken> FIELD(tokens, kOptional,
+                                      "API tokens that have outlived their creator's rights.");
+  std::vector<WiderRule> FIELD(rules, kOptional,
+                               "Login rules that admit more than their enclosing rule, unconfirmed.");
+  std::vector<MissingGroup> FIELD(groups, kOptional,
+                                  "Groups that are named in rules or grants, but do not exist.");
+  std::vector<std::string> FIELD(
+      unencrypted, kOptional,
+      "Pairs of sites whose traffic is not encrypted, although one of them uses WireGuard.");
 };
 
 }  // namespace patronus::contract

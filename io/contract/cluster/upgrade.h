@@ -19,53 +19,37 @@ namespace patronus::contract {
 }
 
 struct Speaker {
-  std::string id = {};
-  std::string program = {};
-  protocol::Version speaks = 0;  // 0: unknown
-
-  Object table() {
-    return {{"id", id},
-            {"program", program, kOrNull,
-             "The node's patronusd version, or null if the responding node can't reach it."},
-            {"speaks", speaks, kOrNull, "The highest cluster version that the node supports."}};
-  }
+  BODY();
+  std::string FIELD(id);
+  std::string FIELD(program, kOrNull,
+                    "The node's patronusd version, or null if the responding node can't reach it.");
+  // 0: unknown
+  protocol::Version FIELD(speaks, kOrNull, "The highest cluster version that the node supports.");
 };
 
 struct Upgrade {
+  BODY("Upgrade");
   enum class State : uint8_t { kUnknown, kDone, kMixed, kHeld, kRising };
 
-  protocol::Version cluster_version = 0;
-  bool held = false;
-  State state = State::kUnknown;
-  std::vector<Speaker> nodes = {};
-
-  Object table() {
-    return {"Upgrade",
-            {{"cluster_version", cluster_version,
-              "Any release that supports this version can still run in the cluster."},
-             {"held", held, "Whether automatic increases of the cluster version are on hold."},
-             {"state", state, one_of("done mixed held rising", State::kDone),
-              "done: no node supports a higher version. mixed: only some nodes do. held: all nodes do, but "
-              "the upgrade is on hold. rising: all nodes do, and there is no hold."},
-             {"nodes", nodes}}};
-  }
+  protocol::Version FIELD(cluster_version,
+                          "Any release that supports this version can still run in the cluster.");
+  bool FIELD(held, "Whether automatic increases of the cluster version are on hold.");
+  State FIELD_OR(
+      state, State::kUnknown, one_of("done mixed held rising", State::kDone),
+      "done: no node supports a higher version. mixed: only some nodes do. held: all nodes do, but "
+      "the upgrade is on hold. rising: all nodes do, and there is no hold.");
+  std::vector<Speaker> FIELD(nodes);
 };
 
 struct WeightChange {
-  uint64_t weight = 0;
-
-  Object table() { return {{"weight", weight, integer(0, kFullWeight)}}; }
+  BODY();
+  uint64_t FIELD(weight, integer(0, kFullWeight));
 };
 
 struct NodeWeight {
-  std::string node = {};
-  uint64_t weight = 0;
-
-  Object table() {
-    return {
-        "NodeWeight",
-        {{"node", node}, {"weight", weight, "Relative to the other nodes, whose default weight is 100."}}};
-  }
+  BODY("NodeWeight");
+  std::string FIELD(node);
+  uint64_t FIELD(weight, "Relative to the other nodes, whose default weight is 100.");
 };
 
 constexpr Route<Upgrade> kGetUpgrade{"/api/v1/cluster/upgrade"};

@@ -21,11 +21,10 @@ enum class Comparison : uint8_t { kGood, kUnknown, kWorse };
 inline constexpr contract::Schema kComparisons = contract::one_of("good unknown worse");
 
 struct CanaryCheck {
-  std::string name;  // errors, latency or state
-  Comparison result = Comparison::kUnknown;
-  std::string text;
-
-  contract::Object table() { return {{"name", name}, {"result", result, kComparisons}, {"text", text}}; }
+  BODY();
+  std::string FIELD(name);  // errors, latency or state
+  Comparison FIELD_OR(result, Comparison::kUnknown, kComparisons);
+  std::string FIELD(text);
 };
 
 [[nodiscard]] CanaryCheck compare_errors(const Traffic& canary, const std::vector<Traffic>& others);

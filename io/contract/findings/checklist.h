@@ -42,24 +42,19 @@ struct Installation {
 };
 
 struct ChecklistItem {
-  std::string item = {};
-  std::optional<bool> done = {};  // nullopt: this machine can't tell
-  std::string text = {};
-  std::string command = {};  // that does it; words in capitals are for the operator to replace
-  bool is_advice = false;    // it doesn't change the exit code
-
-  contract::Object table() {
-    return {{"item", item, "Its name, such as backups."},
-            {"done", done, "null: it cannot be checked from here."},
-            {"text", text},
-            {"command", command, contract::kOrNull, "Completes the item. Replace the words in capitals."}};
-  }
+  BODY();
+  std::string FIELD(item, "Its name, such as backups.");
+  // nullopt: this machine can't tell
+  std::optional<bool> FIELD(done, "null: it cannot be checked from here.");
+  std::string FIELD(text);
+  // that does it; words in capitals are for the operator to replace
+  std::string FIELD(command, contract::kOrNull, "Completes the item. Replace the words in capitals.");
+  bool is_advice = false;  // it doesn't change the exit code
 };
 
 struct Checklist {
-  std::vector<ChecklistItem> items = {};
-
-  contract::Object table() { return {{"items", items}}; }
+  BODY();
+  std::vector<ChecklistItem> FIELD(items);
 };
 
 constexpr contract::Route<Checklist> kGetChecklist{"/api/v1/cluster/checklist"};

@@ -45,39 +45,29 @@ struct Examined {
 enum class Severity : uint8_t { kOk, kWarning, kCritical };
 
 struct Finding {
-  Severity severity = Severity::kOk;
-  std::string code;
-  std::string node;  // empty if it concerns the whole cluster
-  std::string text;  // what is wrong
-  std::string remedy;
-  std::string command;
-  bool is_last_resort = false;
-  std::string alarm = {};
+  BODY("Finding");
+  Severity FIELD_OR(
+      severity, Severity::kOk, contract::one_of("ok warning critical"),
+      "ok: advisory only. warning: there is a problem, but the cluster is operational. critical: the "
+      "cluster is not operational.");
+  std::string FIELD(code, "The problem type, for example no_quorum.");
+  std::string FIELD(node, contract::kOrNull);  // empty if it concerns the whole cluster
+  std::string FIELD(text);                     // what is wrong
+  std::string FIELD(remedy, "The suggested fix. Ends with the command, if there is one.");
+  std::string FIELD(command, contract::kOrNull, "A command that fixes the problem.");
+  bool FIELD_AS("last_resort", is_last_resort, contract::kOptional,
+                "The command is destructive, for example it removes a machine; try the other steps in the "
+                "remedy first. Omitted if false.");
+  std::string FIELD(
+      alarm, contract::optional(contract::one_of("warning critical")),
+      "Set for alarms about sites or policies (/api/v1/alarms). Their severity is ok because the "
+      "cluster itself is healthy.");
   contract::EventSubject subject = {};  // for its event, if it is about something other than a node
-
-  contract::Object table() {
-    return {"Finding",
-            {{"severity", severity, contract::one_of("ok warning critical"),
-              "ok: advisory only. warning: there is a problem, but the cluster is operational. critical: the "
-              "cluster is not operational."},
-             {"code", code, "The problem type, for example no_quorum."},
-             {"node", node, contract::kOrNull},
-             {"text", text},
-             {"remedy", remedy, "The suggested fix. Ends with the command, if there is one."},
-             {"command", command, contract::kOrNull, "A command that fixes the problem."},
-             {"last_resort", is_last_resort, contract::kOptional,
-              "The command is destructive, for example it removes a machine; try the other steps in the "
-              "remedy first. Omitted if false."},
-             {"alarm", alarm, contract::optional(contract::one_of("warning critical")),
-              "Set for alarms about sites or policies (/api/v1/alarms). Their severity is ok because the "
-              "cluster itself is healthy."}}};
-  }
 };
 
 struct FindingList {
-  std::vector<Finding> findings = {};
-
-  contract::Object table() { return {{"findings", findings}}; }
+  BODY();
+  std::vector<Finding> FIELD(findings);
 };
 
 constexpr contract::Route<FindingList> kGetFindings{"/api/v1/cluster/findings"};

@@ -30,147 +30,95 @@ struct AnyBytes {
 };
 
 struct KeyContent {
+  BODY();
   AnyBytes key = {};
+  ROW("key", key.text, kOptional, "Present if the key is valid UTF-8.");
+  ROW("key_base64", key.base64, kOptional, "Present if the key is not valid UTF-8.");
   AnyBytes value = {};
-  std::string type = {};
-  std::optional<uint64_t> size = {};
-  std::optional<std::string> content_type = {};
-  Index create_revision = {};
-  Index mod_revision = {};
-  uint64_t version = 0;
-
-  Object table() {
-    return {
-        {"key", key.text, kOptional, "Present if the key is valid UTF-8."},
-        {"key_base64", key.base64, kOptional, "Present if the key is not valid UTF-8."},
-        {"value", value.text, kOptional, "Present if the value is valid UTF-8."},
-        {"value_base64", value.base64, kOptional, "Present if the value is not valid UTF-8."},
-        {"type", type, optional(one_of("hash set list zset stream string")),
-         "Present for collections, which have no value, and for long strings, whose value is returned only "
-         "when the key is read individually."},
-        {"size", size, kOptional, "Number of elements in a collection, or number of bytes in a long string."},
-        {"content_type", content_type, kOptional},
-        {"create_revision", create_revision, kOptional},
-        {"mod_revision", mod_revision, kOptional},
-        {"version", version, kOptional}};
-  }
+  ROW("value", value.text, kOptional, "Present if the value is valid UTF-8.");
+  ROW("value_base64", value.base64, kOptional, "Present if the value is not valid UTF-8.");
+  std::string FIELD(
+      type, optional(one_of("hash set list zset stream string")),
+      "Present for collections, which have no value, and for long strings, whose value is returned only "
+      "when the key is read individually.");
+  std::optional<uint64_t> FIELD(size, kOptional,
+                                "Number of elements in a collection, or number of bytes in a long string.");
+  std::optional<std::string> FIELD(content_type, kOptional);
+  Index FIELD(create_revision, kOptional);
+  Index FIELD(mod_revision, kOptional);
+  uint64_t FIELD(version, kOptional);
 };
 
 struct KeyItem : KeyContent {
-  std::optional<std::optional<int64_t>> ttl_seconds = {};
-  std::optional<std::optional<std::string>> lease = {};
+  BODY("Item", includes<KeyContent>("content_type create_revision mod_revision version"));
+  std::optional<std::optional<int64_t>> FIELD(
+      ttl_seconds, kOptional,
+      "Seconds until the key expires, or null if it never expires. Lists include "
+      "this field and lease with meta=1.");
+  std::optional<std::optional<std::string>> FIELD(lease, kOptional);
 
   std::string lease_text() const { return lease ? lease->value_or("") : ""; }
   int64_t seconds_left() const { return ttl_seconds ? ttl_seconds->value_or(0) : 0; }
-  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
-  Object table() {
-    Object all = joined_tables(KeyContent::table(),
-                               {{"ttl_seconds", ttl_seconds, kOptional,
-                                 "Seconds until the key expires, or null if it never expires. Lists include "
-                                 "this field and lease with meta=1."},
-                                {"lease", lease, kOptional}},
-                               "content_type create_revision mod_revision version");
-    all.name = "Item";
-    return all;
-  }
 };
 
 struct ListedKey : KeyItem {
-  bool is_folder = false;
-  std::optional<uint64_t> keys = {};
-
-  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
-  Object table() {
-    return {"",
-            {{"folder", is_folder, kOptional, "With folders=1: this is a folder, and key is its prefix."},
-             {"keys", keys, kOptional, "Number of keys in the folder, including its subfolders."}},
-            &table_of<KeyItem>()};
-  }
+  BODY("", extends<KeyItem>());
+  bool FIELD_AS("folder", is_folder, kOptional, "With folders=1: this is a folder, and key is its prefix.");
+  std::optional<uint64_t> FIELD(keys, kOptional, "Number of keys in the folder, including its subfolders.");
 };
 
 struct KeyPage {
-  std::vector<ListedKey> items = {};
-  std::string cursor = {};
-  Index revision = {};
-  std::optional<uint64_t> examined = {};
-  std::optional<uint64_t> matches = {};
-
-  Object table() {
-    return {{"items", items},
-            {"cursor", cursor, kOrNull},
-            {"revision", revision},
-            {"examined", examined, kOptional, "With match: number of keys examined for this page."},
-            {"matches", matches, kOptional, "With count_only=1: number of those keys that match."}};
-  }
+  BODY();
+  std::vector<ListedKey> FIELD(items);
+  std::string FIELD(cursor, kOrNull);
+  Index FIELD(revision);
+  std::optional<uint64_t> FIELD(examined, kOptional, "With match: number of keys examined for this page.");
+  std::optional<uint64_t> FIELD(matches, kOptional, "With count_only=1: number of those keys that match.");
 };
 
 struct FieldAndValue {
+  BODY();
   AnyBytes field = {};
+  ROW("field", field.text, kOptional);
+  ROW("field_base64", field.base64, kOptional);
   AnyBytes value = {};
-
-  Object table() {
-    return {{"field", field.text, kOptional},
-            {"field_base64", field.base64, kOptional},
-            {"value", value.text, kOptional},
-            {"value_base64", value.base64, kOptional}};
-  }
+  ROW("value", value.text, kOptional);
+  ROW("value_base64", value.base64, kOptional);
 };
 
 struct CollectionElement : FieldAndValue {
+  BODY("", extends<FieldAndValue>());
   AnyBytes member = {};
-  std::string score = {};
-  std::string id = {};
-  std::vector<FieldAndValue> fields = {};
-  std::optional<uint64_t> truncated_from = {};
-
-  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
-  Object table() {
-    return {"",
-            {{"member", member.text, kOptional, "A member of a set or sorted set."},
-             {"member_base64", member.base64, kOptional},
-             {"score", score, kOptional, "A number, inf or -inf."},
-             {"id", id, kOptional, "The ID of a stream entry; its contents are in fields."},
-             {"fields", fields, kOptional},
-             {"truncated_from", truncated_from, kOptional,
-              "Original size in bytes of an element that was truncated because it exceeds 1.5 MiB."}},
-            &table_of<FieldAndValue>()};
-  }
+  ROW("member", member.text, kOptional, "A member of a set or sorted set.");
+  ROW("member_base64", member.base64, kOptional);
+  std::string FIELD(score, kOptional, "A number, inf or -inf.");
+  std::string FIELD(id, kOptional, "The ID of a stream entry; its contents are in fields.");
+  std::vector<FieldAndValue> FIELD(fields, kOptional);
+  std::optional<uint64_t> FIELD(
+      truncated_from, kOptional,
+      "Original size in bytes of an element that was truncated because it exceeds 1.5 MiB.");
 };
 
 struct WholeKey : KeyItem {
-  std::optional<std::optional<std::vector<CollectionElement>>> elements = {};
-  std::optional<std::optional<std::string>> cursor = {};
-
-  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
-  Object table() {
-    return joined_tables(
-        KeyItem::table(),
-        {{"elements", elements, kOptional,
-          "One page of a collection, or null if the collection has changed since the revision."},
-         {"cursor", cursor, kOptional, "Cursor for the next page."}},
-        "key ttl_seconds lease");
-  }
+  BODY("", includes<KeyItem>("key ttl_seconds lease"));
+  std::optional<std::optional<std::vector<CollectionElement>>> FIELD(
+      elements, kOptional,
+      "One page of a collection, or null if the collection has changed since the revision.");
+  std::optional<std::optional<std::string>> FIELD(cursor, kOptional, "Cursor for the next page.");
 };
 
 struct WrittenKey {
-  std::string key = {};
-  Index create_revision = {};
-  Index mod_revision = {};
-  uint64_t version = 0;
-
-  Object table() {
-    return {"Written",
-            {{"key", key},
-             {"create_revision", create_revision},
-             {"mod_revision", mod_revision},
-             {"version", version}}};
-  }
+  BODY("Written");
+  std::string FIELD(key);
+  Index FIELD(create_revision);
+  Index FIELD(mod_revision);
+  uint64_t FIELD(version);
 };
 
 struct KeyCount {
-  std::string ns = {};
-  uint64_t keys = 0;
-  Object table() { return {{"namespace", ns}, {"keys", keys}}; }
+  BODY();
+  std::string FIELD_AS("namespace", ns);
+  uint64_t FIELD(keys);
 };
 
 constexpr Schema kBatchVerb = one_of("put get delete delete_prefix");
@@ -178,60 +126,41 @@ constexpr Schema kBatchVerb = one_of("put get delete delete_prefix");
 // Which fields a comparison or an operation may have depends on its others. So the node has a reader of its
 // own for a batch.
 struct BatchComparison {
+  BODY();
   AnyBytes key = {};
-  std::string target = {};
-  std::string op = {};
-  Json value = {};
-  std::string value_base64 = {};
-  std::string content_type = {};
-
-  Object table() {
-    return {{"key", key.text, kOptional, "If target is lock, use NAMESPACE/NAME."},
-            {"key_base64", key.base64, kOptional, "Alternative to key."},
-            {"target", target, one_of("exists version mod_revision value lock")},
-            {"op", op, one_of("= != < >")},
-            {"value", value, kOptional, "If target is lock, the fencing token."},
-            {"value_base64", value_base64, kOptional, "Used if target is value."},
-            {"content_type", content_type, kOptional}};
-  }
+  ROW("key", key.text, kOptional, "If target is lock, use NAMESPACE/NAME.");
+  ROW("key_base64", key.base64, kOptional, "Alternative to key.");
+  std::string FIELD(target, one_of("exists version mod_revision value lock"));
+  std::string FIELD(op, one_of("= != < >"));
+  Json FIELD(value, kOptional, "If target is lock, the fencing token.");
+  std::string FIELD(value_base64, kOptional, "Used if target is value.");
+  std::string FIELD(content_type, kOptional);
 };
 
 struct BatchOperation {
-  std::string op = {};
+  BODY("BatchOperation");
+  std::string FIELD(op, kBatchVerb);
   AnyBytes key = {};
+  ROW("key", key.text, kOptional);
+  ROW("key_base64", key.base64, kOptional, "Alternative to key.");
   AnyBytes value = {};
-  std::string content_type = {};
-  int64_t ttl_seconds = 0;
-  std::string lease = {};
-
-  Object table() {
-    return {"BatchOperation",
-            {{"op", op, kBatchVerb},
-             {"key", key.text, kOptional},
-             {"key_base64", key.base64, kOptional, "Alternative to key."},
-             {"value", value.text, kOptional},
-             {"value_base64", value.base64, kOptional},
-             {"content_type", content_type, kOptional},
-             {"ttl_seconds", ttl_seconds, optional(integer(1, limits::kKeyTtlSecondsMax)),
-              "For put: the time after which the key is deleted."},
-             {"lease", lease, kOptional,
-              "For put: the lease to attach. The key is deleted when the lease expires or is revoked."}}};
-  }
+  ROW("value", value.text, kOptional);
+  ROW("value_base64", value.base64, kOptional);
+  std::string FIELD(content_type, kOptional);
+  int64_t FIELD(ttl_seconds, optional(integer(1, limits::kKeyTtlSecondsMax)),
+                "For put: the time after which the key is deleted.");
+  std::string FIELD(lease, kOptional,
+                    "For put: the lease to attach. The key is deleted when the lease expires or is revoked.");
 };
 
 struct Batch {
-  std::vector<BatchComparison> compare = {};
-  std::vector<BatchOperation> then = {};
-  std::optional<std::vector<BatchOperation>> otherwise = {};
-
-  Object table() {
-    constexpr Schema kFew = at_most(limits::kBatchOpsMax);
-    return {
-        {"compare", compare, optional(kFew)},
-        {"then", then, kFew, "Operations to run if all comparisons succeed."},
-        {"else", otherwise, optional(kFew),
-         "Operations to run if a comparison fails. If omitted, a failed comparison returns an error (409)."}};
-  }
+  BODY();
+  static constexpr Schema kFew = at_most(limits::kBatchOpsMax);
+  std::vector<BatchComparison> FIELD(compare, optional(kFew));
+  std::vector<BatchOperation> FIELD(then, kFew, "Operations to run if all comparisons succeed.");
+  std::optional<std::vector<BatchOperation>> FIELD_AS(
+      "else", otherwise, optional(kFew),
+      "Operations to run if a comparison fails. If omitted, a failed comparison returns an error (409).");
 };
 
 struct BatchResult : KeyContent {
@@ -248,32 +177,26 @@ struct BatchResult : KeyContent {
 };
 
 struct BatchResults {
-  bool succeeded = false;
-  Index revision = {};
-  std::vector<BatchResult> results = {};
-  Object table() { return {{"succeeded", succeeded}, {"revision", revision}, {"results", results}}; }
+  BODY();
+  bool FIELD(succeeded);
+  Index FIELD(revision);
+  std::vector<BatchResult> FIELD(results);
 };
 
 constexpr const char* kAboutFromRevision =
     "The first revision to send. If omitted, the watch starts at the next change.";
 
 struct WantedWatch {
-  std::string ns = {};
-  std::string prefix = {};
-  Index from_revision = {};
-
-  Object table() {
-    return {{"namespace", ns, text(limits::kNamespaceBytesMax)},
-            {"prefix", prefix, optional(text(limits::kWideKeyBytesMax)), "Watch only keys with this prefix."},
-            {"from_revision", from_revision, optional(integer(1, limits::kCounterMax)), kAboutFromRevision}};
-  }
+  BODY();
+  std::string FIELD_AS("namespace", ns, text(limits::kNamespaceBytesMax));
+  std::string FIELD(prefix, optional(text(limits::kWideKeyBytesMax)), "Watch only keys with this prefix.");
+  Index FIELD(from_revision, optional(integer(1, limits::kCounterMax)), kAboutFromRevision);
 };
 
 struct WantedWatches {
-  std::vector<WantedWatch> watches = {};
-  Object table() {
-    return {{"watches", watches, at_most(limits::kWatchesPerStream), "At least one watch is required."}};
-  }
+  BODY();
+  std::vector<WantedWatch> FIELD(watches, at_most(limits::kWatchesPerStream),
+                                 "At least one watch is required.");
 };
 
 // The data of a watch's `put` or `delete`.

@@ -18,45 +18,30 @@ inline constexpr std::string_view kAlarmCodes =
     "policy_overlap agent_silent route_differs cost_missing";
 
 struct NamedEntity {
-  std::string id = {};
-  std::string name = {};
-  Object table() { return {{"id", id}, {"name", name}}; }
+  BODY();
+  std::string FIELD(id);
+  std::string FIELD(name);
 };
 
 struct AlarmView {
-  std::string code = {};
-  std::string severity = {};
-  std::string text = {};
-  std::string remedy = {};
-  Time since = {};
-  std::optional<NamedEntity> site = {};
-  std::string endpoint = {};
-  std::vector<NamedEntity> policies = {};
-  uint64_t policy_count = 0;
-
-  Object table() {
-    return {"Alarm",
-            {{"code", code, one_of(kAlarmCodes)},
-             {"severity", severity, one_of("warning critical")},
-             {"text", text},
-             {"remedy", remedy},
-             {"since", since, kOrNull},
-             {"site", site, "The site where the problem originates."},
-             {"endpoint", endpoint, kOrNull, "The address of the uplink that is down."},
-             {"policies", policies, at_most(limits::kAlarmPoliciesShown),
-              "The first few policies that have no usable path because of this problem."},
-             {"policy_count", policy_count}}};
-  }
+  BODY("Alarm");
+  std::string FIELD(code, one_of(kAlarmCodes));
+  std::string FIELD(severity, one_of("warning critical"));
+  std::string FIELD(text);
+  std::string FIELD(remedy);
+  Time FIELD(since, kOrNull);
+  std::optional<NamedEntity> FIELD(site, "The site where the problem originates.");
+  std::string FIELD(endpoint, kOrNull, "The address of the uplink that is down.");
+  std::vector<NamedEntity> FIELD(policies, at_most(limits::kAlarmPoliciesShown),
+                                 "The first few policies that have no usable path because of this problem.");
+  uint64_t FIELD(policy_count);
 };
 
 struct AlarmList {
-  std::vector<AlarmView> items = {};
-  uint64_t total = 0;
-  uint64_t sites_in_maintenance = 0;
-
-  Object table() {
-    return {{"items", items}, {"total", total}, {"sites_in_maintenance", sites_in_maintenance}};
-  }
+  BODY();
+  std::vector<AlarmView> FIELD(items);
+  uint64_t FIELD(total);
+  uint64_t FIELD(sites_in_maintenance);
 };
 
 constexpr Route<AlarmList> kListAlarms{"/api/v1/alarms"};

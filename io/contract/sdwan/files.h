@@ -13,56 +13,35 @@
 namespace patronus::contract {
 
 struct ImportChange {
-  std::string name = {};
-  std::string action = {};
-  std::vector<std::string> fields = {};
-  std::optional<std::string> text = {};
-
-  Object table() {
-    return {{"name", name},
-            {"action", action, one_of("create change")},
-            {"fields", fields, "The changed fields. Empty for a new item."},
-            {"text", text, kOptional,
-             "For a change: the old and new values, and the policies that lose a path."}};
-  }
+  BODY();
+  std::string FIELD(name);
+  std::string FIELD(action, one_of("create change"));
+  std::vector<std::string> FIELD(fields, "The changed fields. Empty for a new item.");
+  std::optional<std::string> FIELD(
+      text, kOptional, "For a change: the old and new values, and the policies that lose a path.");
 };
 
 struct ImportColumn {
-  std::string heading = {};
-  std::string meaning = {};
-  std::vector<std::string> samples = {};
-
-  Object table() {
-    return {{"heading", heading},
-            {"meaning", meaning, kOrNull,
-             "The field that the column is mapped to, or null if the column is ignored."},
-            {"samples", samples, "The first few distinct values in the column."}};
-  }
+  BODY();
+  std::string FIELD(heading);
+  std::string FIELD(meaning, kOrNull,
+                    "The field that the column is mapped to, or null if the column is ignored.");
+  std::vector<std::string> FIELD(samples, "The first few distinct values in the column.");
 };
 
 struct TableImport {
-  bool dry_run = false;
-  uint64_t created = 0;
-  uint64_t changed = 0;
-  uint64_t unchanged = 0;
-  uint64_t removals = 0;
-  std::vector<ImportChange> changes = {};
-  std::vector<std::string> notes = {};
-  std::vector<ImportColumn> columns = {};
-
-  Object table() {
-    return {"Import",
-            {{"dry_run", dry_run},
-             {"created", created},
-             {"changed", changed},
-             {"unchanged", unchanged},
-             {"removals", removals, kLater,
-              "Number of changes that remove an uplink, gateway, network or tag used by a policy from a "
-              "site, or remove a limit from a policy. These changes are listed first."},
-             {"changes", changes, at_most(limits::kImportItemsShown), "The first changes in the import."},
-             {"notes", notes, "Notes about assumptions made and input ignored."},
-             {"columns", columns, kOptional, "The columns of a spreadsheet. Returned in a dry run."}}};
-  }
+  BODY("Import");
+  bool FIELD(dry_run);
+  uint64_t FIELD(created);
+  uint64_t FIELD(changed);
+  uint64_t FIELD(unchanged);
+  uint64_t FIELD(removals, kLater,
+                 "Number of changes that remove an uplink, gateway, network or tag used by a policy from a "
+                 "site, or remove a limit from a policy. These changes are listed first.");
+  std::vector<ImportChange> FIELD(changes, at_most(limits::kImportItemsShown),
+                                  "The first changes in the import.");
+  std::vector<std::string> FIELD(notes, "Notes about assumptions made and input ignored.");
+  std::vector<ImportColumn> FIELD(columns, kOptional, "The columns of a spreadsheet. Returned in a dry run.");
 };
 
 // The body of an import is the file's bytes: CSV, JSON or .xlsx. Parameters: dry_run, columns, only_columns,

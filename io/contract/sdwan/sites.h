@@ -28,219 +28,144 @@ inline constexpr Schema kSiteStatusFilter = one_of("active degraded inactive mai
 inline constexpr Schema kSiteOrder = one_of("id name");
 
 struct LineView {
-  std::string address = {};
-  std::string interface_type = {};
-  double cost_per_gb = 0;
-  bool cost_unknown = false;
-  std::optional<bool> reachable = {};
-  std::string gateway = {};
-  std::string interface = {};
-
-  Object table() {
-    return {{"address", address,
-             "The UDP host:port of the site's probe responder, or auto@DEVICE for an uplink without a fixed "
-             "address."},
-            {"interface_type", interface_type},
-            {"cost_per_gb", cost_per_gb, "0 if unknown."},
-            {"cost_unknown", cost_unknown, kOptional, "Present only if true."},
-            {"reachable", reachable, "null if not probed yet."},
-            {"gateway", gateway, kOptional, "The next hop on this uplink, used by the site agent."},
-            {"interface", interface, kOptional, "The uplink's network interface on the site's host."}};
-  }
+  BODY();
+  std::string FIELD(
+      address,
+      "The UDP host:port of the site's probe responder, or auto@DEVICE for an uplink without a fixed "
+      "address.");
+  std::string FIELD(interface_type);
+  double FIELD(cost_per_gb, "0 if unknown.");
+  bool FIELD(cost_unknown, kOptional, "Present only if true.");
+  std::optional<bool> FIELD(reachable, "null if not probed yet.");
+  std::string FIELD(gateway, kOptional, "The next hop on this uplink, used by the site agent.");
+  std::string FIELD(interface, kOptional, "The uplink's network interface on the site's host.");
 };
 
 struct MaintenanceView {
-  Time from = {};
-  Time until = {};
-  std::string reason = {};
-  Object table() { return {{"from", from}, {"until", until}, {"reason", reason}}; }
+  BODY();
+  Time FIELD(from);
+  Time FIELD(until);
+  std::string FIELD(reason);
 };
 
 // In requests and responses.
 struct RecurringMaintenance {
-  std::vector<std::string> days = {};
-  uint64_t week = 0;
-  std::string start = {};
-  uint64_t minutes = 0;
-  std::string time_zone = {};
-  std::string reason = {};
-
-  Object table() {
-    return {
-        "RecurringMaintenance",
-        {{"days", days, at_most(7), "The days on which a window starts: mon, tue, wed, thu, fri, sat, sun."},
-         {"week", week, defaulted(integer(0, 5)),
-          "0: every week. 1 to 4: only the first to fourth occurrence of the day in each month. 5: the last "
-          "occurrence."},
-         {"start", start, text(16), "The time of day, such as 02:00."},
-         {"minutes", minutes, integer(1, limits::kRecurrenceMinutesMax), "Duration of each window."},
-         {"time_zone", time_zone, text(limits::kTimeZoneBytesMax),
-          "A time zone, such as Europe/Zurich or UTC."},
-         {"reason", reason, defaulted(text(limits::kTableNameBytesMax))}}};
-  }
+  BODY("RecurringMaintenance");
+  std::vector<std::string> FIELD(days, at_most(7),
+                                 "The days on which a window starts: mon, tue, wed, thu, fri, sat, sun.");
+  uint64_t FIELD(
+      week, defaulted(integer(0, 5)),
+      "0: every week. 1 to 4: only the first to fourth occurrence of the day in each month. 5: the last "
+      "occurrence.");
+  std::string FIELD(start, text(16), "The time of day, such as 02:00.");
+  uint64_t FIELD(minutes, integer(1, limits::kRecurrenceMinutesMax), "Duration of each window.");
+  std::string FIELD(time_zone, text(limits::kTimeZoneBytesMax), "A time zone, such as Europe/Zurich or UTC.");
+  std::string FIELD(reason, defaulted(text(limits::kTableNameBytesMax)));
 };
 
 struct SiteView {
-  std::string id = {};
-  std::string name = {};
-  std::string status = {};
-  std::vector<LineView> endpoints = {};
-  std::vector<std::string> tags = {};
-  std::optional<double> latitude = {};
-  std::optional<double> longitude = {};
-  std::optional<MaintenanceView> maintenance = {};
-  Time last_seen = {};
-  uint64_t key_generation = 0;
-  Time created_at = {};
-  Index create_revision = {};
-  Index mod_revision = {};
-  uint64_t version = 0;
-  std::vector<std::string> networks = {};
-  std::optional<RecurringMaintenance> recurring_maintenance = {};
-  bool in_maintenance = false;
-  std::optional<MaintenanceView> next_maintenance = {};
-  std::string maintenance_problem = {};
-
-  Object table() {
-    return {"Site",
-            {{"id", id},
-             {"name", name},
-             {"status", status, one_of("active degraded inactive")},
-             {"endpoints", endpoints},
-             {"tags", tags, kLater},
-             {"latitude", latitude},
-             {"longitude", longitude},
-             {"maintenance", maintenance, kLater, "The site raises no alarms during this window."},
-             {"recurring_maintenance", recurring_maintenance, kOptional},
-             {"in_maintenance", in_maintenance, kOptional,
-              "Present only during a one-off or recurring maintenance window."},
-             {"next_maintenance", next_maintenance, kOptional,
-              "The current or next recurring window. Present only if recurring_maintenance is set."},
-             {"maintenance_problem", maintenance_problem, kOptional,
-              "The reason this node can't apply recurring_maintenance."},
-             {"networks", networks, kOptional, "The networks behind the site, such as 10.1.0.0/24."},
-             {"last_seen", last_seen, kOrNull},
-             {"key_generation", key_generation},
-             {"created_at", created_at},
-             {"create_revision", create_revision},
-             {"mod_revision", mod_revision},
-             {"version", version}}};
-  }
+  BODY("Site");
+  std::string FIELD(id);
+  std::string FIELD(name);
+  std::string FIELD(status, one_of("active degraded inactive"));
+  std::vector<LineView> FIELD(endpoints);
+  std::vector<std::string> FIELD(tags, kLater);
+  std::optional<double> FIELD(latitude);
+  std::optional<double> FIELD(longitude);
+  std::optional<MaintenanceView> FIELD(maintenance, kLater, "The site raises no alarms during this window.");
+  std::optional<RecurringMaintenance> FIELD(recurring_maintenance, kOptional);
+  bool FIELD(in_maintenance, kOptional, "Present only during a one-off or recurring maintenance window.");
+  std::optional<MaintenanceView> FIELD(
+      next_maintenance, kOptional,
+      "The current or next recurring window. Present only if recurring_maintenance is set.");
+  std::string FIELD(maintenance_problem, kOptional,
+                    "The reason this node can't apply recurring_maintenance.");
+  std::vector<std::string> FIELD(networks, kOptional, "The networks behind the site, such as 10.1.0.0/24.");
+  Time FIELD(last_seen, kOrNull);
+  uint64_t FIELD(key_generation);
+  Time FIELD(created_at);
+  Index FIELD(create_revision);
+  Index FIELD(mod_revision);
+  uint64_t FIELD(version);
 };
 
 struct WantedLine {
-  std::string address = {};
-  std::string interface_type = {};
-  std::optional<std::optional<double>> cost_per_gb = {};
-  bool cost_unknown = false;
-  std::optional<std::string> gateway = {};
-  std::optional<std::string> interface = {};
-
-  Object table() {
-    return {{"address", address, text(limits::kEndpointAddressBytesMax),
-             "The UDP host:port of the site's probe responder, or auto@DEVICE for an uplink without a fixed "
-             "address."},
-            {"interface_type", interface_type, text(limits::kInterfaceTypeBytesMax)},
-            {"cost_per_gb", cost_per_gb, kOptional,
-             "null or omitted means unknown, except that an existing cost of 0 is kept if omitted. Also "
-             "accepts a string such as $0.15."},
-            {"cost_unknown", cost_unknown, kOptional, "Ignored if cost_per_gb is greater than 0."},
-            {"gateway", gateway, kOptional,
-             "An IP address. This field and interface are unchanged if omitted; an empty string clears the "
-             "value."},
-            {"interface", interface, kOptional, "A Linux network interface name, such as eth1."}};
-  }
+  BODY();
+  std::string FIELD(
+      address, text(limits::kEndpointAddressBytesMax),
+      "The UDP host:port of the site's probe responder, or auto@DEVICE for an uplink without a fixed "
+      "address.");
+  std::string FIELD(interface_type, text(limits::kInterfaceTypeBytesMax));
+  std::optional<std::optional<double>> FIELD(
+      cost_per_gb, kOptional,
+      "null or omitted means unknown, except that an existing cost of 0 is kept if omitted. Also "
+      "accepts a string such as $0.15.");
+  bool FIELD(cost_unknown, kOptional, "Ignored if cost_per_gb is greater than 0.");
+  std::optional<std::string> FIELD(
+      gateway, kOptional,
+      "An IP address. This field and interface are unchanged if omitted; an empty string clears the "
+      "value.");
+  std::optional<std::string> FIELD(interface, kOptional, "A Linux network interface name, such as eth1.");
 };
 
 struct WantedMaintenance {
-  std::optional<Time> from = {};
-  Time until = {};
-  std::string reason = {};
-
-  Object table() {
-    return {{"from", from, kOptional, "Defaults to the current time."},
-            {"until", until},
-            {"reason", reason, defaulted(text(limits::kTableNameBytesMax))}};
-  }
+  BODY();
+  std::optional<Time> FIELD(from, kOptional, "Defaults to the current time.");
+  Time FIELD(until);
+  std::string FIELD(reason, defaulted(text(limits::kTableNameBytesMax)));
 };
 
 // The node reads it with the reader of files (services/sdwan/site_json.h).
 struct WantedSite {
-  std::string name = {};
-  std::vector<WantedLine> endpoints = {};
-  std::optional<std::vector<std::string>> tags = {};
-  std::optional<std::optional<double>> latitude = {};
-  std::optional<std::optional<double>> longitude = {};
-  std::optional<std::optional<WantedMaintenance>> maintenance = {};
-  uint64_t key_generation = 0;
-  std::optional<std::vector<std::string>> networks = {};
-  std::optional<std::optional<RecurringMaintenance>> recurring_maintenance = {};
-
-  Object table() {
-    return {"SiteFields",
-            {{"name", name, text(limits::kTableNameBytesMax)},
-             {"endpoints", endpoints, at_most(limits::kSiteEndpointsMax)},
-             {"tags", tags, optional(at_most(limits::kSiteTagsMax)),
-              "This field and the next five are unchanged if omitted; null clears the value."},
-             {"latitude", latitude, kOptional},
-             {"longitude", longitude, kOptional},
-             {"maintenance", maintenance, kOptional},
-             {"recurring_maintenance", recurring_maintenance, kOptional},
-             {"networks", networks, kOptional,
-              "The networks behind the site, such as 10.1.0.0/24 or 2001:db8:1::/48."},
-             {"key_generation", key_generation, optional(integer(1, 1'000'000'000)),
-              "Generation of the key that authenticates the site's responder. Unchanged if omitted."}}};
-  }
+  BODY("SiteFields");
+  std::string FIELD(name, text(limits::kTableNameBytesMax));
+  std::vector<WantedLine> FIELD(endpoints, at_most(limits::kSiteEndpointsMax));
+  std::optional<std::vector<std::string>> FIELD(
+      tags, optional(at_most(limits::kSiteTagsMax)),
+      "This field and the next five are unchanged if omitted; null clears the value.");
+  std::optional<std::optional<double>> FIELD(latitude, kOptional);
+  std::optional<std::optional<double>> FIELD(longitude, kOptional);
+  std::optional<std::optional<WantedMaintenance>> FIELD(maintenance, kOptional);
+  std::optional<std::optional<RecurringMaintenance>> FIELD(recurring_maintenance, kOptional);
+  std::optional<std::vector<std::string>> FIELD(
+      networks, kOptional, "The networks behind the site, such as 10.1.0.0/24 or 2001:db8:1::/48.");
+  uint64_t FIELD(key_generation, optional(integer(1, 1'000'000'000)),
+                 "Generation of the key that authenticates the site's responder. Unchanged if omitted.");
 };
 
 // The node reads it like a site.
 struct SitesChange {
-  std::vector<std::string> sites = {};
-  std::vector<std::string> add_tags = {};
-  std::vector<std::string> remove_tags = {};
-  std::optional<std::optional<WantedMaintenance>> maintenance = {};
-  std::optional<std::optional<RecurringMaintenance>> recurring_maintenance = {};
-
-  Object table() {
-    return {{"sites", sites, at_most(limits::kSitesMax), "Site IDs or names."},
-            {"add_tags", add_tags, optional(at_most(limits::kSiteTagsMax))},
-            {"remove_tags", remove_tags, optional(at_most(limits::kSiteTagsMax))},
-            {"maintenance", maintenance, kOptional,
-             "This field and recurring_maintenance are unchanged if omitted; null cancels the maintenance."},
-            {"recurring_maintenance", recurring_maintenance, kOptional}};
-  }
+  BODY();
+  std::vector<std::string> FIELD(sites, at_most(limits::kSitesMax), "Site IDs or names.");
+  std::vector<std::string> FIELD(add_tags, optional(at_most(limits::kSiteTagsMax)));
+  std::vector<std::string> FIELD(remove_tags, optional(at_most(limits::kSiteTagsMax)));
+  std::optional<std::optional<WantedMaintenance>> FIELD(
+      maintenance, kOptional,
+      "This field and recurring_maintenance are unchanged if omitted; null cancels the maintenance.");
+  std::optional<std::optional<RecurringMaintenance>> FIELD(recurring_maintenance, kOptional);
 };
 
 struct ChangedSites {
-  uint64_t changed = 0;
-  uint64_t unchanged = 0;
-  Object table() { return {{"changed", changed}, {"unchanged", unchanged}}; }
+  BODY();
+  uint64_t FIELD(changed);
+  uint64_t FIELD(unchanged);
 };
 
 struct ProbeKey {
-  std::string site = {};
-  uint64_t key_generation = 0;
-  std::string key = {};
-
-  Object table() {
-    return {{"site", site}, {"key_generation", key_generation}, {"key", key, "Base64url-encoded."}};
-  }
+  BODY();
+  std::string FIELD(site);
+  uint64_t FIELD(key_generation);
+  std::string FIELD(key, "Base64url-encoded.");
 };
 
 struct LineProbeTraffic {
-  std::string address = {};
-  bool is_metered = false;
-  uint64_t bytes_per_month = 0;
-  std::optional<double> cost_per_month = {};
-
-  Object table() {
-    return {{"address", address},
-            {"is_metered", is_metered,
-             "Whether the uplink is metered. A metered uplink is probed less often while it is idle."},
-            {"bytes_per_month", bytes_per_month,
-             "Estimated traffic in both directions over 30 days, based on the currently selected paths."},
-            {"cost_per_month", cost_per_month, "null if the uplink's cost is unknown."}};
-  }
+  BODY();
+  std::string FIELD(address);
+  bool FIELD(is_metered,
+             "Whether the uplink is metered. A metered uplink is probed less often while it is idle.");
+  uint64_t FIELD(bytes_per_month,
+                 "Estimated traffic in both directions over 30 days, based on the currently selected paths.");
+  std::optional<double> FIELD(cost_per_month, "null if the uplink's cost is unknown.");
 };
 
 // Its parameters: find (a part of the name), tag, status, address, and sort=name.

@@ -49,62 +49,45 @@ struct ConfigChange : SharedValues {
 };
 
 struct SettingOverride {
-  std::string node = {};
-  std::string name = {};
-  std::string value = {};
-
-  Object table() { return {{"node", node}, {"name", name}, {"value", value}}; }
+  BODY();
+  std::string FIELD(node);
+  std::string FIELD(name);
+  std::string FIELD(value);
 };
 
 struct ClusterConfig : SharedValues {
-  SharedValues defaults = {};
-  std::vector<SettingOverride> overrides = {};
-  uint64_t version = 0;
-  Index mod_revision = {};
-
-  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
-  Object table() {
-    return {"ClusterConfig",
-            {{"defaults", defaults, "Default values, used where a setting is null."},
-             {"overrides", overrides, "Per-node overrides, as reported by the nodes."},
-             {"version", version, "Incremented on every change."},
-             {"mod_revision", mod_revision, "0 if no setting has ever been changed."}},
-            &table_of<SharedValues>()};
-  }
+  BODY("ClusterConfig", extends<SharedValues>());
+  SharedValues FIELD(defaults, "Default values, used where a setting is null.");
+  std::vector<SettingOverride> FIELD(overrides, "Per-node overrides, as reported by the nodes.");
+  uint64_t FIELD(version, "Incremented on every change.");
+  Index FIELD(mod_revision, "0 if no setting has ever been changed.");
 };
 
 struct ConfigRollback {
-  uint64_t version = 0;
-
-  Object table() { return {{"version", version, integer(0), "The settings version to roll back to."}}; }
+  BODY();
+  uint64_t FIELD(version, integer(0), "The settings version to roll back to.");
 };
 
 struct ConfigEdit : SettingEdit {
-  Object table() { return {{"name", name}, {"before", before}, {"after", after}}; }
+  BODY();
+  ROW("name", name);
+  ROW("before", before);
+  ROW("after", after);
 };
 
 struct ConfigVersion {
-  uint64_t version = 0;
-  Time time = {};
-  std::string user = {};
-  std::string user_name = {};
-  std::optional<uint64_t> rolled_back_to = {};
-  std::vector<ConfigEdit> edits = {};
-
-  Object table() {
-    return {{"version", version},
-            {"time", time},
-            {"user", user, "The ID of the user or token."},
-            {"user_name", user_name, kOrNull, "null if the user or token has been deleted."},
-            {"rolled_back_to", rolled_back_to},
-            {"edits", edits}};
-  }
+  BODY();
+  uint64_t FIELD(version);
+  Time FIELD(time);
+  std::string FIELD(user, "The ID of the user or token.");
+  std::string FIELD(user_name, kOrNull, "null if the user or token has been deleted.");
+  std::optional<uint64_t> FIELD(rolled_back_to);
+  std::vector<ConfigEdit> FIELD(edits);
 };
 
 struct ConfigHistory {
-  std::vector<ConfigVersion> changes = {};
-
-  Object table() { return {{"changes", changes, at_most(limits::kSettingsHistoryMax)}}; }
+  BODY();
+  std::vector<ConfigVersion> FIELD(changes, at_most(limits::kSettingsHistoryMax));
 };
 
 constexpr Route<ClusterConfig> kGetConfig{"/api/v1/cluster/config"};

@@ -11,58 +11,35 @@
 namespace patronus::contract {
 
 struct NodeSecrets {
-  std::string id = {};
-  std::optional<std::vector<std::string>> secrets = {};
-
-  Object table() {
-    return {{"id", id},
-            {"secrets", secrets,
-             "Fingerprints of the secrets configured on the node, or null if it has not reported."}};
-  }
+  BODY();
+  std::string FIELD(id);
+  std::optional<std::vector<std::string>> FIELD(
+      secrets, "Fingerprints of the secrets configured on the node, or null if it has not reported.");
 };
 
 struct ArchivedSecret {
-  std::string target = {};
-  std::string fingerprint = {};
-  Time from = {};
-  Time until = {};
-
-  Object table() {
-    return {{"target", target},
-            {"fingerprint", fingerprint},
-            {"from", from},
-            {"until", until, kOrNull, "null if the archive has no base backup with a newer secret yet."}};
-  }
+  BODY();
+  std::string FIELD(target);
+  std::string FIELD(fingerprint);
+  Time FIELD(from);
+  Time FIELD(until, kOrNull, "null if the archive has no base backup with a newer secret yet.");
 };
 
 struct SecretStatus {
-  std::string active = {};
-  std::string previous = {};
-  std::vector<std::string> retired = {};
-  int64_t sites_with_old_keys = 0;
-  std::vector<NodeSecrets> nodes = {};
-  std::vector<ArchivedSecret> archived = {};
-
-  Object table() {
-    return {"SecretStatus",
-            {{"active", active, "Fingerprint of the secret used for all new data."},
-             {"previous", previous, kOrNull, "The previous secret, which is accepted until it is retired."},
-             {"retired", retired},
-             {"sites_with_old_keys", sites_with_old_keys,
-              "Number of sites whose probe keys are derived from an earlier secret."},
-             {"nodes", nodes},
-             {"archived", archived, kLater,
-              "Archive time ranges that can only be restored with an earlier secret."}}};
-  }
+  BODY("SecretStatus");
+  std::string FIELD(active, "Fingerprint of the secret used for all new data.");
+  std::string FIELD(previous, kOrNull, "The previous secret, which is accepted until it is retired.");
+  std::vector<std::string> FIELD(retired);
+  int64_t FIELD(sites_with_old_keys, "Number of sites whose probe keys are derived from an earlier secret.");
+  std::vector<NodeSecrets> FIELD(nodes);
+  std::vector<ArchivedSecret> FIELD(archived, kLater,
+                                    "Archive time ranges that can only be restored with an earlier secret.");
 };
 
 struct SecretSwitch {
-  std::string to = {};
-
-  Object table() {
-    return {{"to", to, text(auth::kFingerprintChars),
-             "Fingerprint of a secret that is configured on every node."}};
-  }
+  BODY();
+  std::string FIELD(to, text(auth::kFingerprintChars),
+                    "Fingerprint of a secret that is configured on every node.");
 };
 
 constexpr Route<SecretStatus> kGetSecrets{"/api/v1/cluster/secret"};

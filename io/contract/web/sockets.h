@@ -9,9 +9,9 @@
 namespace patronus::contract {
 
 struct SocketTicket {
-  std::string ticket = {};
-  int64_t expires_in = 0;
-  Object table() { return {{"ticket", ticket}, {"expires_in", expires_in, "Lifetime in seconds."}}; }
+  BODY();
+  std::string FIELD(ticket);
+  int64_t FIELD(expires_in, "Lifetime in seconds.");
 };
 
 constexpr Route<SocketTicket> kCreateSocketTicket{"/api/v1/ws/ticket", Method::kPost};

@@ -49,14 +49,14 @@ contract::User user_body(const User& user, const StateView& store) {
   contract::User body{.id = user.id,
                       .email = user.email,
                       .name = user.name,
+                      .username = user.access.username,
                       .role = std::string(role_text(user.role)),
                       .disabled = user.disabled,
                       .invited_until = {invited_until},
                       .provider = user.login.provider ? user.login.provider->issuer : "",
                       .lacks_factor = lacks_factor(user, registry),
                       .created_at = {user.created_wall_ms},
-                      .mod_revision = user.mod_revision,
-                      .username = user.access.username};
+                      .mod_revision = user.mod_revision};
   for (const std::string_view group : registry.groups_of(user.id)) body.groups.emplace_back(group);
   if (user.login.factors.totp) body.factors.emplace_back("totp");
   if (!user.login.factors.passkeys.empty()) body.factors.emplace_back("passkey");

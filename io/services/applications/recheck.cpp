@@ -29,11 +29,9 @@ constexpr std::string_view kNoWord = "-";
 constexpr std::string_view kRouted = "routed";
 
 struct Recheck {
-  std::vector<uint64_t> refused = {};
-
-  Object table() {
-    return {{"refused", refused, "The line numbers (starting at 1) of the connections that must be closed."}};
-  }
+  BODY();
+  std::vector<uint64_t> FIELD(refused,
+                              "The line numbers (starting at 1) of the connections that must be closed.");
 };
 
 struct OpenConnection {

@@ -24,9 +24,8 @@ constexpr uint32_t kFirstTargetLane = limits::kArchiveQueriesMax;
 
 // The part of a node's report that an archiver reads.
 struct ReportedUploads {
-  std::vector<contract::UploadReport> uploads = {};
-
-  contract::Object table() { return {{"uploads", uploads}}; }
+  BODY();
+  std::vector<contract::UploadReport> FIELD(uploads);
 };
 
 }  // namespace

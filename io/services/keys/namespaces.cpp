@@ -42,13 +42,13 @@ contract::Namespace namespace_body(const StateView& store, const std::string& na
     grants.back().name_of(grant.kind) = grant.name;
   }
   const Registry& registry = store.registry();
-  return {name,
-          settings,
-          revision,
-          usage,
-          std::move(grants),
-          std::string(registry.owner_of(name)),
-          registry.budget_of(name).is_shared()};
+  return {.name = name,
+          .settings = settings,
+          .grants = std::move(grants),
+          .application = std::string(registry.owner_of(name)),
+          .shares_quota = registry.budget_of(name).is_shared(),
+          .mod_revision = revision,
+          .usage = usage};
 }
 
 contract::Namespace present_namespace(const StateView& store, const std::string& name, const Caller& caller) {

@@ -183,12 +183,8 @@ contract::NetworkSummary summary_of(const SdwanService& node, Index revision) {
        : health.status == "degraded" ? sites.degraded
                                      : sites.inactive);
   }
-  return {sites,
-          lines,
-          path_counts(tables),
-          tables.policies().size(),
-          revision,
-          count_pairs(tables, tables.pairs())};
+  return {sites,   lines, path_counts(tables), tables.policies().size(), count_pairs(tables, tables.pairs()),
+          revision};
 }
 
 // A client that says how recent the numbers must be gets the present ones.

@@ -118,11 +118,11 @@ contract::PolicyView view_of(const Tables& tables, const Policy& policy, const c
           .fields = policy_body(policy.fields, policy.fields.source_site, policy.fields.destination_site),
           .selected_path = selected == nullptr ? "" : path_id(*selected),
           .compliance = std::string(sdwan::compliance_text(compliance)),
+          .pairs = only ? std::nullopt : std::optional(counts),
           .created_at = {policy.created_wall_ms},
           .create_revision = policy.create_revision,
           .mod_revision = policy.mod_revision,
-          .version = policy.version,
-          .pairs = only ? std::nullopt : std::optional(counts)};
+          .version = policy.version};
 }
 
 contract::PathView path_view(const Tables& tables, const PathKey& key,

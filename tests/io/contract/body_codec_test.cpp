@@ -14,33 +14,20 @@ namespace patronus::contract::body_codec_test {
 enum class Colour : uint8_t { kRed = 1, kGreen, kBlue };
 
 struct Part {
-  std::string name = {};
-  Object table() { return {{"name", name, text(1, 4)}}; }
+  BODY();
+  std::string FIELD(name, text(1, 4));
 };
 
 struct Whole : Part {
-  uint8_t count = 7;
-  Colour colour = Colour::kRed;
-  Time at = {};
-  std::optional<std::optional<double>> cost = {};
-  std::vector<Part> parts = {};
-  std::vector<std::string> hosts = {};
-  std::map<std::string, bool> marks = {};
-  Index revision = {};
-
-  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
-  Object table() {
-    return {"Whole",
-            {{"count", count, defaulted(integer(0, 100))},
-             {"colour", colour, defaulted(one_of("red green blue", Colour::kRed))},
-             {"at", at, defaulted(kOrNull)},
-             {"cost", cost, kOptional},
-             {"parts", parts, optional(at_most(2))},
-             {"hosts", hosts, since(3, kOptional)},
-             {"marks", marks, kOptional},
-             {"revision", revision, kReadOnly}},
-            &table_of<Part>()};
-  }
+  BODY("Whole", extends<Part>());
+  uint8_t FIELD_OR(count, 7, defaulted(integer(0, 100)));
+  Colour FIELD_OR(colour, Colour::kRed, defaulted(one_of("red green blue", Colour::kRed)));
+  Time FIELD(at, defaulted(kOrNull));
+  std::optional<std::optional<double>> FIELD(cost, kOptional);
+  std::vector<Part> FIELD(parts, optional(at_most(2)));
+  std::vector<std::string> FIELD(hosts, since(3, kOptional));
+  std::map<std::string, bool> FIELD(marks, kOptional);
+  Index FIELD(revision, kReadOnly);
 };
 
 struct Reading {

@@ -36,10 +36,9 @@ struct BackupGiven : LocalBackup {
 
 // In the list of states, for a node that tells none.
 struct UnknownBackup {
-  std::string node;
-  std::string error;
-
-  contract::Object table() { return {{"node", node}, {"error", error}}; }
+  BODY();
+  std::string FIELD(node);
+  std::string FIELD(error);
 };
 
 using BackupAnswer = Answer<contract::BackupStatus>;

@@ -114,36 +114,23 @@ int make_kit(const Connection& connection, const KitGiven& given) {
 }
 
 struct DrillResult {
-  std::string target = {};
-  bool ok = false;
-  std::string detail = {};
-  std::string cluster_id = {};
-  Index revision = {};
-  contract::Time at = {};
-  uint64_t age_ms = 0;
-  uint64_t restore_ms = 0;
-  uint64_t keys = 0;
-  uint64_t users = 0;
-
-  contract::Object table() {
-    return {{"target", target},
-            {"ok", ok},
-            {"detail", detail},
-            {"cluster_id", cluster_id, contract::kOrNull},
-            {"revision", revision, contract::kOrNull},
-            {"at", at, contract::kOrNull},
-            {"age_ms", age_ms},
-            {"restore_ms", restore_ms},
-            {"keys", keys},
-            {"users", users}};
-  }
+  BODY();
+  std::string FIELD(target);
+  bool FIELD(ok);
+  std::string FIELD(detail);
+  std::string FIELD(cluster_id, contract::kOrNull);
+  Index FIELD(revision, contract::kOrNull);
+  contract::Time FIELD(at, contract::kOrNull);
+  uint64_t FIELD(age_ms);
+  uint64_t FIELD(restore_ms);
+  uint64_t FIELD(keys);
+  uint64_t FIELD(users);
 };
 
 struct DrillReport {
-  std::vector<DrillResult> items;
-  bool recorded = false;
-
-  contract::Object table() { return {{"items", items}, {"recorded", recorded}}; }
+  BODY();
+  std::vector<DrillResult> FIELD(items);
+  bool FIELD(recorded);
 };
 
 void drill_target(const recovery::Kit& kit, const recovery::KitTarget& target, const KitGiven& given,

@@ -14,27 +14,6 @@ void print_section(const std::string& heading, const std::vector<std::string>& l
 
 }  // namespace
 
-contract::Object RestoreReport::table() {
-  return {{"files", files},
-          {"target", target},
-          {"lost_cluster_id", lost_cluster_id},
-          {"cluster_id", cluster_id},
-          {"node", node},
-          {"revision", revision},
-          {"at", at},
-          {"state_revision", state_revision, contract::kOrNull},
-          {"keys_at", keys_at, contract::kOrNull},
-          {"keys", summary.keys},
-          {"users", summary.users},
-          {"sites", summary.sites},
-          {"policies", summary.policies},
-          {"revoked", revoked},
-          {"kept", kept},
-          {"to_review", to_review},
-          {"tokens", tokens},
-          {"has_new_authority", has_new_authority}};
-}
-
 void RestoreReport::print(Printer printer) {
   printer.result(contract::to_json(*this), [&] {
     Rows rows{{"restored", "cluster " + lost_cluster_id + " from " + target},

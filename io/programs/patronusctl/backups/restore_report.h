@@ -11,38 +11,39 @@
 namespace patronus::ctl {
 
 struct WrittenFile {
-  std::string path = {};
-  std::string what = {};
-
-  contract::Object table() { return {{"path", path}, {"what", what}}; }
+  BODY();
+  std::string FIELD(path);
+  std::string FIELD(what);
 };
 
 // Of an application that was removed after the restored time.
 struct IssuedToken {
-  std::string app = {};
-  std::string token = {};
-
-  contract::Object table() { return {{"app", app}, {"token", token}}; }
+  BODY();
+  std::string FIELD(app);
+  std::string FIELD(token);
 };
 
 struct RestoreReport {
+  BODY();
   SnapshotSummary summary = {};
-  std::vector<WrittenFile> files = {};
-  std::string target = {};  // empty for a snapshot
-  std::string lost_cluster_id = {};
-  std::string cluster_id = {};
-  std::string node = {};  // whose copy of the database was used
-  Index revision = {};
-  contract::Time at = {};
-  Index state_revision = {};  // of the keys
-  contract::Time keys_at = {};
-  std::vector<std::string> revoked = {};
-  std::vector<std::string> kept = {};  // revoked after the restored time, and working again
-  std::vector<std::string> to_review = {};
-  std::vector<IssuedToken> tokens = {};
-  bool has_new_authority = false;
-
-  contract::Object table();
+  std::vector<WrittenFile> FIELD(files);
+  std::string FIELD(target);  // empty for a snapshot
+  std::string FIELD(lost_cluster_id);
+  std::string FIELD(cluster_id);
+  std::string FIELD(node);  // whose copy of the database was used
+  Index FIELD(revision);
+  contract::Time FIELD(at);
+  Index FIELD(state_revision, contract::kOrNull);  // of the keys
+  contract::Time FIELD(keys_at, contract::kOrNull);
+  ROW("keys", summary.keys);
+  ROW("users", summary.users);
+  ROW("sites", summary.sites);
+  ROW("policies", summary.policies);
+  std::vector<std::string> FIELD(revoked);
+  std::vector<std::string> FIELD(kept);  // revoked after the restored time, and working again
+  std::vector<std::string> FIELD(to_review);
+  std::vector<IssuedToken> FIELD(tokens);
+  bool FIELD(has_new_authority);
   void print(Printer printer);
   // For people: the credentials that have changed, and what to do with the data directory.
   void print_credentials() const;

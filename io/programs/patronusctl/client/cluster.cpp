@@ -29,18 +29,13 @@ namespace patronus::ctl {
 namespace {
 
 struct KnownMembers {
-  std::vector<std::string> endpoints;  // that have named the members
-  std::string ca;                      // with which those were verified
-  std::vector<std::string> members;    // as endpoints
-
-  contract::Object table();
+  BODY();
+  std::vector<std::string> FIELD(endpoints);  // that have named the members
+  std::string FIELD(ca);                      // with which those were verified
+  std::vector<std::string> FIELD(members);    // as endpoints
 };
 
 constexpr const char* kMembersFile = "/members.json";
-
-contract::Object KnownMembers::table() {
-  return {{"endpoints", endpoints}, {"ca", ca}, {"members", members}};
-}
 
 // Remembers the members of the cluster behind the default endpoints, so that a command still works when those
 // are down. They are in members.json beside the session; a failure to store them is ignored.

@@ -13,16 +13,6 @@
 
 namespace patronus::ctl {
 
-contract::Object StoredSession::table() {
-  return {{"endpoints", endpoints, contract::at_most(16)},
-          {"ca", ca},
-          {"email", email},
-          {"session_id", session_id},
-          {"access_token", access_token},
-          {"refresh_token", refresh_token},
-          {"expires_at", expires_at}};
-}
-
 std::string session_path() {
   const std::string directory = state_directory();
   return directory.empty() ? directory : directory + "/session.json";

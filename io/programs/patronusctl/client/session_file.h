@@ -12,16 +12,15 @@
 namespace patronus::ctl {
 
 struct StoredSession {
+  BODY();
   // Where the session was started; by default the token is sent only there.
-  std::vector<std::string> endpoints;
-  std::string ca;
-  std::string email;
-  std::string session_id;
-  std::string access_token;
-  std::string refresh_token;
-  int64_t expires_at = 0;  // when the access token expires, in Unix seconds
-
-  contract::Object table();
+  std::vector<std::string> FIELD(endpoints, contract::at_most(16));
+  std::string FIELD(ca);
+  std::string FIELD(email);
+  std::string FIELD(session_id);
+  std::string FIELD(access_token);
+  std::string FIELD(refresh_token);
+  int64_t FIELD(expires_at);  // when the access token expires, in Unix seconds
 };
 
 // Empty if neither XDG_STATE_HOME nor HOME is set.

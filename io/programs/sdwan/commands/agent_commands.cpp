@@ -43,15 +43,10 @@ struct AgentVerbGiven {
 };
 
 struct PrintedInvitation : contract::SiteInvitationView {
-  std::string invitation = {};
-  std::vector<std::string> addresses = {};
-  uint64_t left_out = 0;
-
-  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
-  contract::Object table() {
-    return joined_tables(SiteInvitationView::table(),
-                         {{"invitation", invitation}, {"addresses", addresses}, {"left_out", left_out}});
-  }
+  BODY("", contract::includes<contract::SiteInvitationView>());
+  std::string FIELD(invitation);
+  std::vector<std::string> FIELD(addresses);
+  uint64_t FIELD(left_out);
 };
 
 bool is_loopback_endpoint(const std::string& endpoint) {

@@ -19,25 +19,19 @@ inline constexpr int64_t kDefaultRulePriority = 30000;
 
 // Stored as a member of the agent's configuration, by its table.
 struct RoutingOptions {
-  std::vector<std::string> networks = {};  // those that may be routed; empty: routing is off
-  std::string program = {};                // an absolute path; empty: the kernel's table
-  bool dry_run = false;
+  BODY();
+  std::vector<std::string> FIELD(networks);  // those that may be routed; empty: routing is off
+  std::string FIELD(program);                // an absolute path; empty: the kernel's table
+  bool FIELD(dry_run);
   int64_t table_number = kDefaultTable;
-  int64_t rule_priority = kDefaultRulePriority;
-  bool wireguard = false;
+  ROW("table", table_number);
+  int64_t FIELD_OR(rule_priority, kDefaultRulePriority);
+  bool FIELD(wireguard);
 
   [[nodiscard]] bool uses_kernel() const { return mode() == RoutingMode::kOn && program.empty(); }
   [[nodiscard]] RoutingMode mode() const {
     if (networks.empty()) return RoutingMode::kOff;
     return dry_run ? RoutingMode::kDryRun : RoutingMode::kOn;
-  }
-  contract::Object table() {
-    return {{"networks", networks},
-            {"program", program},
-            {"dry_run", dry_run},
-            {"table", table_number},
-            {"rule_priority", rule_priority},
-            {"wireguard", wireguard}};
   }
   friend bool operator==(const RoutingOptions&, const RoutingOptions&) = default;
 };

@@ -33,14 +33,11 @@ struct PairOutcome {
 [[nodiscard]] std::string as_agent_message(std::string text);
 
 struct TunnelState {
-  std::string device = {};
-  std::string peer = {};  // its name
-  std::string endpoint = {};
-  bool has_handshake = false;
-
-  contract::Object table() {
-    return {{"device", device}, {"peer", peer}, {"endpoint", endpoint}, {"has_handshake", has_handshake}};
-  }
+  BODY();
+  std::string FIELD(device);
+  std::string FIELD(peer);  // its name
+  std::string FIELD(endpoint);
+  bool FIELD(has_handshake);
   friend bool operator==(const TunnelState&, const TunnelState&) = default;
 };
 

@@ -18,107 +18,69 @@ inline constexpr const char* kSiteDirectory = "/var/lib/patronus-site";
 
 // Written by site join.
 struct Enrolment {
-  std::string site = {};  // its id
-  std::string site_name = {};
-  std::string credential = {};
-  std::string invitation = {};  // a hash, by which a repeated join is recognized
-  std::vector<std::string> endpoints = {};
-  routing::RoutingOptions routing = {};
-  std::string join = {};  // random, and another one after each site join
-
-  contract::Object table() {
-    return {{"site", site},
-            {"site_name", site_name},
-            {"credential", credential},
-            {"invitation", invitation},
-            {"endpoints", endpoints},
-            {"routing", routing},
-            {"join", join}};
-  }
+  BODY();
+  std::string FIELD(site);  // its id
+  std::string FIELD(site_name);
+  std::string FIELD(credential);
+  std::string FIELD(invitation);  // a hash, by which a repeated join is recognized
+  std::vector<std::string> FIELD(endpoints);
+  routing::RoutingOptions FIELD(routing);
+  std::string FIELD(join);  // random, and another one after each site join
 };
 
 struct LineState {
-  std::string address = {};  // the endpoint's
-  bool is_open = false;
-  std::string text = {};           // where it answers probes, or why it doesn't
-  std::optional<bool> works = {};  // if the agent measures it, like the next
-  std::string gateway = {};
-
-  contract::Object table() {
-    return {{"address", address},
-            {"is_open", is_open},
-            {"text", text},
-            {"works", works, contract::kOptional},
-            {"gateway", gateway, contract::kOptional}};
-  }
+  BODY();
+  std::string FIELD(address);  // the endpoint's
+  bool FIELD(is_open);
+  std::string FIELD(text);                                // where it answers probes, or why it doesn't
+  std::optional<bool> FIELD(works, contract::kOptional);  // if the agent measures it, like the next
+  std::string FIELD(gateway, contract::kOptional);
   friend bool operator==(const LineState&, const LineState&) = default;
 };
 
 // A pair that uses another path than the selected one.
 struct Detour {
-  std::string pair = {};
-  std::string path = {};
-
-  contract::Object table() { return {{"pair", pair}, {"path", path}}; }
+  BODY();
+  std::string FIELD(pair);
+  std::string FIELD(path);
   friend bool operator==(const Detour&, const Detour&) = default;
 };
 
 struct KnownName {
-  std::string address = {};  // host:port
-  std::string ip = {};
-
-  contract::Object table() { return {{"address", address}, {"ip", ip}}; }
+  BODY();
+  std::string FIELD(address);  // host:port
+  std::string FIELD(ip);
   friend bool operator==(const KnownName&, const KnownName&) = default;
 };
 
 struct PairState {
-  std::string policy = {};  // names
-  std::string peer = {};
-  std::vector<std::string> networks = {};
-  std::string path = {};  // its two lines; empty if it has none
-  std::string state = {};
-  std::string reason = {};
-
-  contract::Object table() {
-    return {{"policy", policy}, {"peer", peer},   {"networks", networks},
-            {"path", path},     {"state", state}, {"reason", reason}};
-  }
+  BODY();
+  std::string FIELD(policy);  // names
+  std::string FIELD(peer);
+  std::vector<std::string> FIELD(networks);
+  std::string FIELD(path);  // its two lines; empty if it has none
+  std::string FIELD(state);
+  std::string FIELD(reason);
   friend bool operator==(const PairState&, const PairState&) = default;
 };
 
 // Written by the agent, for site join, site status and its own next start.
 struct RunState {
-  std::string join = {};  // of the enrolment that it runs with
-  bool has_reported = false;
-  bool is_revoked = false;
-  std::vector<LineState> lines = {};
-  routing::RoutingOptions routing = {};  // of the routes that are in place
-  std::vector<Detour> detours = {};
-  std::vector<std::string> silent_pairs = {};
-  std::vector<KnownName> names = {};
-  std::string version = {};  // of the program that has stored the plan
-  std::string cluster = {};  // how it reaches a node; empty if it doesn't
-  std::vector<std::string> problems = {};
-  std::vector<routing::TunnelState> tunnels = {};
-  std::vector<PairState> pairs = {};  // some, those with a reason first
-  uint64_t pair_count = 0;
-
-  contract::Object table() {
-    return {{"join", join},
-            {"has_reported", has_reported},
-            {"is_revoked", is_revoked},
-            {"lines", lines},
-            {"routing", routing},
-            {"detours", detours},
-            {"silent_pairs", silent_pairs},
-            {"names", names},
-            {"version", version},
-            {"cluster", cluster},
-            {"problems", problems},
-            {"tunnels", tunnels},
-            {"pairs", pairs},
-            {"pair_count", pair_count}};
-  }
+  BODY();
+  std::string FIELD(join);  // of the enrolment that it runs with
+  bool FIELD(has_reported);
+  bool FIELD(is_revoked);
+  std::vector<LineState> FIELD(lines);
+  routing::RoutingOptions FIELD(routing);  // of the routes that are in place
+  std::vector<Detour> FIELD(detours);
+  std::vector<std::string> FIELD(silent_pairs);
+  std::vector<KnownName> FIELD(names);
+  std::string FIELD(version);  // of the program that has stored the plan
+  std::string FIELD(cluster);  // how it reaches a node; empty if it doesn't
+  std::vector<std::string> FIELD(problems);
+  std::vector<routing::TunnelState> FIELD(tunnels);
+  std::vector<PairState> FIELD(pairs);  // some, those with a reason first
+  uint64_t FIELD(pair_count);
   friend bool operator==(const RunState&, const RunState&) = default;
 };
 

@@ -12,24 +12,19 @@ namespace patronus::ctl::agent {
 namespace {
 
 struct SiteStatus {
-  std::string site = {};
-  std::string name = {};
-  bool is_running = false;
+  BODY();
+  std::string FIELD(site);
+  std::string FIELD(name);
+  bool FIELD(is_running);
   RunState state = {};
-
-  contract::Object table() {
-    return {{"site", site},
-            {"name", name},
-            {"is_running", is_running},
-            {"is_revoked", state.is_revoked},
-            {"cluster", state.cluster, contract::kOrNull},
-            {"routing", state.routing},
-            {"problems", state.problems},
-            {"lines", state.lines},
-            {"tunnels", state.tunnels},
-            {"pairs", state.pairs},
-            {"pair_count", state.pair_count}};
-  }
+  ROW("is_revoked", state.is_revoked);
+  ROW("cluster", state.cluster, contract::kOrNull);
+  ROW("routing", state.routing);
+  ROW("problems", state.problems);
+  ROW("lines", state.lines);
+  ROW("tunnels", state.tunnels);
+  ROW("pairs", state.pairs);
+  ROW("pair_count", state.pair_count);
 };
 
 std::string or_dash(const std::string& text) { return text.empty() ? "-" : text; }

@@ -12,30 +12,19 @@ namespace patronus::backup {
 namespace {
 
 constexpr int64_t kFormat = 1;
-constexpr size_t kTextMax = 500;
-constexpr size_t kUrlMax = 2 * limits::kBackupTargetBytesMax;
-
-constexpr contract::Schema kWhole = contract::integer(0);
-constexpr contract::Schema kName = contract::text(kTextMax);
-// The writer may have replaced each invalid UTF-8 byte by three bytes.
-constexpr contract::Schema kSentence = contract::text(3 * kTextMax);
-constexpr contract::Schema kPerTarget = contract::at_most(limits::kBackupTargetsMax);
 
 struct RequestsFile {
+  BODY();
   Requests value;
-
-  contract::Object table() {
-    return {{"now", value.now, kWhole},
-            {"verify", value.verify, kWhole},
-            {"now_revision", value.now_revision, kWhole},
-            {"now_asked_ms", value.now_asked_ms, kWhole}};
-  }
+  ROW("now", value.now, kWhole);
+  ROW("verify", value.verify, kWhole);
+  ROW("now_revision", value.now_revision, kWhole);
+  ROW("now_asked_ms", value.now_asked_ms, kWhole);
 };
 
 struct VerifyOutput {
-  std::vector<VerifyReport> value;
-
-  contract::Object table() { return {{"verified", value, kPerTarget}}; }
+  BODY();
+  std::vector<VerifyReport> FIELD_AS("verified", value, kPerTarget);
 };
 
 void cut(std::initializer_list<std::string*> texts, size_t bytes_max = kTextMax) {
@@ -69,39 +58,6 @@ std::optional<Value> decode(std::string_view text) {
 }
 
 }  // namespace
-
-contract::Object TargetReport::table() {
-  return {{"name", name, kName},
-          {"url", url, contract::text(kUrlMax)},
-          {"generation", generation, kName},
-          {"replica", replica, contract::kOptional},
-          {"covered_ms", covered_ms, kWhole},
-          {"state_revision", state_revision, kWhole},
-          {"state_ms", state_ms, kWhole},
-          {"state_fault", state_fault, kSentence}};
-}
-
-contract::Object VerifyReport::table() {
-  return {{"target", target, kName}, {"ok", ok},
-          {"at_ms", at_ms, kWhole},  {"revision", revision, kWhole},
-          {"rows", rows, kWhole},    {"detail", detail, kSentence}};
-}
-
-contract::Object Report::table() {
-  return {{"node", node, kName},
-          {"cluster", cluster, kName},
-          {"at_ms", at_ms, kWhole},
-          {"runs", runs},
-          {"detail", detail, kSentence},
-          {"shadow", shadow},
-          {"targets", targets, kPerTarget},
-          {"verified", verified, kPerTarget},
-          {"state_kept_ms", state_kept_ms, kWhole},
-          {"now_done", now_done, kWhole},
-          {"now_ms", now_ms, kWhole},
-          {"now_fault", now_fault, kSentence},
-          {"verify_done", verify_done, kWhole}};
-}
 
 std::string mailbox_of(const std::string& database) {
   const size_t slash = database.rfind('/');

@@ -12,56 +12,65 @@
 
 #include "core/base/types.h"
 #include "io/base/backup_requests.h"
+#include "io/contract/fields.h"
+#include "io/services/backups/offsite/limits.h"
 #include "io/services/backups/offsite/shipping.h"
 
 namespace patronus::backup {
 
-struct TargetReport {
-  std::string name;
-  std::string url;
-  std::string generation;              // Litestream's generation; empty if there is none yet
-  std::optional<LogPosition> replica;  // the target has this generation's WAL up to here
-  int64_t covered_ms = 0;              // Unix time up to which the target has everything; 0 if unknown
-  // Release 0.4.0 reads no report without these three fields, or without Report::state_kept_ms.
-  uint64_t state_revision = 0;
-  int64_t state_ms = 0;
-  std::string state_fault = {};
+inline constexpr size_t kTextMax = 500;
+inline constexpr size_t kUrlMax = 2 * limits::kBackupTargetBytesMax;
 
-  contract::Object table();
+inline constexpr contract::Schema kWhole = contract::integer(0);
+inline constexpr contract::Schema kName = contract::text(kTextMax);
+// The writer may have replaced each invalid UTF-8 byte by three bytes.
+inline constexpr contract::Schema kSentence = contract::text(3 * kTextMax);
+inline constexpr contract::Schema kPerTarget = contract::at_most(limits::kBackupTargetsMax);
+
+struct TargetReport {
+  BODY();
+  std::string FIELD(name, kName);
+  std::string FIELD(url, contract::text(kUrlMax));
+  std::string FIELD(generation, kName);  // Litestream's generation; empty if there is none yet
+  // the target has this generation's WAL up to here
+  std::optional<LogPosition> FIELD(replica, contract::kOptional);
+  int64_t FIELD(covered_ms, kWhole);  // Unix time up to which the target has everything; 0 if unknown
+  // Release 0.4.0 reads no report without these three fields, or without Report::state_kept_ms.
+  uint64_t FIELD(state_revision, kWhole);
+  int64_t FIELD(state_ms, kWhole);
+  std::string FIELD(state_fault, kSentence);
   friend bool operator==(const TargetReport&, const TargetReport&) = default;
 };
 
 // Result of verifying the copy at one target.
 struct VerifyReport {
-  std::string target;
-  bool ok = false;
-  int64_t at_ms = 0;
-  uint64_t revision = 0;  // index of the copy
-  uint64_t rows = 0;      // in all tables of the copy
-  std::string detail;     // for the operator: what was compared, or the error
-
-  contract::Object table();
+  BODY();
+  std::string FIELD(target, kName);
+  bool FIELD(ok);
+  int64_t FIELD(at_ms, kWhole);
+  uint64_t FIELD(revision, kWhole);      // index of the copy
+  uint64_t FIELD(rows, kWhole);          // in all tables of the copy
+  std::string FIELD(detail, kSentence);  // for the operator: what was compared, or the error
   friend bool operator==(const VerifyReport&, const VerifyReport&) = default;
 };
 
 struct Report {
-  std::string node;
-  std::string cluster;  // 32 hexadecimal digits; empty if it was never known
-  int64_t at_ms = 0;
-  bool runs = false;   // whether Litestream runs
-  std::string detail;  // an error, or what the supervisor waits for; empty if all is well
-  LogPosition shadow;
-  std::vector<TargetReport> targets;
+  BODY();
+  std::string FIELD(node, kName);
+  std::string FIELD(cluster, kName);  // 32 hexadecimal digits; empty if it was never known
+  int64_t FIELD(at_ms, kWhole);
+  bool FIELD(runs);                      // whether Litestream runs
+  std::string FIELD(detail, kSentence);  // an error, or what the supervisor waits for; empty if all is well
+  LogPosition FIELD(shadow);
+  std::vector<TargetReport> FIELD(targets, kPerTarget);
   // The latest result for each target; empty before the first verification.
-  std::vector<VerifyReport> verified;
-  int64_t state_kept_ms = 0;
+  std::vector<VerifyReport> FIELD(verified, kPerTarget);
+  int64_t FIELD(state_kept_ms, kWhole);
   // The last completed requests.
-  uint64_t now_done = 0;
-  int64_t now_ms = 0;     // every target has everything up to this Unix time
-  std::string now_fault;  // why `backup now` failed; empty on success
-  uint64_t verify_done = 0;
-
-  contract::Object table();
+  uint64_t FIELD(now_done, kWhole);
+  int64_t FIELD(now_ms, kWhole);            // every target has everything up to this Unix time
+  std::string FIELD(now_fault, kSentence);  // why `backup now` failed; empty on success
+  uint64_t FIELD(verify_done, kWhole);
   friend bool operator==(const Report&, const Report&) = default;
 };
 

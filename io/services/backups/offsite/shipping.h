@@ -16,12 +16,9 @@ namespace patronus::backup {
 
 // A position in one generation's WAL.
 struct LogPosition {
-  uint64_t index = 0;
-  uint64_t offset = 0;
-
-  contract::Object table() {
-    return {{"index", index, contract::integer(0)}, {"offset", offset, contract::integer(0)}};
-  }
+  BODY();
+  uint64_t FIELD(index, contract::integer(0));
+  uint64_t FIELD(offset, contract::integer(0));
   friend auto operator<=>(const LogPosition&, const LogPosition&) = default;
 };
 

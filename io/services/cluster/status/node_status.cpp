@@ -115,7 +115,11 @@ void fill_nodes(const NodeContext& node, Now now, Status& status) {
   const std::vector<MemberView> members = member_views(node.raft, now);
   status.nodes.reserve(node.raft.log().configuration().members.size());
   for (const Member& member : node.raft.log().configuration().members) {
-    NodeView view{member.id, member.api_address, "follower", member.votes(), member_state_name(member.state)};
+    NodeView view{.id = member.id,
+                  .address = member.api_address,
+                  .role = "follower",
+                  .voter = member.votes(),
+                  .state = member_state_name(member.state)};
     if (node.store.members().leaving().contains(member.id))
       view.state = member_state_name(MemberState::kLeaving);
     const auto told =
@@ -158,7 +162,8 @@ void fill_nodes(const NodeContext& node, Now now, Status& status) {
   }
   for (const auto& [id, wanted] : node.store.members().wanted()) {
     if (node.raft.log().configuration().find(id) != nullptr) continue;
-    NodeView view{id, wanted.api_address, "expected", false, "expected"};
+    NodeView view{
+        .id = id, .address = wanted.api_address, .role = "expected", .voter = false, .state = "expected"};
     const auto link = node.links.find(id);
     if (link != node.links.end()) view.version = link->second.version;
     status.nodes.push_back(std::move(view));
@@ -172,7 +177,8 @@ void fill_replicas(const Node& node, Status& status) {
                                                                 : IfLost::kContinues;
   for (const auto& [id, replica] : node.store().replicas().all()) {
     const PeerIdentity* link = node.replica_feed().link(id);
-    NodeView view{id, replica.api_address, "replica", false, "replica"};
+    NodeView view{
+        .id = id, .address = replica.api_address, .role = "replica", .voter = false, .state = "replica"};
     view.healthy = link != nullptr || node.context().boot.is_replica;
     if (link != nullptr) view.version = link->version;
     if (id == status.id) view.version = node.context().version;

@@ -58,7 +58,7 @@ int add_user(Cluster& cluster, const UserGiven& given) {
   const std::string password = read_new_password("password for new user " + given.user);
   const auto user =
       call(cluster, to(contract::kCreateUser)
-                        .with({given.user, given.name_or_email(), given.role, password, given.username}));
+                        .with({given.user, given.name_or_email(), given.username, given.role, password}));
   return tell(cluster, user,
               "created user " + given.user + " with role " + given.role + ", ID " + user->id +
                   (user->username.empty() ? "" : " and username " + user->username));
@@ -101,8 +101,8 @@ int print_link(const Cluster& cluster, const Answer<contract::UserInvitation>& m
 }
 
 int invite_user(Cluster& cluster, const UserGiven& given) {
-  const contract::Invitee user{given.user, given.name_or_email(), given.role, seconds_of_link(given.expires),
-                               given.username};
+  const contract::Invitee user{given.user, given.name_or_email(), given.username, given.role,
+                               seconds_of_link(given.expires)};
   return print_link(cluster, attempt(cluster, to(contract::kInviteUser).with(user)));
 }
 
@@ -192,13 +192,10 @@ int enable_user(Cluster& cluster, const UserGiven& given) {
 }
 
 struct RemovedUser {
-  bool deleted = true;
-  std::vector<contract::ListedToken> created_tokens = {};
-  bool tokens_revoked = false;
-
-  contract::Object table() {
-    return {{"deleted", deleted}, {"created_tokens", created_tokens}, {"tokens_revoked", tokens_revoked}};
-  }
+  BODY();
+  bool FIELD_OR(deleted, true);
+  std::vector<contract::ListedToken> FIELD(created_tokens);
+  bool FIELD(tokens_revoked);
 };
 
 int remove_user(Cluster& cluster, const UserGiven& given) {

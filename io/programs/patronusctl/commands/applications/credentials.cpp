@@ -15,29 +15,15 @@ namespace patronus::ctl {
 namespace {
 
 struct Credentials : contract::ApplicationToken {
-  std::string redis_url = {};
-  std::string python_redis_url = {};
-  std::vector<std::string> etcd_endpoints = {};
-  std::string ca = {};
-  std::string certificate = {};
-  std::string key = {};
-  std::vector<std::string> kube_apiserver_flags = {};
-  std::vector<std::string> urls = {};
-
-  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
-  contract::Object table() {
-    using contract::kOptional;
-    return {"",
-            {{"redis_url", redis_url, kOptional},
-             {"python_redis_url", python_redis_url, kOptional},
-             {"etcd_endpoints", etcd_endpoints, kOptional},
-             {"ca", ca, kOptional},
-             {"certificate", certificate, kOptional},
-             {"key", key, kOptional},
-             {"kube_apiserver_flags", kube_apiserver_flags, kOptional},
-             {"urls", urls, kOptional}},
-            &contract::table_of<contract::ApplicationToken>()};
-  }
+  BODY("", contract::extends<contract::ApplicationToken>());
+  std::string FIELD(redis_url, contract::kOptional);
+  std::string FIELD(python_redis_url, contract::kOptional);
+  std::vector<std::string> FIELD(etcd_endpoints, contract::kOptional);
+  std::string FIELD(ca, contract::kOptional);
+  std::string FIELD(certificate, contract::kOptional);
+  std::string FIELD(key, contract::kOptional);
+  std::vector<std::string> FIELD(kube_apiserver_flags, contract::kOptional);
+  std::vector<std::string> FIELD(urls, contract::kOptional);
 };
 
 std::string absolute_path(const std::string& path) {

@@ -34,16 +34,13 @@ struct RuleGiven {
 };
 
 struct HostRule : contract::LoginRule {
-  std::string host = {};
-
-  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
-  contract::Object table() { return {"", {{"host", host}}, &contract::table_of<contract::LoginRule>()}; }
+  BODY("", contract::extends<contract::LoginRule>());
+  std::string FIELD(host);
 };
 
 struct HostRules {
-  std::vector<HostRule> items = {};
-
-  contract::Object table() { return {{"items", items}}; }
+  BODY();
+  std::vector<HostRule> FIELD(items);
 };
 
 std::string stored_path(const RuleGiven& given) {

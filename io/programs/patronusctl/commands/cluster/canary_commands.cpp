@@ -155,17 +155,12 @@ std::string comparison_name(Comparison result) {
 }
 
 struct CanaryVerdict {
-  std::string node;
+  BODY();
+  std::string FIELD(node);
   Comparison overall = Comparison::kUnknown;
-  bool is_taken_out = false;
-  std::vector<CanaryCheck> checks;
-
-  contract::Object table() {
-    return {{"node", node},
-            {"result", overall, findings::kComparisons},
-            {"weight_set_to_0", is_taken_out},
-            {"checks", checks}};
-  }
+  ROW("result", overall, findings::kComparisons);
+  bool FIELD_AS("weight_set_to_0", is_taken_out);
+  std::vector<CanaryCheck> FIELD(checks);
 };
 
 void print_checks(const Cluster& cluster, const CanaryVerdict& verdict) {

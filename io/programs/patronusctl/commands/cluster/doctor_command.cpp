@@ -34,13 +34,10 @@ using findings::Finding;
 using findings::Severity;
 
 struct DoctorReport {
-  std::vector<Finding> found;
-  size_t examined = 0;
-  bool in_full = false;
-
-  contract::Object table() {
-    return {{"findings", found}, {"nodes_examined", examined}, {"in_full", in_full}};
-  }
+  BODY();
+  std::vector<Finding> FIELD_AS("findings", found);
+  size_t FIELD_AS("nodes_examined", examined);
+  bool FIELD(in_full);
 };
 
 // The values of a metric in a node's metrics, with any labels.

@@ -15,10 +15,9 @@ namespace patronus::ctl {
 namespace {
 
 struct NetworkReport {
-  std::vector<contract::NodeLinks> network;
-  std::optional<uint64_t> failure_tolerance;
-
-  contract::Object table() { return {{"network", network}, {"failure_tolerance", failure_tolerance}}; }
+  BODY();
+  std::vector<contract::NodeLinks> FIELD(network);
+  std::optional<uint64_t> FIELD(failure_tolerance);
 };
 
 std::string tenths_of_ms(uint64_t us) {

@@ -33,10 +33,9 @@ struct Survivor : contract::Remains {
 };
 
 struct SurvivorList {
-  std::vector<contract::Json> survivors;
-  NodeId best;
-
-  contract::Object table() { return {{"survivors", survivors}, {"best", best}}; }
+  BODY();
+  std::vector<contract::Json> FIELD(survivors);
+  NodeId FIELD(best);
 };
 
 auto with_recovery_token(auto request, const std::string& token) {

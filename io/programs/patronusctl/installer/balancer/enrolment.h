@@ -13,18 +13,14 @@
 namespace patronus::ctl::balancer {
 
 struct Enrolment {
-  std::string name = {};
-  std::string address = {};
-  std::string node = {};  // on this machine; may be empty
-  std::string credential = {};
+  BODY();
+  std::string FIELD(name);
+  std::string FIELD(address);
+  std::string FIELD(node);  // on this machine; may be empty
+  std::string FIELD(credential);
   // Of its own certificate, in PEM form.
-  std::string key = {};
-  std::string request = {};
-
-  contract::Object table() {
-    return {{"name", name}, {"address", address}, {"node", node}, {"credential", credential},
-            {"key", key},   {"request", request}};
-  }
+  std::string FIELD(key);
+  std::string FIELD(request);
 };
 
 // nullopt if there is no such file. Throws Stop if it can't be read.

@@ -40,10 +40,9 @@ struct RemovalStep {
 using RemovalSteps = std::vector<RemovalStep>;
 
 struct RemovalReport {
-  std::vector<std::string> steps = {};
-  bool done = false;
-
-  contract::Object table() { return {{"steps", steps}, {"done", done}}; }
+  BODY();
+  std::vector<std::string> FIELD(steps);
+  bool FIELD(done);
 };
 
 void delete_tree(const std::string& path) {

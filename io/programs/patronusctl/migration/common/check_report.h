@@ -12,22 +12,20 @@
 namespace patronus::ctl {
 
 struct CheckFinding {
+  BODY();
   enum class Level : uint8_t { kPassed, kWarning, kProblem };
 
-  Level level = Level::kPassed;
-  std::string code;  // for scripts, such as "quota"
-  std::string message;
-
-  contract::Object table() {
-    return {{"level", level, contract::one_of("ok warning problem")}, {"code", code}, {"message", message}};
-  }
+  Level FIELD_OR(level, Level::kPassed, contract::one_of("ok warning problem"));
+  std::string FIELD(code);  // for scripts, such as "quota"
+  std::string FIELD(message);
 };
 
 struct CheckReport {
-  std::vector<CheckFinding> findings;
-  uint64_t keys = 0;               // at the source
-  uint64_t bytes = 0;              // that these keys count in a quota
-  uint64_t estimated_seconds = 0;  // for the copy and the comparison
+  BODY();
+  std::vector<CheckFinding> FIELD(findings);
+  uint64_t FIELD(keys);               // at the source
+  uint64_t FIELD(bytes);              // that these keys count in a quota
+  uint64_t FIELD(estimated_seconds);  // for the copy and the comparison
 
   void add(CheckFinding::Level level, std::string code, std::string message) {
     findings.push_back({level, std::move(code), std::move(message)});
@@ -40,11 +38,6 @@ struct CheckReport {
   }
   void problem(std::string code, std::string message) {
     add(CheckFinding::Level::kProblem, std::move(code), std::move(message));
-  }
-
-  contract::Object table() {
-    return {
-        {"findings", findings}, {"keys", keys}, {"bytes", bytes}, {"estimated_seconds", estimated_seconds}};
   }
 };
 

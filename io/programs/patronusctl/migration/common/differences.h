@@ -12,6 +12,7 @@ namespace patronus::ctl {
 
 // Something that the destination doesn't have as the source has it.
 struct Difference {
+  BODY();
   enum class Kind : uint8_t {
     kNotCopied,  // it can't be read or stored
     kExists,     // the destination had another value, which stays
@@ -19,19 +20,14 @@ struct Difference {
     kDiffers,    // at the destination, since it was copied
     kExtra,      // only the destination has the key
   };
-  Kind kind = Kind::kNotCopied;
-  std::optional<int64_t> database;  // only of Redis
-  contract::AnyBytes key;           // blank: it is about the database
-  std::string reason;
+  Kind FIELD_OR(kind, Kind::kNotCopied, contract::one_of("not_copied exists changed differs extra"));
+  std::optional<int64_t> FIELD(database, contract::kOptional);  // only of Redis
+  contract::AnyBytes key;                                       // blank: it is about the database
+  ROW("key", key.text, contract::kOptional);
+  ROW("key_base64", key.base64, contract::kOptional);
+  std::string FIELD(reason);
 
   [[nodiscard]] std::string shown_key() const { return key.text ? "'" + *key.text + "'" : key.shown(); }
-  contract::Object table() {
-    return {{"kind", kind, contract::one_of("not_copied exists changed differs extra")},
-            {"database", database, contract::kOptional},
-            {"key", key.text, contract::kOptional},
-            {"key_base64", key.base64, contract::kOptional},
-            {"reason", reason}};
-  }
 };
 
 // Prints a few differences of each kind and reason, and counts the others.

@@ -13,27 +13,21 @@
 namespace patronus::ctl::etcd_move {
 
 struct CopyReport {
-  uint64_t revision = 0;  // of the source
-  size_t copied = 0;
-  size_t unchanged = 0;  // they were there already
-  size_t expired = 0;    // their lease has ended meanwhile
-  size_t verified = 0;
-  size_t others = 0;  // keys that only the destination has
-  size_t deleted = 0;
-  size_t leases = 0;
-  std::vector<Difference> differences;
-  std::vector<std::string> restart;  // the clients that need it
-  bool is_finished = false;
+  BODY();
+  bool FIELD_AS("finished", is_finished);
+  uint64_t FIELD_AS("source_revision", revision);  // of the source
+  size_t FIELD(copied);
+  size_t FIELD(unchanged);  // they were there already
+  size_t FIELD(expired);    // their lease has ended meanwhile
+  size_t FIELD(verified);
+  size_t FIELD_AS("other_keys", others);  // keys that only the destination has
+  size_t FIELD(deleted);
+  size_t FIELD(leases);
+  std::vector<Difference> FIELD(differences);
+  std::vector<std::string> FIELD(restart);  // the clients that need it
   // For that advice.
   size_t candidates = 0;
   bool has_kubernetes = false;
-
-  contract::Object table() {
-    return {{"finished", is_finished},    {"source_revision", revision}, {"copied", copied},
-            {"unchanged", unchanged},     {"expired", expired},          {"verified", verified},
-            {"other_keys", others},       {"deleted", deleted},          {"leases", leases},
-            {"differences", differences}, {"restart", restart}};
-  }
 };
 
 // Throws Stop; the report then has what was done.

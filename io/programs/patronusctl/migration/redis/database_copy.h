@@ -20,30 +20,18 @@
 namespace patronus::ctl::moving {
 
 struct CopyReport {
-  size_t copied = 0;
-  size_t verified = 0;   // equal on both sides, with those that are `unchanged`
-  size_t unchanged = 0;  // the destination had them already
-  size_t expired = 0;    // during the copy
-  size_t shortened = 0;  // their time to live is longer than the destination's limit
-  size_t deleted = 0;    // at the destination
-  std::vector<Difference> differences;
-  bool is_finished = false;
+  BODY();
+  bool FIELD_AS("finished", is_finished);
+  size_t FIELD(copied);
+  size_t FIELD(verified);   // equal on both sides, with those that are `unchanged`
+  size_t FIELD(unchanged);  // the destination had them already
+  size_t FIELD(expired);    // during the copy
+  size_t FIELD(shortened);  // their time to live is longer than the destination's limit
+  size_t FIELD(deleted);    // at the destination
   // Only with --follow: until it was ready for the cut-over, and the cut-over itself.
-  std::optional<int64_t> copy_ms;
-  std::optional<int64_t> cutover_ms;
-
-  contract::Object table() {
-    return {{"finished", is_finished},
-            {"copied", copied},
-            {"verified", verified},
-            {"unchanged", unchanged},
-            {"expired", expired},
-            {"shortened", shortened},
-            {"deleted", deleted},
-            {"copy_ms", copy_ms, contract::kOptional},
-            {"cutover_ms", cutover_ms, contract::kOptional},
-            {"differences", differences}};
-  }
+  std::optional<int64_t> FIELD(copy_ms, contract::kOptional);
+  std::optional<int64_t> FIELD(cutover_ms, contract::kOptional);
+  std::vector<Difference> FIELD(differences);
 };
 
 // What the copies of all databases share.
