@@ -121,14 +121,15 @@ struct Operation {
   std::string_view id;                 // for programs that generate clients
   std::string_view summary;
   std::string_view description = {};
-  Need need = Need::kNobody;
+  Need need = Need::kAdmin;  // closed unless the row opens it
   Programs programs = Programs::kByNamespace;
   bool in_etcd_namespace = false;  // it concerns that of the caller, and the path names none
-  Freshness freshness = Freshness::kAny;
+  Freshness freshness = need == Need::kAdmin ? Freshness::kCaughtUp : Freshness::kAny;
   // While the cluster's version is lower, it is refused with upgrade_pending. kOldest is only for what an
   // operator needs to bring an old cluster up to date.
   protocol::Version since = protocol::kPrevious;
-  bool writes = false;    // to the log; such requests count for the user's share of pending writes
+  // To the log. Such requests count for the user's share of pending writes.
+  bool writes = method != http::Method::kGet;
   bool is_exact = false;  // other spellings and methods lead to the next template that matches
   bool ignores_query = route.translate != nullptr;  // unknown parameters are not refused
   bool is_diagnostic = false;                       // also takes the credentials of identify_in_outage()

@@ -80,7 +80,7 @@ const Operation kAuditOperations[] = {
      .id = "audit",
      .summary = "List the audit log, newest first; the last 20,000 records and 10,000 application logins are "
                 "retained",
-     .need = Need::kAdmin,
+     .freshness = Freshness::kAny,
      .query = {kConsistency,
                kMinRevision,
                kMaxStaleness,

@@ -172,9 +172,9 @@ const Operation kPasswordOperations[] = {
      .summary = "Create the first administrator; requires the setup token",
      .description =
          "Requires Authorization: Setup TOKEN. Nodes print the token until the first user is created.",
+     .need = Need::kNobody,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kOldest,
-     .writes = true,
      .results = {{201, "Created."}},
      .errors = {401, 409},
      .handler = init_admin},
@@ -185,9 +185,9 @@ const Operation kPasswordOperations[] = {
                     "from the cluster secret and the request body. If the password is omitted, the request "
                     "only returns the user. Otherwise it also requires the user's current mod_revision, "
                     "removes the user's second factors and revokes all of their sessions.",
+     .need = Need::kNobody,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kOldest,
-     .writes = true,
      .results = {{200, "The user."}},
      .errors = {401, 404, 409, 412},
      .handler = recover_user},
@@ -197,7 +197,6 @@ const Operation kPasswordOperations[] = {
      .need = Need::kMember,
      .programs = Programs::kNone,
      .freshness = Freshness::kCaughtUp,
-     .writes = true,
      .headers = {kIdempotencyKey},
      .results = {{200, "The number of sessions revoked."}},
      .errors = {409},

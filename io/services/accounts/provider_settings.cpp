@@ -134,8 +134,6 @@ const Operation kProviderSettingsOperations[] = {
     {.route = contract::kGetSso,
      .id = "ssoSettings",
      .summary = "Get the OpenID Connect provider settings",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
      .results = {{200, "The settings.", {kEtag}}},
      .errors = {404},
      .handler = +[](AccountService& node, Call&, Now) { return present_provider(node); }},
@@ -143,9 +141,6 @@ const Operation kProviderSettingsOperations[] = {
      .id = "changeSsoSettings",
      .summary =
          "Set or update the provider settings; omitted fields are unchanged, and null restores the default",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
-     .writes = true,
      .body = {.schema = object<contract::SsoChange>(), .is_large = true},
      .results = {{200, "The settings.", {kEtag}}},
      .errors = {409},
@@ -153,9 +148,6 @@ const Operation kProviderSettingsOperations[] = {
     {.route = contract::kRemoveSso,
      .id = "removeSsoSettings",
      .summary = "Remove the provider settings, and revoke the sessions and personal tokens of its users",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
-     .writes = true,
      .results = {{204, "Removed."}},
      .handler = remove_provider},
 };

@@ -364,9 +364,6 @@ const Operation kApplicationObjectOperations[] = {
     {.route = contract::kAddApplication,
      .id = "addApplication",
      .summary = "Create an application and its token",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
-     .writes = true,
      .body = {.schema = object<contract::NewApplication>(), .is_large = true},
      .results = {{201, "The application's token. The secret is shown only once."}},
      .errors = {409},
@@ -384,9 +381,6 @@ const Operation kApplicationObjectOperations[] = {
      .id = "putApplication",
      .summary = "Replace an application's settings; omitted fields revert to their defaults, except redis, "
                 "etcd and hosts",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
-     .writes = true,
      .headers = {kIfMatch, kIdempotencyKey},
      .body = {.schema = object<contract::Replacement<contract::Application>>(), .is_large = true},
      .results = {{200, "Replaced.", {kEtag}}},
@@ -396,9 +390,6 @@ const Operation kApplicationObjectOperations[] = {
      .id = "removeApplication",
      .summary = "Delete an application, its tokens and login rules, and the keys, locks and settings of its "
                 "namespaces",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
-     .writes = true,
      .headers = {kIfMatch, kIdempotencyKey},
      .results = {{200, "Deleted."}},
      .errors = {404, 409},
@@ -409,9 +400,6 @@ const Operation kApplicationObjectOperations[] = {
      .description = "Replaces the token named after the application (or, failing that, its newest token with "
                     "write access) and all tokens with the same name, role and namespaces. The old tokens "
                     "remain valid during the overlap. The application's expired tokens are deleted.",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
-     .writes = true,
      .body = {.schema = object<contract::Rotation>(), .is_optional = true},
      .results = {{201, "The new token. Its secret is shown only once."}},
      .errors = {404, 409},
@@ -421,9 +409,6 @@ const Operation kApplicationObjectOperations[] = {
      .summary = "Convert the tokens with this Redis name or etcd namespace into an application",
      .description =
          "Tokens, keys and namespace settings are preserved. Namespaces without settings become private.",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
-     .writes = true,
      .results = {{200, "The application, even if it was already adopted.", {kEtag}}},
      .errors = {404, 409, 412, 422},
      .handler = adopt_application},

@@ -410,6 +410,7 @@ const Operation kCheckOperations[] = {
      .id = "applicationHost",
      .summary = "Check whether the bundled HAProxy routes a host to an application",
      .description = "Reads X-Forwarded-Host.",
+     .need = Need::kNobody,
      .results = {{200, "The result.", {}, object(kServedHost)}},
      .errors = {503},
      .handler = describe_host},

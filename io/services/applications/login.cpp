@@ -148,6 +148,7 @@ const Operation kApplicationLoginOperations[] = {
      .summary = "Create a URL that logs the user in to an application and redirects back to it",
      .need = Need::kMember,
      .programs = Programs::kNone,
+     .writes = false,
      .results = {{200,
                   "The URL. It can be used once, within one minute, in the browser that started the login. "
                   "Opening it in any other browser invalidates it."}},
@@ -156,6 +157,7 @@ const Operation kApplicationLoginOperations[] = {
     {.path = "/_patronus/login",
      .id = "applicationLogin",
      .summary = "Exchange a login code for the application cookie, on the application's host",
+     .need = Need::kNobody,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .has_head = false,

@@ -106,6 +106,7 @@ const Operation kApplicationLogoutOperations[] = {
     {.path = kApplicationLogoutPath,
      .id = "applicationLogoutLink",
      .summary = "Log out of the application cookie's session, on the application's host (for links)",
+     .need = Need::kNobody,
      .writes = true,
      .ignores_query = true,
      .has_head = false,
@@ -117,7 +118,7 @@ const Operation kApplicationLogoutOperations[] = {
      .id = "applicationLogout",
      .summary =
          "Log out of the application cookie's session, on the application's host (for forms and scripts)",
-     .writes = true,
+     .need = Need::kNobody,
      .ignores_query = true,
      .results = kLogoutResults,
      .errors = {404},

@@ -122,7 +122,9 @@ const Operation kRecheckOperations[] = {
                     "the host, the comma-separated methods, the client's IP address, the role and the group "
                     "from the check's query, and the path. Use - for a missing field. The role is routed if "
                     "the check returned the upstream. Malformed lines are ignored.",
+     .need = Need::kNobody,
      .freshness = Freshness::kCaughtUp,
+     .writes = false,
      .body = {.schema = kText, .media_type = "text/plain", .is_large = true},
      .results = {{200, "All other connections may stay open.", {}, object<Recheck>()}},
      .errors = {403, 503},

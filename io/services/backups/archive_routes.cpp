@@ -176,7 +176,7 @@ const Operation kArchiveOperations[] = {
      .id = "backupLog",
      .summary = "List archived changes by time, caller and namespace, oldest first",
      .description = "A page may be empty and still have a cursor.",
-     .need = Need::kAdmin,
+     .freshness = Freshness::kAny,
      .query = {{"since", kText, "An RFC 3339 timestamp. Default: ten minutes ago."},
                {"until", kText, "An RFC 3339 timestamp. Default: the end of the archive."},
                {"namespace", kText, "Filter by namespace."},
@@ -188,7 +188,7 @@ const Operation kArchiveOperations[] = {
     {.route = contract::kGetReplay,
      .id = "replayStatus",
      .summary = "Get the progress or result of this node's last replay",
-     .need = Need::kAdmin,
+     .freshness = Freshness::kAny,
      .query = {kAboutNode},
      .results = {{200, "The replay status."}},
      .handler = get_replay},
@@ -198,8 +198,7 @@ const Operation kArchiveOperations[] = {
      .description =
          "Does not modify the cluster. Use POST /api/v1/snapshots/restore to restore the snapshot. The node "
          "keeps its two most recent temporary snapshots, and does not list them.",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
+     .writes = false,
      .query = {kAboutNode},
      .results = {{202, "The replay has started; use GET to follow its progress."}},
      .errors = {404, 409},

@@ -270,8 +270,7 @@ const Operation kBackupOperations[] = {
      .summary = "Back up everything this node has written so far to all targets",
      .description =
          "The backup is complete once `now.request` in the status reaches the number in the response.",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
+     .writes = false,
      .query = {kAboutNode},
      .results = {{202, "Requested."}},
      .handler = back_up_now},
@@ -280,7 +279,8 @@ const Operation kBackupOperations[] = {
      .summary = "Replay each archive, restore each database backup and compare them with the node's data",
      .description = "Verification is complete once `verify.request` in the status reaches the number in the "
                     "response. The result is in the `verified` field of each archive and target.",
-     .need = Need::kAdmin,
+     .freshness = Freshness::kAny,
+     .writes = false,
      .query = {kAboutNode},
      .results = {{202, "Requested."}},
      .handler = verify_backup},

@@ -353,7 +353,7 @@ const Operation kRestoreOperations[] = {
      .summary = "Get the current or most recent restore into the running cluster",
      .description = "Any node can respond. The node that received the restore request has the most detail, "
                     "such as the cause of a failure.",
-     .need = Need::kAdmin,
+     .freshness = Freshness::kAny,
      .query = {kAboutNode},
      .results = {{200, "The progress or result of the restore."}},
      .handler = get_restore},
@@ -370,8 +370,7 @@ const Operation kRestoreOperations[] = {
          "nothing changes. Returns 409 if another restore is in progress, the snapshot is from another "
          "cluster, a copy would allow broader access than its original, a name is taken, or a node has "
          "insufficient memory.",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
+     .writes = false,
      .query = {kAboutNode},
      .results = {{200, "The snapshot is valid; the response describes what a restore would do (dry_run)."},
                  {202,

@@ -119,7 +119,7 @@ const Operation kSnapshotOperations[] = {
     {.route = contract::kListSnapshots,
      .id = "listSnapshots",
      .summary = "List the snapshots on this node, newest first",
-     .need = Need::kAdmin,
+     .freshness = Freshness::kAny,
      .query = {kAboutNode},
      .results = {{200, "The four most recent snapshots."}},
      .handler = list_snapshots},
@@ -128,8 +128,7 @@ const Operation kSnapshotOperations[] = {
      .summary = "Create a snapshot of all acknowledged writes on this node",
      .description = "The snapshot is durable by the time the response arrives. The four most recent "
                     "snapshots are kept. The same state produces the same snapshot on every node.",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
+     .writes = false,
      .query = {kAboutNode},
      .results = {{201, "Created."}},
      .handler = make_snapshot},
@@ -139,7 +138,7 @@ const Operation kSnapshotOperations[] = {
      .description = "Returns up to 1 MiB starting at the offset. Concatenated, the parts form the file that "
                     "`patronusctl snapshot restore` reads. The file contains password hashes and encrypted "
                     "keys, so keep it secret.",
-     .need = Need::kAdmin,
+     .freshness = Freshness::kAny,
      .query = {kOffset, kAboutNode},
      .results = {{200,
                   "The part.",
@@ -156,7 +155,8 @@ const Operation kSnapshotOperations[] = {
          "next part, so an interrupted upload can resume. Once the content matches the snapshot name, the "
          "node stores it like a local snapshot (201). Content that does not match is deleted (422). Only one "
          "upload can run at a time: others are rejected (503) for one minute after its most recent part.",
-     .need = Need::kAdmin,
+     .freshness = Freshness::kAny,
+     .writes = false,
      .query = {kOffset,
                {"temporary", one_of("1"),
                 "Keep the file only for a restore: it is not listed, and replaces no listed snapshot."},

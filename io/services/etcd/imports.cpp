@@ -95,7 +95,6 @@ const Operation kEtcdImportOperations[] = {
      .summary = "Raise the revisions that etcd clients see in a namespace, and import leases",
      .description = "Repeating the request only renews the leases.",
      .need = Need::kOperator,
-     .writes = true,
      .body = {.schema = object<contract::EtcdImport>(), .is_large = true},
      .results = {{200, "The revision and the leases from the request."}},
      .errors = {409},

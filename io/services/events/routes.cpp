@@ -128,7 +128,6 @@ const Operation kEventOperations[] = {
      .description = "Only the first acknowledgement is recorded. Acknowledging an event does not resolve it.",
      .need = Need::kOperator,
      .freshness = Freshness::kCaughtUp,
-     .writes = true,
      .results = {{200, "The event."}},
      .errors = {404},
      .handler = acknowledge_event},

@@ -292,7 +292,6 @@ const Operation kBatchOperations[] = {
      .id = "batch",
      .summary = "Compare keys, then apply up to 128 operations atomically",
      .need = Need::kOperator,
-     .writes = true,
      .is_exact = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},

@@ -375,7 +375,6 @@ const Operation kKeyOperations[] = {
      .id = "putKey",
      .summary = "Write a value",
      .need = Need::kOperator,
-     .writes = true,
      .query = {kRedirect,
                {"ttl_seconds", integer(1, limits::kKeyTtlSecondsMax),
                 "Delete the key after this many seconds unless it is written again. By default, keys do not "
@@ -392,7 +391,6 @@ const Operation kKeyOperations[] = {
      .id = "deleteKey",
      .summary = "Delete a key",
      .need = Need::kOperator,
-     .writes = true,
      .query = {kRedirect, kLockHeld, kFencingToken},
      .headers = {kIfMatch, kIdempotencyKey},
      .results = {{204, "Deleted."}},

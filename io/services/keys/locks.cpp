@@ -205,7 +205,6 @@ const Operation kLockOperations[] = {
          "The lock is granted in request order and released when its lease expires or is revoked. A client "
          "keeps its place in the queue if it retries with the same lease within 5 seconds.",
      .need = Need::kOperator,
-     .writes = true,
      .query = {kRedirect},
      .results = {{200, "The lock was acquired."}},
      .errors = {404, 409},
@@ -216,7 +215,6 @@ const Operation kLockOperations[] = {
      .description =
          "Instead of passing the parameter, you can send the acquire response as the request body.",
      .need = Need::kOperator,
-     .writes = true,
      .query = {kRedirect, kFencingToken},
      .headers = {kIdempotencyKey},
      .body = {.schema = object<contract::LockToRelease>(), .is_optional = true},

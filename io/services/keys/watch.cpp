@@ -253,6 +253,7 @@ const Operation kWatchOperations[] = {
      .need = Need::kMember,
      .programs = Programs::kAll,  // the handler checks the namespaces in the body
      .freshness = Freshness::kCaughtUp,
+     .writes = false,
      .is_exact = true,
      .headers = {kLastEventId},
      .body = {.schema = object<contract::WantedWatches>(), .is_large = true},

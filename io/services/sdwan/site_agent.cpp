@@ -281,8 +281,8 @@ const Operation kSiteAgentOperations[] = {
      .summary = "Register the caller as a site's agent",
      .description = "Requires Authorization: Join SECRET, where SECRET is the invitation's secret. The "
                     "request is safe to retry.",
+     .need = Need::kNobody,
      .freshness = Freshness::kCaughtUp,
-     .writes = true,
      .results = {{200, "The site."}},
      .errors = {401, 403, 404, 409},
      .handler = claim_site},
@@ -291,7 +291,9 @@ const Operation kSiteAgentOperations[] = {
      .summary = "Get the changes to an agent's copy of its plan, optionally waiting for a change",
      .description =
          "Requires Authorization: Site SITE_ID.CREDENTIAL. The request also serves as the agent's heartbeat.",
+     .need = Need::kNobody,
      .freshness = Freshness::kCaughtUp,
+     .writes = false,
      .results = {{200, "The changes, if any."}},
      .errors = {401},
      .handler = poll_plan},
@@ -300,7 +302,9 @@ const Operation kSiteAgentOperations[] = {
      .summary = "Report an agent's applied routes and measurements",
      .description = "Requires Authorization: Site SITE_ID.CREDENTIAL. The plan reflects the report once it "
                     "has been recorded.",
+     .need = Need::kNobody,
      .freshness = Freshness::kCaughtUp,
+     .writes = false,
      .body = {.schema = object<contract::RouteReport>(), .is_large = true},
      .results = {{202, "The report was accepted and will be written to the log."}},
      .errors = {401},

@@ -132,6 +132,7 @@ const Operation kSocketOperations[] = {
      .summary = "Create a single-use ticket that lets a web page open a WebSocket",
      .need = Need::kViewer,
      .programs = Programs::kNone,
+     .writes = false,
      .results = {{200, "The ticket."}},
      .handler = make_ticket},
     {.path = "/api/v1/ws/metrics",

@@ -58,7 +58,9 @@ const Operation kJoinCheckOperations[] = {
      .summary = "Connect back to a joining machine to test its firewall",
      .description = "HTTPS only. Requires Authorization: Join SECRET from a node invitation. The invitation "
                     "is not consumed.",
+     .need = Need::kNobody,
      .freshness = Freshness::kCaughtUp,
+     .writes = false,
      .results = {{200, "The node attempted the connection, whether or not it succeeded."}},
      .errors = {401, 403, 409},
      .handler = check_join},

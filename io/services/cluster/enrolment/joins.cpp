@@ -198,8 +198,8 @@ const Operation kJoinOperations[] = {
      .description = "HTTPS only. Requires Authorization: Join SECRET. Retries of the same request count as a "
                     "single use of the token. A load balancer can renew its certificate without a token by "
                     "sending the certificate and a signing request for the same key.",
+     .need = Need::kNobody,
      .freshness = Freshness::kCaughtUp,
-     .writes = true,
      .results = {{200, "The PEM-encoded certificates and the node list."}},
      .errors = {401, 403, 409},
      .handler = join},
@@ -208,7 +208,9 @@ const Operation kJoinOperations[] = {
      .summary = "Renew this node's certificate; works without a leader",
      .description = "Requires Authorization: Renewal TOKEN, which `patronusctl node renew` derives from the "
                     "cluster secret.",
+     .need = Need::kNobody,
      .freshness = Freshness::kOwn,
+     .writes = false,
      .results = {{200, "The PEM-encoded certificates and the node list."}},
      .errors = {401, 409},
      .handler = renew_own},

@@ -180,6 +180,7 @@ const Operation kAdminOperations[] = {
      .description = "No acknowledged writes are lost; new writes wait for the next leader. A 409 response "
                     "explains why the target can't take over.",
      .need = Need::kOperator,
+     .writes = false,
      .query = {kRedirect},
      .body = {.schema = object<contract::NextLeader>(), .is_optional = true},
      .results = {{200,
@@ -191,6 +192,7 @@ const Operation kAdminOperations[] = {
      .summary = "Drain the node that receives the request",
      .description = "Returns 409 if no other node can accept new clients.",
      .need = Need::kOperator,
+     .writes = false,
      .query = {{"force", kFlag, "Set to 1 to drain even if no other node can accept new clients."},
                kAboutNode},
      .results = {{200,
@@ -202,6 +204,7 @@ const Operation kAdminOperations[] = {
      .id = "undrain",
      .summary = "Undrain the node that receives the request",
      .need = Need::kOperator,
+     .writes = false,
      .query = {kAboutNode},
      .results = {{200, "The node is no longer draining."}},
      .errors = {409},
@@ -211,6 +214,7 @@ const Operation kAdminOperations[] = {
      .summary = "Get this node's recovery information for a cluster that may have lost quorum",
      .description = "Requires Authorization: Recovery TOKEN, which `patronusctl node recover` derives from "
                     "the cluster secret, because users can't be authenticated without a quorum.",
+     .need = Need::kNobody,
      .since = protocol::kOldest,
      .results = {{200, "The recovery information."}},
      .errors = {401, 409},
@@ -221,7 +225,9 @@ const Operation kAdminOperations[] = {
      .description =
          "All other nodes are abandoned. Requires a recovery token, as for the GET request. Returns 409 if a "
          "leader was seen recently, or if the node's data no longer matches the request body.",
+     .need = Need::kNobody,
      .since = protocol::kOldest,
+     .writes = false,
      .results = {{202, "The node restarts as the new cluster."}},
      .errors = {401, 409},
      .handler = recover},

@@ -141,8 +141,7 @@ const Operation kMemberOperations[] = {
      .description = "The node joins once it starts with an empty data directory and finds a member. It joins "
                     "as a learner and becomes a voter after catching up. With auto_join, nodes with a "
                     "certificate from the cluster CA join without this request.",
-     .need = Need::kAdmin,
-     .writes = true,
+     .freshness = Freshness::kAny,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},
      .results = {{202, "Admitted; the node list shows the progress."}},
@@ -166,9 +165,8 @@ const Operation kMemberOperations[] = {
      .description = "The node's data can't be reused, and all nodes reject its certificates from now on. "
                     "This also works for a previously removed node. Returns 409 if the remaining healthy "
                     "voters would not form a quorum.",
-     .need = Need::kAdmin,
+     .freshness = Freshness::kAny,
      .since = protocol::kOldest,
-     .writes = true,
      .query = {kRedirect,
                {"force", kFlag,
                 "Set to 1 to remove the node immediately, without draining, even if other nodes are also "
@@ -189,8 +187,7 @@ const Operation kMemberOperations[] = {
      .description = "The node quarantines its data directory and receives the state again. It resumes voting "
                     "once it has caught up. Returns 409 if it is the leader, or if the other healthy voters "
                     "would not form a quorum in the meantime.",
-     .need = Need::kAdmin,
-     .writes = true,
+     .freshness = Freshness::kAny,
      .query = {kRedirect, kDryRun},
      .headers = {kIdempotencyKey},
      .results = {{200, "Dry run: the node can be rebuilt."},

@@ -56,6 +56,7 @@ const Operation kWeightOperations[] = {
     {.route = contract::kGetWeight,
      .id = "weight",
      .summary = "Get a node's load balancing weight",
+     .need = Need::kNobody,
      .query =
          {{"of", kText, "The node id. Default: the responding node."},
           {"agent", kFlag,
@@ -67,9 +68,6 @@ const Operation kWeightOperations[] = {
      .summary = "Set a voter's load balancing weight",
      .description =
          "With a weight of 0, load balancers also move sticky clients off the node. The node still votes.",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
-     .writes = true,
      .headers = {kIdempotencyKey},
      .results = {{200, "Updated."}},
      .errors = {404, 409},

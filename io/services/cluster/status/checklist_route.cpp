@@ -61,8 +61,6 @@ const Operation kChecklistOperations[] = {
      .description =
          "The items of `patronusctl doctor --production`. A node cannot check whether the CA's key "
          "is still on its host; run that command there instead.",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
      .results = {{200, "The items."}},
      .handler = get_checklist},
 };

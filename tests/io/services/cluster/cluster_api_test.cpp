@@ -34,10 +34,29 @@ Status two_nodes() {
   status.writes = WriteService::kServed;
   status.protocol = 2;
   status.cluster_version = 1;
-  status.nodes = {{"a", "a:7443", "follower", true, "voter", true, 0, Index{10}, 20, "v1", false,
-                   LogSpace::kUnknown, IfLost::kNoSpare},
-                  {"b", "b:7443", "leader", true, "voter", true, 7, Index{11}, 21, "v2", false,
-                   LogSpace::kPlenty, IfLost::kContinues}};
+  status.nodes = {{.id = "a",
+                   .address = "a:7443",
+                   .role = "follower",
+                   .voter = true,
+                   .state = "voter",
+                   .healthy = true,
+                   .last_contact_ms = 0,
+                   .applied = Index{10},
+                   .lag_entries = 20,
+                   .version = "v1",
+                   .if_lost = IfLost::kNoSpare},
+                  {.id = "b",
+                   .address = "b:7443",
+                   .role = "leader",
+                   .voter = true,
+                   .state = "voter",
+                   .healthy = true,
+                   .last_contact_ms = 7,
+                   .applied = Index{11},
+                   .lag_entries = 21,
+                   .version = "v2",
+                   .room = LogSpace::kPlenty,
+                   .if_lost = IfLost::kContinues}};
   return status;
 }
 
@@ -76,19 +95,12 @@ TEST_F(ClusterApi, TheStatusShowsWhatIsUnusual) {
   status_.waits_for = "other nodes";
   status_.needs_admin = status_.is_version_held = true;
   status_.responses_refused_to = "somebody";
-  status_.nodes = {{"c",
-                    "c:1",
-                    "expected",
-                    false,
-                    "joining",
-                    false,
-                    std::nullopt,
-                    {},
-                    0,
-                    "",
-                    true,
-                    LogSpace::kLow,
-                    IfLost::kStops}};
+  status_.nodes = {{.id = "c",
+                    .address = "c:1",
+                    .role = "expected",
+                    .state = "joining",
+                    .draining = true,
+                    .room = LogSpace::kLow}};
   const ApiAnswer full = api_.ask(kStatus);
   EXPECT_EQ(full.text("upgrade_held"), "true");
   EXPECT_EQ(full.text("keyed_writes_refused_to"), "somebody");
