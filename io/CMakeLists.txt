@@ -14,11 +14,8 @@ function(patronus_library NAME)
 endfunction()
 
 # ---- base
-patronus_library(io_base base/* base/values/* WITHOUT "heap|process_state|time_zones|version"
-  PRIVATE lib::utf8proc PUBLIC patronus_base Threads::Threads)
-patronus_library(time_zones base/time_zones PRIVATE lib::absl_time lib::absl_time_zone lib::absl_int128 PUBLIC patronus_io_base)
-target_compile_options(patronus_time_zones PRIVATE -Wno-cpp)  # Debian 12's Abseil includes <ciso646>, which warns
-patronus_library(json base/json/* PUBLIC lib::picojson patronus_core)
+patronus_library(io_base base/* base/values/* WITHOUT "heap|process_state|version" PRIVATE lib::utf8proc ${ABSEIL} PUBLIC patronus_base Threads::Threads)
+patronus_library(json base/json/* PRIVATE lib::utf8proc ${ABSEIL} PUBLIC lib::picojson patronus_core)
 
 # What every program has: its version, and a reset of what a process inherits from its parent.
 patronus_library(process base/process_state base/version)
@@ -66,7 +63,7 @@ patronus_library(objects storage/archive/* WITHOUT "target|${ARCHIVE_FILES}"
 # ---- contract
 # With the SD-WAN's probes, which nodes and agents share too.
 patronus_library(contract contract/* contract/*/* services/sdwan/probes/*
-  PUBLIC patronus_auth patronus_json patronus_io_base patronus_sheets patronus_time_zones)
+  PUBLIC patronus_auth patronus_json patronus_io_base patronus_sheets)
 
 # ---- client
 patronus_library(client client/* PRIVATE OpenSSL::SSL PUBLIC patronus_contract patronus_curl)

@@ -46,9 +46,15 @@ patronus_library(curl HEADER curl/curl.h LIBRARY curl ARCHIVES libcurl.a PACKAGE
 patronus_library(expat HEADER expat.h LIBRARY expat ARCHIVES libexpat.a PACKAGE libexpat1-dev)
 patronus_library(minizip HEADER minizip/unzip.h LIBRARY minizip ARCHIVES libminizip.a PACKAGE libminizip-dev)
 patronus_library(zlib HEADER zlib.h LIBRARY z ARCHIVES libz.a PACKAGE zlib1g-dev)
-foreach(PART time time_zone int128)
+# Each part of Abseil needs only parts that follow it.
+set(ABSEIL time time_zone strings strings_internal int128 throw_delegate raw_logging_internal)
+foreach(PART ${ABSEIL})
   patronus_library(absl_${PART} HEADER absl/time/time.h LIBRARY absl_${PART} ARCHIVES libabsl_${PART}.a PACKAGE libabsl-dev)
 endforeach()
+list(TRANSFORM ABSEIL PREPEND lib::absl_)
+if(TARGET lib::absl_time)
+  target_compile_options(lib::absl_time INTERFACE -Wno-cpp)  # Debian 12's Abseil includes <ciso646>, which warns
+endif()
 patronus_library(zstd HEADER zstd.h LIBRARY zstd ARCHIVES libzstd.a PACKAGE libzstd-dev)
 patronus_library(jemalloc HEADER jemalloc/jemalloc.h LIBRARY jemalloc ARCHIVES libjemalloc_pic.a PACKAGE libjemalloc-dev)
 patronus_library(prometheus-cpp HEADER prometheus/text_serializer.h LIBRARY prometheus-cpp-core

@@ -15,15 +15,4 @@ Error Error::failed(std::string message) { return {ErrorKind::kFailed, std::move
 Error Error::prefixed(std::string_view text) const { return {kind, std::string(text) + message}; }
 Error Error::suffixed(std::string_view text) const { return {kind, message + std::string(text)}; }
 
-const Error& Result<void>::error() const {
-  PATRONUS_ASSERT(error_.has_value(), "only a failure has an error");
-  return *error_;
-}
-
-std::string Result<void>::message() const { return ok() ? "" : error_->message; }
-
-Result<void> Result<void>::prefixed(std::string_view text) const {
-  return ok() ? Result() : Result(error_->prefixed(text));
-}
-
 }  // namespace patronus

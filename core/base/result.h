@@ -51,52 +51,57 @@ struct Error {
   friend bool operator==(const Error&, const Error&) = default;
 };
 
-template <typename T = void>
+// `E` is another type only where callers need more than a kind and a message, such as an HTTP status.
+template <typename T = void, typename E = Error>
 class Result;
 
 // A result without a value. `return {};` reports success.
-template <>
-class [[nodiscard]] Result<void> {
+template <typename E>
+class [[nodiscard]] Result<void, E> {
  public:
   Result() = default;
-  Result(Error error) : error_(std::move(error)) {}  // NOLINT(google-explicit-constructor)
+  Result(E error) : error_(std::move(error)) {}  // NOLINT(google-explicit-constructor)
 
   bool ok() const { return !error_; }
   bool is(ErrorKind kind) const { return error_ && error_->kind == kind; }
   // Only for a result that isn't ok().
-  const Error& error() const;
+  const E& error() const {
+    PATRONUS_ASSERT(error_.has_value(), "only a failure has an error");
+    return *error_;
+  }
   // That of the error; empty for a success.
-  std::string message() const;
+  std::string message() const { return ok() ? "" : error_->message; }
   // For `if (const auto failure = call().failure())`.
-  std::optional<Error> failure() const { return error_; }
+  std::optional<E> failure() const { return error_; }
   // The same result, with text before the message of an error.
-  Result prefixed(std::string_view text) const;
+  Result prefixed(std::string_view text) const { return ok() ? Result() : Result(error_->prefixed(text)); }
   void operator*() const {}
 
  private:
-  std::optional<Error> error_;
+  std::optional<E> error_;
 };
 
-template <typename T>
-class [[nodiscard]] Result : private Result<void> {
+template <typename T, typename E>
+class [[nodiscard]] Result : private Result<void, E> {
  public:
   // A text is a value only of Result<std::string>, so that a message can't be taken for one.
   template <typename Value = T>
-    requires(std::is_convertible_v<Value, T> &&
+    requires(std::is_convertible_v<Value, T> && !std::is_same_v<std::remove_cvref_t<Value>, E> &&
              (std::is_same_v<T, std::string> || !std::is_convertible_v<Value, std::string_view>))
   Result(Value&& value)  // NOLINT(google-explicit-constructor)
       : value_(std::in_place, std::forward<Value>(value)) {}
-  Result(Error error) : Result<void>(std::move(error)) {}  // NOLINT(google-explicit-constructor)
+  Result(E error) : Result<void, E>(std::move(error)) {}  // NOLINT(google-explicit-constructor)
 
-  using Result<void>::ok;
-  using Result<void>::is;
-  using Result<void>::error;
-  using Result<void>::message;
-  using Result<void>::failure;
+  using Result<void, E>::ok;
+  using Result<void, E>::is;
+  using Result<void, E>::error;
+  using Result<void, E>::message;
+  using Result<void, E>::failure;
   Result prefixed(std::string_view text) && {
     return ok() ? std::move(*this) : Result(error().prefixed(text));
   }
 
+  T value_or(T fallback) && { return ok() ? std::move(*value_) : std::move(fallback); }
   // Null after an error.
   const T* if_ok() const { return ok() ? &*value_ : nullptr; }
   T* if_ok() { return ok() ? &*value_ : nullptr; }

@@ -11,6 +11,8 @@ install --strip -D -t "$image/usr/bin" "${programs[@]}"
 libpq=$(/sbin/ldconfig -p | sed -n 's/^\slibpq\.so\.5 .* => //p')
 # Their libraries and the loader, where the loader looks for them. With several files, ldd also prints each one's own name.
 ldd "${programs[@]}" "$libpq" | grep -o '/[^ ]*\.so[^ :]*' | sort -u | xargs cp --dereference --parents -t "$image"
+# For files that were saved on Windows. The C library loads these converters when it needs them.
+cp --parents -t "$image" /usr/lib/*/gconv/{gconv-modules,CP1252.so,UTF-16.so}
 # For targets of backups, which have certificates of public authorities.
 install -D -m 644 -t "$image/etc/ssl/certs" /etc/ssl/certs/ca-certificates.crt
 # For recurring maintenance. Nodes know only the zones in the folders of regions.

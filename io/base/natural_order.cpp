@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "io/base/text.h"
+#include "core/base/text.h"
 #include "io/base/unicode.h"
 
 namespace patronus {

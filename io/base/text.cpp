@@ -1,9 +1,8 @@
 #include "io/base/text.h"
 
-#include <utf8proc.h>
+#include <iconv.h>
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 
@@ -12,31 +11,6 @@ namespace {
 
 constexpr std::string_view kWhiteSpace = " \t\r\n";
 constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
-constexpr std::string_view kLittleEndianMark = "\xFF\xFE";
-constexpr std::string_view kBigEndianMark = "\xFE\xFF";
-
-// RFC 2781, section 2.2.
-std::string from_utf16(std::string_view bytes, bool is_big_endian) {
-  const auto unit_at = [&](size_t at) {
-    const auto first = static_cast<unsigned char>(bytes[at]);
-    const auto second = static_cast<unsigned char>(bytes[at + 1]);
-    return is_big_endian ? (first * 256) + second : (second * 256) + first;
-  };
-  std::string text;
-  for (size_t at = 0; at + 1 < bytes.size(); at += 2) {
-    int32_t point = unit_at(at);
-    const bool is_pair =
-        point >= 0xD800 && point < 0xDC00 && at + 3 < bytes.size() && unit_at(at + 2) / 0x400 == 0x37;
-    if (is_pair) {
-      at += 2;
-      point = 0x10000 + ((point - 0xD800) * 0x400) + (unit_at(at) - 0xDC00);
-    }
-    std::array<utf8proc_uint8_t, 4> encoded{};
-    const utf8proc_ssize_t size = utf8proc_encode_char(point, encoded.data());
-    text.append(encoded.begin(), encoded.begin() + size);
-  }
-  return text;
-}
 
 }  // namespace
 
@@ -44,14 +18,6 @@ std::string_view trimmed(std::string_view text) {
   const size_t begin = text.find_first_not_of(kWhiteSpace);
   if (begin == std::string_view::npos) return {};
   return text.substr(begin, text.find_last_not_of(kWhiteSpace) + 1 - begin);
-}
-
-std::string ascii_lower(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return lower;
 }
 
 std::vector<std::string> list_items(std::string_view text) {
@@ -65,11 +31,26 @@ std::vector<std::string> list_items(std::string_view text) {
   return items;
 }
 
+Result<std::string, size_t> to_utf8(std::string_view bytes, const char* encoding) {
+  // No character of the encodings in use takes more than three times its bytes.
+  std::string text(bytes.size() * 3, '\0');
+  char* in = const_cast<char*>(bytes.data());
+  char* out = text.data();
+  size_t in_left = bytes.size();
+  size_t out_left = text.size();
+  iconv_t converter = iconv_open("UTF-8", encoding);
+  if (reinterpret_cast<intptr_t>(converter) == -1) return size_t{0};
+  iconv(converter, &in, &in_left, &out, &out_left);
+  iconv_close(converter);
+  if (in_left > 0) return bytes.size() - in_left;
+  text.resize(text.size() - out_left);
+  return text;
+}
+
 std::string plain_text(std::string_view bytes) {
-  const bool is_utf16 = bytes.starts_with(kLittleEndianMark) || bytes.starts_with(kBigEndianMark);
-  std::string text = is_utf16
-                         ? from_utf16(bytes.substr(2), bytes.starts_with(kBigEndianMark))
-                         : std::string(bytes.substr(bytes.starts_with(kUtf8Mark) ? kUtf8Mark.size() : 0));
+  const bool is_utf16 = bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF");
+  std::string text(bytes.substr(bytes.starts_with(kUtf8Mark) ? kUtf8Mark.size() : 0));
+  if (is_utf16) text = to_utf8(bytes.substr(0, bytes.size() / 2 * 2), "UTF-16").value_or(std::move(text));
   if (!text.contains('\n')) std::ranges::replace(text, '\r', '\n');
   size_t kept = 0;
   for (size_t at = 0; at < text.size(); ++at) {

@@ -1,20 +1,24 @@
 // Text as people type or save it.
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "core/base/result.h"
 
 namespace patronus {
 
 // Without blanks, tabs and line ends at both ends.
 [[nodiscard]] std::string_view trimmed(std::string_view text);
 
-// Changes A to Z only.
-[[nodiscard]] std::string ascii_lower(std::string_view text);
-
 // The items of a list. Commas, blanks and line ends separate them, and no item is empty.
 [[nodiscard]] std::vector<std::string> list_items(std::string_view text);
+
+// Converts from an encoding that iconv knows. The error is the offset of the first byte that it can't
+// convert.
+[[nodiscard]] Result<std::string, size_t> to_utf8(std::string_view bytes, const char* encoding);
 
 // The content of a text file as UTF-8 with LF line ends. Removes a byte order mark, and converts UTF-16 that
 // begins with one, which Windows PowerShell writes.

@@ -11,6 +11,7 @@
 #include <system_error>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 

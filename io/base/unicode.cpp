@@ -9,6 +9,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/base/text.h"
 
 namespace patronus {

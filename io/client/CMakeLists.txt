@@ -2,6 +2,7 @@
 # only patronus::Client, so none of its symbols can meet a program's own. Patronus's programs use the same sources (../CMakeLists.txt).
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
+find_package(absl REQUIRED)
 find_package(CURL 7.85 REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(Threads REQUIRED)
@@ -10,7 +11,7 @@ find_path(utf8proc_INCLUDE_DIR utf8proc.h REQUIRED)
 find_library(utf8proc_LIBRARY utf8proc REQUIRED)
 
 file(GLOB SOURCES CONFIGURE_DEPENDS *.cpp)
-foreach(NAME core/base/assert core/base/network core/base/result core/base/types io/base/json/base64 io/base/json/fields io/base/json/json
+foreach(NAME core/base/assert core/base/network core/base/result core/base/text core/base/types io/base/json/base64 io/base/json/fields io/base/json/json
     io/base/json/members io/base/json/utf8 io/base/json/validator io/base/json/writer io/base/link_local io/base/percent io/base/socket_address
     io/base/text io/base/time_text io/base/values/address io/base/values/url io/contract/cluster/cluster_status io/contract/codec
     io/contract/fields io/protocols/curl/client)
@@ -22,11 +23,11 @@ add_library(patronus::client ALIAS patronus)
 set_target_properties(patronus PROPERTIES EXPORT_NAME client VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR}
   UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 target_compile_features(patronus INTERFACE cxx_std_20)
-target_compile_options(patronus PRIVATE -fno-strict-aliasing -fno-semantic-interposition -ffunction-sections -fdata-sections)
+target_compile_options(patronus PRIVATE -fno-strict-aliasing -fno-semantic-interposition -ffunction-sections -fdata-sections -Wno-cpp)
 target_include_directories(patronus PRIVATE ${PROJECT_SOURCE_DIR}
   INTERFACE $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 target_include_directories(patronus SYSTEM PRIVATE ${picojson_INCLUDE_DIR} ${utf8proc_INCLUDE_DIR})
-target_link_libraries(patronus PRIVATE CURL::libcurl OpenSSL::SSL Threads::Threads ${utf8proc_LIBRARY})
+target_link_libraries(patronus PRIVATE absl::strings absl::time CURL::libcurl OpenSSL::SSL Threads::Threads ${utf8proc_LIBRARY})
 file(CONFIGURE OUTPUT exports.map CONTENT [[{ global: extern "C++" { patronus::Client::*; }; local: *; };]])
 target_link_options(patronus PRIVATE LINKER:--version-script=${CMAKE_CURRENT_BINARY_DIR}/exports.map,--gc-sections,--no-undefined)
 

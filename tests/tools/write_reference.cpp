@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/base/text.h"
+#include "core/base/text.h"
 #include "io/contract/settings/cluster_config.h"
 #include "io/contract/settings/config.h"
 #include "io/node/metrics/metrics.h"

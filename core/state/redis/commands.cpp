@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/number_text.h"
+#include "core/base/text.h"
 #include "core/state/redis/call.h"
 #include "core/state/redis/text.h"
 
@@ -181,7 +182,7 @@ const CommandInfo* find_command(Words words) {
 }
 
 std::string unknown_command(Words words, protocol::Version version) {
-  const std::string name = lower_case(words[0].substr(0, kShownBytesMax));
+  const std::string name = ascii_lower(words[0].substr(0, kShownBytesMax));
   if (has_subcommands(name, version))
     return words.size() == 1 ? wrong_word_count(name) : unknown_subcommand(words);
   const std::string unknown = "ERR unknown command '" + std::string(words[0].substr(0, kShownBytesMax)) + "'";
@@ -196,7 +197,7 @@ std::string unknown_command(Words words, protocol::Version version) {
 }
 
 std::string unknown_subcommand(Words words) {
-  std::string name = lower_case(words[0]);
+  std::string name = ascii_lower(words[0]);
   for (char& c : name) c = static_cast<char>(c - 'a' + 'A');  // only names of commands come here
   return "ERR unknown subcommand '" + std::string(words[1].substr(0, kShownBytesMax)) + "'. Try " + name +
          " HELP.";

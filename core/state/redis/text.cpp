@@ -65,12 +65,6 @@ bool is_word(std::string_view text, std::string_view word) {
   return std::ranges::equal(text, word, {}, lower);
 }
 
-std::string lower_case(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), lower);
-  return out;
-}
-
 bool glob_matches(std::string_view pattern, std::string_view text) {
   size_t at = 0;
   size_t read = 0;

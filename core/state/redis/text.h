@@ -9,7 +9,6 @@ namespace patronus::redis {
 
 // True if `text` is this word, in upper or lower case. `word` is in lower case.
 [[nodiscard]] bool is_word(std::string_view text, std::string_view word);
-[[nodiscard]] std::string lower_case(std::string_view text);
 
 // Whether the pattern matches all of the text. `*` stands for any text, `?` for any byte, `[a-c]` for one of
 // these, `[^a-c]` for any other, and a backslash makes the next byte an ordinary one.

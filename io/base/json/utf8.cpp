@@ -1,34 +1,19 @@
 #include "io/base/json/utf8.h"
 
+#include <utf8proc.h>
+
+#include <array>
 #include <cstdint>
 #include <cstring>
 
 namespace patronus::json {
-namespace {
-
-uint8_t byte_at(std::string_view text, size_t at) { return static_cast<uint8_t>(text[at]); }
-
-bool is_continuation(std::string_view text, size_t at) {
-  return at < text.size() && (byte_at(text, at) & 0xC0U) == 0x80U;
-}
-
-bool is_in(uint8_t byte, uint8_t low, uint8_t high) { return byte >= low && byte <= high; }
-
-}  // namespace
 
 size_t utf8_sequence(std::string_view text, size_t at) {
-  const uint8_t lead = byte_at(text, at);
-  if (lead < 0x80) return 1;
-  // C0 and C1 would start overlong forms.
-  if (lead < 0xC2 || lead > 0xF4 || !is_continuation(text, at + 1)) return 0;
-  if (lead < 0xE0) return 2;
-  const uint8_t second = byte_at(text, at + 1);
-  if (lead < 0xF0) {
-    if (!is_in(second, lead == 0xE0 ? 0xA0 : 0x80, lead == 0xED ? 0x9F : 0xBF)) return 0;
-    return is_continuation(text, at + 2) ? 3 : 0;
-  }
-  if (!is_in(second, lead == 0xF0 ? 0x90 : 0x80, lead == 0xF4 ? 0x8F : 0xBF)) return 0;
-  return is_continuation(text, at + 2) && is_continuation(text, at + 3) ? 4 : 0;
+  if (static_cast<uint8_t>(text[at]) < 0x80) return 1;
+  utf8proc_int32_t code_point = 0;
+  const utf8proc_ssize_t length = utf8proc_iterate(
+      reinterpret_cast<const utf8proc_uint8_t*>(text.data() + at), std::ssize(text.substr(at)), &code_point);
+  return length < 0 ? 0 : static_cast<size_t>(length);
 }
 
 bool is_valid_utf8(std::string_view text) {
@@ -50,23 +35,10 @@ bool is_valid_utf8(std::string_view text) {
 }
 
 void append_utf8(std::string& out, char32_t code_point) {
-  const auto put = [&out](uint32_t byte) { out.push_back(static_cast<char>(static_cast<uint8_t>(byte))); };
-  const auto c = static_cast<uint32_t>(code_point);
-  if (c < 0x80) {
-    put(c);
-  } else if (c < 0x800) {
-    put(0xC0U | (c >> 6U));
-    put(0x80U | (c & 0x3FU));
-  } else if (c < 0x10000) {
-    put(0xE0U | (c >> 12U));
-    put(0x80U | ((c >> 6U) & 0x3FU));
-    put(0x80U | (c & 0x3FU));
-  } else {
-    put(0xF0U | (c >> 18U));
-    put(0x80U | ((c >> 12U) & 0x3FU));
-    put(0x80U | ((c >> 6U) & 0x3FU));
-    put(0x80U | (c & 0x3FU));
-  }
+  std::array<utf8proc_uint8_t, 4> bytes{};
+  const utf8proc_ssize_t length =
+      utf8proc_encode_char(static_cast<utf8proc_int32_t>(code_point), bytes.data());
+  out.append(bytes.begin(), bytes.begin() + length);
 }
 
 }  // namespace patronus::json

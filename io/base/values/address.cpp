@@ -8,7 +8,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/network.h"
-#include "io/base/text.h"
+#include "core/base/text.h"
 
 namespace patronus {
 

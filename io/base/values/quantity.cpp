@@ -7,6 +7,7 @@
 #include <system_error>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/text.h"
 
 namespace patronus {

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "core/base/text.h"
 #include "io/base/text.h"
 
 namespace patronus {

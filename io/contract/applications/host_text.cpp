@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "io/base/text.h"
+#include "core/base/text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/address.h"
 #include "io/base/values/url.h"

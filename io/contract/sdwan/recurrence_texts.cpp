@@ -7,6 +7,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/result.h"
+#include "core/base/text.h"
 #include "core/base/time.h"
 #include "io/base/text.h"
 #include "io/base/values/duration.h"

@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/base/number_text.h"
 #include "core/base/result.h"
+#include "core/base/text.h"
 #include "core/state/sdwan/table_ops.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "core/base/number_text.h"
-#include "io/base/text.h"
+#include "core/base/text.h"
 #include "io/base/values/address.h"
 #include "io/base/values/switch.h"
 #include "io/base/values/url.h"

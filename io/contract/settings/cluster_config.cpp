@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/number_text.h"
+#include "core/base/text.h"
 #include "core/state/kv/limits.h"
 #include "io/base/text.h"
 #include "io/base/values/size.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "io/base/text.h"
+#include "core/base/text.h"
 #include "io/base/time_text.h"
 #include "io/base/values/path.h"
 #include "io/base/values/switch.h"

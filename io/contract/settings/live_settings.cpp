@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/result.h"
+#include "core/base/text.h"
 #include "io/base/text.h"
 
 namespace patronus {

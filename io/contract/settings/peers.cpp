@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/network.h"
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/contract/settings/reading.h"
 

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "core/base/limits.h"
-#include "io/base/text.h"
+#include "core/base/text.h"
 #include "io/base/values/duration.h"
 #include "io/base/values/size.h"
 #include "io/base/values/switch.h"

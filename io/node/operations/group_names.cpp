@@ -2,7 +2,7 @@
 
 #include "core/base/archive.h"
 #include "core/base/limits.h"
-#include "io/base/text.h"
+#include "core/base/text.h"
 #include "io/protocols/oidc/settings.h"
 
 namespace patronus::api {

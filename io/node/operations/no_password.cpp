@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "core/state/accounts/api_token.h"
 #include "io/base/text.h"
 #include "io/base/values/address.h"

@@ -8,6 +8,7 @@
 #include "core/base/archive.h"
 #include "core/base/hash.h"
 #include "core/base/number_text.h"
+#include "core/base/text.h"
 #include "core/state/redis/reply_writer.h"
 #include "core/state/redis/text.h"
 #include "io/node/scripts/digest.h"
@@ -120,7 +121,7 @@ void Engine::evaluate(Task& task, redis::Words words, std::string_view command) 
   if (*count < 0) return task.refuse("ERR Number of keys can't be negative");
   const auto keys = static_cast<size_t>(*count);
   if (keys > rest.size()) return task.refuse("ERR Number of keys can't be greater than number of args");
-  const std::string digest = has_digest ? redis::lower_case(words[1]) : digest_of(words[1]);
+  const std::string digest = has_digest ? ascii_lower(words[1]) : digest_of(words[1]);
   if (!(has_digest ? prepare_by_digest(task, digest) : prepare_by_text(task, digest, words[1]))) return;
   interpreter(task.job).run(
       {digest, rest.first(keys), rest.subspan(keys), command.ends_with("_ro"), task.unit.protocol},

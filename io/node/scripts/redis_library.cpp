@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "core/state/redis/commands.h"
 #include "core/state/redis/deliveries.h"
 #include "core/state/redis/text.h"
@@ -52,7 +53,7 @@ std::string_view read_words(lua_State* lua, std::vector<std::string_view>& words
 std::string_view refusal(redis::Words words, const redis::CommandInfo* command, const Running& run) {
   if (command == nullptr || command->is_internal()) {
     const bool is_known = words[0].size() < kNotForScripts.size() && !words[0].contains(' ') &&
-                          kNotForScripts.contains(' ' + redis::lower_case(words[0]) + ' ');
+                          kNotForScripts.contains(' ' + ascii_lower(words[0]) + ' ');
     return is_known ? kNotAllowed : "ERR Unknown Redis command called from script";
   }
   if (!command->takes(words.size())) return "ERR Wrong number of args calling Redis command from script";

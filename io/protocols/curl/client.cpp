@@ -9,9 +9,9 @@
 #include <array>
 #include <cerrno>
 
+#include "core/base/text.h"
 #include "io/base/limits.h"
 #include "io/base/link_local.h"
-#include "io/base/text.h"
 
 namespace patronus::curl {
 namespace {

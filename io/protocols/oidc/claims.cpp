@@ -4,8 +4,8 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/text.h"
 #include "io/base/json/json.h"
-#include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/protocols/oidc/limits.h"
 

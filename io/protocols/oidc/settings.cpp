@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "core/state/accounts/limits.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"

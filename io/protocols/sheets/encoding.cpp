@@ -1,6 +1,5 @@
 // Finds out how a file is encoded.
 #include <algorithm>
-#include <array>
 #include <string>
 #include <string_view>
 
@@ -12,12 +11,6 @@ namespace patronus::sheets {
 namespace {
 
 using namespace std::string_view_literals;
-
-// The bytes 0x80 to 0x9F of Windows-1252; 0: unused. All others are their own code points.
-constexpr std::array<char32_t, 32> kWindows1252{
-    0x20AC, 0,      0x201A, 0x0192, 0x201E, 0x2026, 0x2020, 0x2021, 0x02C6, 0x2030, 0x0160,
-    0x2039, 0x0152, 0,      0x017D, 0,      0,      0x2018, 0x2019, 0x201C, 0x201D, 0x2022,
-    0x2013, 0x2014, 0x02DC, 0x2122, 0x0161, 0x203A, 0x0153, 0,      0x017E, 0x0178};
 
 Fault wrong_encoding(std::string_view text, size_t at, const std::string& what) {
   const auto line = std::ranges::count(text.substr(0, at), '\n') + 1;
@@ -32,9 +25,10 @@ std::string with_mark(std::string_view bytes) {
   return std::string(is_little ? "\xFF\xFE" : is_big ? "\xFE\xFF" : "").append(bytes);
 }
 
-// Other encodings with one byte for each character would be read as nonsense. In Western text no four
-// accented letters follow each other, and the bytes of the Mac's and DOS's ä, é, ö and ü don't stand within a
-// word.
+// Other encodings with one byte for each character would be read as nonsense, so they are refused. A site
+// list has too few letters for a statistical detector: ICU's takes "Москва" for Latin-1, and uchardet takes
+// "Tromsø" for Baltic. In Western text no four accented letters follow each other, and the bytes of the Mac's
+// and DOS's ä, é, ö and ü don't stand within a word.
 bool is_implausible(std::string_view text, size_t at) {
   const auto is_high = [](char c) { return static_cast<unsigned char>(c) >= 0x80; };
   const auto is_small = [&](size_t place) {
@@ -47,17 +41,15 @@ bool is_implausible(std::string_view text, size_t at) {
 }
 
 std::variant<FileText, Fault> from_windows_1252(std::string_view text) {
-  FileText file{{}, true};
+  Result<std::string, size_t> converted = to_utf8(text, "CP1252");
   for (size_t at = 0; at < text.size(); ++at) {
-    const auto byte = static_cast<unsigned char>(text[at]);
-    const char32_t point = byte >= 0x80 && byte < 0xA0 ? kWindows1252.at(byte - 0x80U) : byte;
-    if (byte >= 0x80 && json::utf8_sequence(text, at) > 1)
+    if (static_cast<unsigned char>(text[at]) < 0x80) continue;
+    if (json::utf8_sequence(text, at) > 1)
       return wrong_encoding(text, at, "is UTF-8, but other parts of the file are not");
-    if (byte >= 0x80 && (point == 0 || is_implausible(text, at)))
+    if ((!converted.ok() && converted.error() <= at) || is_implausible(text, at))
       return wrong_encoding(text, at, "is not valid UTF-8, UTF-16 or Windows-1252");
-    json::append_utf8(file.text, point);
   }
-  return file;
+  return FileText{*std::move(converted), true};
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/protocols/sheets/cells.h"

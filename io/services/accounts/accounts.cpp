@@ -6,6 +6,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "core/raft/limits.h"
 #include "core/state/accounts/usernames.h"
 #include "io/base/text.h"

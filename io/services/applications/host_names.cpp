@@ -4,7 +4,7 @@
 #include <string>
 
 #include "core/base/limits.h"
-#include "io/base/text.h"
+#include "core/base/text.h"
 #include "io/services/applications/login_pages.h"
 
 namespace patronus::api {

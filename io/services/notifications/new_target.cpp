@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/archive.h"
+#include "core/base/text.h"
 #include "io/base/json/base64.h"
 #include "io/base/link_local.h"
 #include "io/base/percent.h"

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/number_text.h"
+#include "core/base/text.h"
 #include "core/state/redis/text.h"
 #include "io/node/activity/query.h"
 #include "io/node/activity/report.h"
@@ -19,7 +20,7 @@ int64_t age_in_seconds(const Connection& client, Instant now) {
 
 // Returns an error if Redis has no such type.
 std::optional<std::string> read_client_type(std::string_view word, ClientFilter& filter) {
-  filter.type = lower_case(word);
+  filter.type = ascii_lower(word);
   for (const std::string_view known : {"normal", "pubsub", "master", "replica", "slave"}) {
     if (filter.type == known) return std::nullopt;
   }

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "core/state/redis/text.h"
 
 namespace patronus::redis {
@@ -99,7 +100,7 @@ void document(const Listed& command, ReplyWriter& out) {
 
 // The layout is that of Redis: a heading, and two lines for each subcommand.
 void reply_help(std::string_view command, std::span<const Subcommand> all, ReplyWriter& out) {
-  std::string name = lower_case(command);
+  std::string name = ascii_lower(command);
   for (char& c : name) c = static_cast<char>(c - 'a' + 'A');
   out.array(3 + 2 * all.size());
   out.simple(name + " <subcommand> [<arg> ...]. Subcommands are:");
@@ -127,7 +128,7 @@ constexpr Subcommand kCommandHelp[] = {
 void answer_subcommand(const Asked& asked, std::span<const Subcommand> all) {
   const Words words = asked.words;
   const auto refuse_count = [&] {
-    asked.out.error(wrong_word_count(lower_case(words[0]) + '|' + lower_case(words[1])));
+    asked.out.error(wrong_word_count(ascii_lower(words[0]) + '|' + ascii_lower(words[1])));
   };
   if (is_word(words[1], "help"))
     return words.size() == 2 ? reply_help(words[0], all, asked.out) : refuse_count();
@@ -138,7 +139,7 @@ void answer_subcommand(const Asked& asked, std::span<const Subcommand> all) {
 }
 
 const NodeCommand* find_node_command(std::string_view name) {
-  const std::string wanted = lower_case(name.substr(0, 16));
+  const std::string wanted = ascii_lower(name.substr(0, 16));
   const auto* at = std::ranges::lower_bound(kNodeCommands, wanted, {}, kNameOf);
   return at != std::end(kNodeCommands) && at->info.name == wanted ? at : nullptr;
 }

@@ -9,6 +9,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/number_text.h"
+#include "core/base/text.h"
 #include "core/node/scripts/limits.h"
 #include "core/state/redis/text.h"
 #include "io/node/activity/report.h"
@@ -168,8 +169,8 @@ void get_settings(const Asked& asked) {
                 {"slowlog-max-len", std::to_string(limits::kSlowShown)},
                 {"timeout", "0"}};
   std::erase_if(fields, [&](const auto& field) {
-    return std::ranges::none_of(words.subspan(2),
-                                [&](auto pattern) { return glob_matches(lower_case(pattern), field.first); });
+    return std::ranges::none_of(
+        words.subspan(2), [&](auto pattern) { return glob_matches(ascii_lower(pattern), field.first); });
   });
   reply_fields(fields, asked.out);
 }
@@ -215,7 +216,7 @@ void reply_fields(const Fields& fields, ReplyWriter& out) {
 void reply_sections(const Asked& asked, std::span<const InfoSection> sections) {
   std::string text;
   for (const auto& [section, fields] : sections) {
-    if (!wants_section(asked.words, lower_case(section))) continue;
+    if (!wants_section(asked.words, ascii_lower(section))) continue;
     text.append(text.empty() ? "# " : "\r\n# ").append(section).append("\r\n");
     for (const auto& [name, value] : fields) text.append(name).append(":").append(value).append("\r\n");
   }

@@ -13,6 +13,7 @@
 
 #include "core/base/network.h"
 #include "core/base/result.h"
+#include "core/base/text.h"
 #include "io/base/json/json.h"
 #include "io/base/text.h"
 #include "io/contract/limits.h"

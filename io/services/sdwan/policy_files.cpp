@@ -9,7 +9,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/result.h"
-#include "io/base/text.h"
+#include "core/base/text.h"
 #include "io/contract/codec.h"
 #include "io/contract/limits.h"
 #include "io/contract/sdwan/limits.h"

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "core/base/work.h"
 #include "io/base/natural_order.h"
 #include "io/base/text.h"

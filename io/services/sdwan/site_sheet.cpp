@@ -13,6 +13,7 @@
 #include "core/base/limits.h"
 #include "core/base/network.h"
 #include "core/base/result.h"
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/contract/limits.h"
 #include "io/contract/sdwan/limits.h"

@@ -5,6 +5,7 @@
 #include <sstream>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/base/json/json.h"
 #include "io/base/json/members.h"
 #include "io/base/percent.h"

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/base/values/duration.h"
 

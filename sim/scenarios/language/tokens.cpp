@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/base/json/utf8.h"
 #include "io/base/text.h"
 #include "sim/scenarios/language/scenario.h"

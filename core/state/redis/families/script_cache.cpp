@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "core/state/redis/call.h"
 
 namespace patronus::redis {
@@ -16,7 +17,7 @@ constexpr size_t kDigestBytes = 40;
 constexpr uint16_t kAllDatabases = (1U << limits::kRedisDatabases) - 1;
 
 std::string script_key(const Call& c, std::string_view digest) {
-  return std::string(c.context.application) + '/' + lower_case(digest.substr(0, kDigestBytes + 1));
+  return std::string(c.context.application) + '/' + ascii_lower(digest.substr(0, kDigestBytes + 1));
 }
 
 // What a script's key has as its content type.

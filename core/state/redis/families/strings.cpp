@@ -9,6 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/base/number_text.h"
 #include "core/base/protocol.h"
+#include "core/base/text.h"
 #include "core/state/redis/call.h"
 #include "core/state/redis/collections.h"
 #include "core/state/redis/expiries.h"
@@ -43,7 +44,7 @@ struct SetOptions {
 SetOptions read_set_options(const Call& c, size_t at) {
   SetOptions is;
   for (; at < c.count(); ++at) {
-    std::string word = lower_case(c[at].substr(0, 8));
+    std::string word = ascii_lower(c[at].substr(0, 8));
     if (!c.is(at, word)) fail(kSyntaxError);
     const bool has_time =
         (word == "ex" || word == "px" || word == "exat" || word == "pxat") && at + 1 < c.count();

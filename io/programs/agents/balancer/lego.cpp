@@ -9,6 +9,7 @@
 #include <string_view>
 #include <system_error>
 
+#include "core/base/text.h"
 #include "io/base/child.h"
 #include "io/base/json/members.h"
 #include "io/base/json/writer.h"

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <string_view>
 
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/programs/agents/postgres/libpq.h"
 

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "core/base/number_text.h"
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/base/values/size.h"
 #include "io/programs/patronusctl/base/exit_codes.h"

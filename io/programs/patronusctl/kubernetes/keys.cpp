@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "io/base/json/base64.h"
 #include "io/base/json/writer.h"
-#include "io/base/text.h"
 #include "io/base/time_text.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/scratch.h"

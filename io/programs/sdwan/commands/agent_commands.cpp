@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/json/base64.h"
 #include "io/base/text.h"
 #include "io/base/values/address.h"

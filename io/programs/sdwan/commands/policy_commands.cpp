@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/base/text.h"
+#include "core/base/text.h"
 #include "io/contract/sdwan/site_texts.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/shown.h"

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/base/time_text.h"
 #include "io/contract/sdwan/site_texts.h"

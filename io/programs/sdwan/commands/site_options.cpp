@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/result.h"
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/base/time_text.h"
 #include "io/base/values/duration.h"

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/result.h"
+#include "core/base/text.h"
 #include "core/base/types.h"
 #include "io/base/limits.h"
 #include "io/base/text.h"

@@ -6,7 +6,7 @@
 #include <cmath>
 #include <system_error>
 
-#include "io/base/text.h"
+#include "core/base/text.h"
 #include "io/protocols/sheets/cells.h"
 
 namespace patronus::sheets {

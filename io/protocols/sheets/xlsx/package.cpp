@@ -8,7 +8,7 @@
 #include <map>
 #include <utility>
 
-#include "io/base/text.h"
+#include "core/base/text.h"
 #include "io/protocols/sheets/limits.h"
 
 namespace patronus::sheets {

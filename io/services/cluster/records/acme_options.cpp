@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "core/base/archive.h"
+#include "core/base/text.h"
 #include "core/base/types.h"
 #include "core/state/system_data.h"
 #include "io/base/json/base64.h"
-#include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/address.h"
 #include "io/contract/cluster/balancer_limits.h"

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/number_text.h"
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/address.h"

@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "core/base/text.h"
 #include "core/state/sdwan/path_selection.h"
 #include "core/state/sdwan/site_agents.h"
 #include "io/base/text.h"

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/text.h"
 #include "core/state/redis/reply_writer.h"
 #include "core/state/redis/text.h"
 #include "io/protocols/resp/request_reader.h"
@@ -143,7 +144,7 @@ TEST(RedisReplies, DifferBetweenVersions) {
 TEST(RedisWords, AreComparedWithoutCase) {
   EXPECT_TRUE(is_word("KeepTTL", "keepttl"));
   EXPECT_FALSE(is_word("keep", "keepttl"));
-  EXPECT_EQ(lower_case("SeT-9"), "set-9");
+  EXPECT_EQ(ascii_lower("SeT-9"), "set-9");
 }
 
 }  // namespace

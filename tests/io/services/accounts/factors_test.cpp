@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "io/base/text.h"
+#include "core/base/text.h"
 #include "io/protocols/auth/one_time_codes.h"
 #include "io/protocols/auth/tokens/recovery_token.h"
 #include "io/protocols/auth/webauthn.h"

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/limits.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"

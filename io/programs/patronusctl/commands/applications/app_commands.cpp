@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/limits.h"
 #include "io/base/text.h"
 #include "io/base/values/duration.h"

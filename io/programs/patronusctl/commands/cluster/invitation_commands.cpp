@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/base/values/duration.h"
 #include "io/contract/cluster/joins.h"

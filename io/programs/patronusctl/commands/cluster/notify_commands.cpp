@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/base/values/duration.h"
 #include "io/contract/cluster/notifications.h"

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/number_text.h"
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/base/values/size.h"
 #include "io/contract/limits.h"

@@ -7,9 +7,9 @@
 
 #include "core/base/limits.h"
 #include "core/base/result.h"
+#include "core/base/text.h"
 #include "core/base/types.h"
 #include "io/base/limits.h"
-#include "io/base/text.h"
 #include "io/programs/patronusctl/base/installed.h"
 #include "io/programs/patronusctl/installer/balancer/balancer_ports.h"
 #include "io/programs/patronusctl/installer/balancer/places.h"

@@ -14,6 +14,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/network.h"
+#include "core/base/text.h"
 #include "core/node/belonging/limits.h"
 #include "io/base/text.h"
 #include "io/contract/cluster/balancers.h"

@@ -13,6 +13,7 @@
 #include <system_error>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "io/base/limits.h"
 #include "io/base/text.h"
 #include "io/base/values/address.h"

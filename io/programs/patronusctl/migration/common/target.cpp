@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "core/state/accounts/api_token.h"
 #include "core/state/kv/key_ops.h"
 #include "io/base/text.h"

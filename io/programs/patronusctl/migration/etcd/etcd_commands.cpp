@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/address.h"

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "core/state/redis/commands.h"
 #include "core/state/redis/text.h"
 #include "io/programs/patronusctl/base/counted.h"
@@ -64,7 +65,7 @@ void check_command_usage(std::string_view statistics, CheckReport& report) {
   std::vector<std::string> lines = info_lines(statistics, "cmdstat_");
   std::ranges::sort(lines);
   for (const std::string& line : lines) {
-    const std::string name = redis::lower_case(line.substr(0, line.find(":calls=")));
+    const std::string name = ascii_lower(line.substr(0, line.find(":calls=")));
     const int64_t calls = number_after(line, ":calls=");
     if (calls <= 0) continue;
     ++used;
