@@ -164,7 +164,7 @@ export function paint(canvas, plot) {
   if (!canvas.isConnected) return;
   const known = charts.get(canvas) ?? {};
   const theme = [document.documentElement.dataset.theme, matchMedia("(prefers-color-scheme: dark)").matches];
-  const drawn = JSON.stringify([theme, plot.times[0], plot.step, plot.limit, plot.marks, plot.series.map(one => one.values.map(String))]);
+  const drawn = JSON.stringify([theme, plot.times[0], plot.step, plot.limit, plot.marks, plot.series.map(series => series.values.map(String))]);
   if (known.drawn === drawn) return;
   const colors = palette(canvas);
   const config = { data: { datasets: datasets_of(plot, colors) }, options: options_of(plot, colors) };

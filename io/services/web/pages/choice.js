@@ -45,7 +45,7 @@ export class Choice {
   #click(row, { shiftKey }) {
     /** @type {Row[]} */
     const rows = shown_rows(this.table);
-    const ends = [this.#anchor, row.id].map(id => rows.findIndex(one => one.id === id));
+    const ends = [this.#anchor, row.id].map(id => rows.findIndex(other => other.id === id));
     const is_range = shiftKey && !ends.includes(-1);
     this.#set(is_range ? rows.slice(Math.min(...ends), Math.max(...ends) + 1) : [row], !this.#ids.has(row.id));
     this.#anchor = row.id;
@@ -61,7 +61,7 @@ export class Choice {
     if (!next || !event.shiftKey) return;
     /** @type {Row[]} */
     const rows = shown_rows(this.table);
-    this.#set([row, rows[rows.findIndex(one => one.id === row.id) + step]], true);
+    this.#set([row, rows[rows.findIndex(other => other.id === row.id) + step]], true);
   }
 
   #head() {

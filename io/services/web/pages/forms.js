@@ -15,7 +15,7 @@ export function ask_live(options) {
     /** @type {any} */ (app).dialog.command = options.command(values);
     update();
   };
-  ask({ ...options, fields: fields.map(one => ({ ...one, oninput })), command: options.command(values) });
+  ask({ ...options, fields: fields.map(definition => ({ ...definition, oninput })), command: options.command(values) });
 }
 
 // A field outside of a dialog.

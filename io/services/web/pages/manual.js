@@ -25,7 +25,7 @@ function address_of(href, page) {
 
 /** @type {(token: Token, page: string) => unknown} */
 function view_of(token, page) {
-  const inside = (/** @type {Token} */ parent = token) => parent.tokens.map((/** @type {Token} */ one) => view_of(one, page));
+  const inside = (/** @type {Token} */ parent = token) => parent.tokens.map((/** @type {Token} */ child) => view_of(child, page));
   const row = (/** @type {string} */ tag, /** @type {Token[]} */ cells) => h("tr", {}, cells.map(cell => h(tag, {}, inside(cell))));
   switch (token.type) {
     case "heading":

@@ -118,7 +118,7 @@ export function plot_view(plot) {
           "aria-valuemin": 0,
           "aria-valuemax": times.length - 1,
           "aria-valuenow": index,
-          "aria-valuetext": `${time_of(times[index])}: ${series.map((one, at) => `${plain_text(one.name)} ${texts[at]}`.trim()).join(", ")}`,
+          "aria-valuetext": `${time_of(times[index])}: ${series.map((line, at) => `${plain_text(line.name)} ${texts[at]}`.trim()).join(", ")}`,
           ...controls(plot, index),
         },
         has_cursor && h("div", { style: { left: share(begin - times[0]), width: share((end ?? begin) - begin) } }),
@@ -129,8 +129,8 @@ export function plot_view(plot) {
       "figcaption",
       { class: "small" },
       h("span", { class: "soft" }, time_of(times[index])),
-      series.map((one, at) => h("span", {}, swatch(at), one.name, " ", h("b", {}, texts[at]))),
-      series.some(one => one.values.includes(null)) && h("span", { class: "soft" }, "Top bar: no response"),
+      series.map((line, at) => h("span", {}, swatch(at), line.name, " ", h("b", {}, texts[at]))),
+      series.some(line => line.values.includes(null)) && h("span", { class: "soft" }, "Top bar: no response"),
     ),
   );
 }

@@ -89,7 +89,7 @@ const names = new WeakMap();
 /** If its user or token is gone, the record's name for it, or else the id. @type {(id: string, recorded?: ?string) => string} */
 function name_of(id, recorded) {
   for (const list of [app.data.users?.value, app.data.tokens?.value].filter(Boolean)) {
-    if (!names.has(list)) names.set(list, new Map(list.items.map((/** @type {Record<string, string>} */ one) => [one.id, one.name || one.email])));
+    if (!names.has(list)) names.set(list, new Map(list.items.map((/** @type {Record<string, string>} */ account) => [account.id, account.name || account.email])));
     const name = names.get(list)?.get(id);
     if (name) return name;
   }

@@ -156,7 +156,7 @@ async function create_passkey(options) {
   const { response } = await credential("create", {
     ...options,
     user: { ...options.user, id: decoded(options.user.id) },
-    excludeCredentials: options.excludeCredentials.map((/** @type {any} */ one) => ({ ...one, id: decoded(one.id) })),
+    excludeCredentials: options.excludeCredentials.map((/** @type {any} */ descriptor) => ({ ...descriptor, id: decoded(descriptor.id) })),
   });
   const key = response.getPublicKey?.();
   if (!key) throw new Problem(400, { detail: "this browser or password manager doesn't provide the passkey's public key" });

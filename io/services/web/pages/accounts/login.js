@@ -76,7 +76,7 @@ export async function begin_with_password(email, password) {
     await log_in(email, password);
   } catch (/** @type {any} */ problem) {
     if (problem.code !== "second_factor_required") throw problem;
-    half = { email, password, fields: problem.errors.map((/** @type {any} */ one) => one.field), passkey_ids: problem.passkey_ids };
+    half = { email, password, fields: problem.errors.map((/** @type {any} */ error) => error.field), passkey_ids: problem.passkey_ids };
   }
 }
 

@@ -22,9 +22,9 @@ export const activity_needs = () =>
 /** @type {(rows: Values[] | undefined, member: string) => Values | undefined} */
 const highest = (rows, member) => rows?.reduce((best, row) => (row[member] > best[member] ? row : best), rows[0]);
 
-/** The cause of each kind of sign, if the data at hand show it. @type {Record<string, (one: Values, activity: Values) => unknown>} */
+/** The cause of each kind of sign, if the data at hand show it. @type {Record<string, (application: Values, activity: Values) => unknown>} */
 const CAUSES = {
-  full: one => `Writes are rejected once usage reaches ${bytes(one.usage.limit_bytes)}. Delete keys or increase the quota.`,
+  full: application => `Writes are rejected once usage reaches ${bytes(application.usage.limit_bytes)}. Delete keys or increase the quota.`,
   errors(_, activity) {
     const worst = highest(activity.commands, "errors");
     return worst?.errors > 0 && ["Most errors come from ", h("code", {}, worst?.command), "."];
@@ -49,19 +49,19 @@ const CAUSES = {
   },
 };
 
-/** @type {(one: Values, activity: Values | undefined, figures: Values) => unknown} */
-const sign_notes = (one, activity, figures) =>
-  signs_of(one, figures, known("survey")).map(({ code, kind, text }) =>
+/** @type {(application: Values, activity: Values | undefined, figures: Values) => unknown} */
+const sign_notes = (application, activity, figures) =>
+  signs_of(application, figures, known("survey")).map(({ code, kind, text }) =>
     h(
       "div",
       { class: `note sign ${kind}`, key: `sign ${code}` },
       icon(kind),
-      h("span", {}, h("b", {}, `${sentence(text)}. `), CAUSES[code](one, activity ?? {})),
+      h("span", {}, h("b", {}, `${sentence(text)}. `), CAUSES[code](application, activity ?? {})),
     ),
   );
 
-/** @type {(one: Values, activity: Values | undefined, figures: Values) => unknown} */
-function figure_card(one, activity, figures) {
+/** @type {(application: Values, activity: Values | undefined, figures: Values) => unknown} */
+function figure_card(application, activity, figures) {
   /** @type {(member: string, text?: (value: number) => string) => string} */
   const shown = (member, text = number) => (figures[member] == null ? "–" : text(figures[member]));
   const reads = (figures.hits ?? 0) + (figures.misses ?? 0);
@@ -73,7 +73,7 @@ function figure_card(one, activity, figures) {
     ["Connections", shown("connections")],
     ["Hit rate", reads ? `${number((100 * (figures.hits ?? 0)) / reads)} %` : "–"],
     ["Evictions", shown("evictions")],
-    [`Memory (${count(one.usage.keys, "key")})`, memory_of(one)],
+    [`Memory (${count(application.usage.keys, "key")})`, memory_of(application)],
   ];
   return card(
     activity ? sentence(window_text(activity)) : "Now",
@@ -81,8 +81,8 @@ function figure_card(one, activity, figures) {
   );
 }
 
-/** @type {(one: Values, activity: Values) => unknown} */
-function charts(one, activity) {
+/** @type {(application: Values, activity: Values) => unknown} */
+function charts(application, activity) {
   const step = activity.bucket_seconds * 1000;
   const range = chosen_range();
   /** @type {Values[]} */
@@ -100,9 +100,9 @@ function charts(one, activity) {
     }));
     return card(title, plot_view({ title, unit, step, series, gap, times: buckets.map(({ at }) => at), marks: [] }));
   };
-  const has_reads = all.some(bucket => bucket.hits || bucket.misses || bucket.evictions) || one.eviction !== "none";
+  const has_reads = all.some(bucket => bucket.hits || bucket.misses || bucket.evictions) || application.eviction !== "none";
   return [
-    zoomed.length > 0 && h("p", { key: "whole" }, h("a", { href: `#/${path_of(one.name)}` }, "Show the last 15 minutes")),
+    zoomed.length > 0 && h("p", { key: "whole" }, h("a", { href: `#/${path_of(application.name)}` }, "Show the last 15 minutes")),
     h(
       "div",
       { class: "columns even charts", key: "charts" },
@@ -121,15 +121,15 @@ function charts(one, activity) {
   }
 }
 
-/** @type {(one: Values) => unknown} */
-export function activity_view(one) {
+/** @type {(application: Values) => unknown} */
+export function activity_view(application) {
   const activity = known("application_activity");
   const figures = certain(activity?.recent, activity);
   return [
-    sign_notes(one, activity, figures),
+    sign_notes(application, activity, figures),
     missing_note(activity, known("clients"), known("slow")),
-    figure_card(one, activity, figures),
-    pending("application_activity") ?? charts(one, activity),
+    figure_card(application, activity, figures),
+    pending("application_activity") ?? charts(application, activity),
     client_card(),
     slow_card(),
     h("div", { class: "columns", key: "keys" }, key_cards(), command_card()),

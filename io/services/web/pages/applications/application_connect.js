@@ -103,13 +103,13 @@ const port_notes = (name, { on, how_to_turn_on, advice }) => [
   advice && note("advice", advice),
 ];
 
-/** For a dialog. `points` is null if they couldn't be loaded. @type {(made: Values, one: Values, points: ?Values) => unknown} */
-export const secret_view = ({ user, token }, one, points) => [
+/** For a dialog. `points` is null if they couldn't be loaded. @type {(made: Values, application: Values, points: ?Values) => unknown} */
+export const secret_view = ({ user, token }, application, points) => [
   h("p", {}, "Copy the token now. It won't be shown again. The username is ", h("b", {}, h("bdi", {}, user)), "."),
   snippet(token),
-  one.redis &&
+  application.redis &&
     points && [points.redis.on && [h("p", {}, "Redis connection URL:"), snippet(redis_of(points.redis, user, token).url)], port_notes("Redis", points.redis)],
-  one.etcd && points && [points.etcd.on && [h("p", {}, "To test the etcd connection:"), snippet(etcdctl(points.etcd, user, token))], port_notes("etcd", points.etcd)],
+  application.etcd && points && [points.etcd.on && [h("p", {}, "To test the etcd connection:"), snippet(etcdctl(points.etcd, user, token))], port_notes("etcd", points.etcd)],
 ];
 
 /** The chosen snippet of each card. @type {Record<string, string>} */
@@ -138,25 +138,25 @@ function port_card(title, point, snippets) {
   );
 }
 
-/** @type {(one: Values) => unknown} */
-export function connect_view(one) {
+/** @type {(application: Values) => unknown} */
+export function connect_view(application) {
   const points = known("access_points");
   // The newest token that may write. Only administrators see tokens.
-  const [token] = /** @type {Values[]} */ (one.tokens ?? [])
+  const [token] = /** @type {Values[]} */ (application.tokens ?? [])
     .filter(({ role }) => role !== "viewer")
     .sort((a, b) => Date.parse(b.created_at) - Date.parse(a.created_at));
-  const user = token?.name ?? (one.adopted ? one.name : "USER");
+  const user = token?.name ?? (application.adopted ? application.name : "USER");
   const redis_snippets = Object.entries(REDIS_SNIPPETS).map(([name, text]) => [name, () => snippet(text(redis_of(points.redis, user, TOKEN)))]);
-  const key = new URL(`state/${encodeURIComponent(one.name)}/greeting`, base).href;
+  const key = new URL(`state/${encodeURIComponent(application.name)}/greeting`, base).href;
   return [
     h("p", { key: "token" }, `Replace ${TOKEN} with the application's token. The token is shown only when it is created; if you have lost it, rotate it.`),
-    (one.redis || one.etcd) &&
+    (application.redis || application.etcd) &&
       (pending("access_points") ?? [
-        one.redis && port_card("Redis", points.redis, Object.fromEntries(redis_snippets)),
-        one.etcd &&
+        application.redis && port_card("Redis", points.redis, Object.fromEntries(redis_snippets)),
+        application.etcd &&
           port_card("etcd", points.etcd, {
             etcdctl: () => snippet(etcdctl(points.etcd, user, TOKEN)),
-            Kubernetes: () => kubernetes(points.etcd, one.name, token?.id ?? user),
+            Kubernetes: () => kubernetes(points.etcd, application.name, token?.id ?? user),
           }),
       ]),
     card("HTTP", h("div", { class: "body" }, snippet(`curl${base.protocol === "https:" ? " --cacert ca.crt" : ""} -H 'Authorization: Bearer ${TOKEN}' -X PUT -d hello ${quoted(key)}`))),

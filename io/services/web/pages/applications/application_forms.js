@@ -34,16 +34,16 @@ const word = (/** @type {string} */ text) => quoted(text.replaceAll(" ", "") || 
 /** @type {(method: string, path: string, body?: object, options?: object) => Promise<any>} */
 const send = (method, path, body, options) =>
   write(method, path, body, options).finally(() => expire("applications", "application", "namespaces", "tokens"));
-/** @type {(one: Values) => object} */
-const if_unchanged = one => ({ headers: { "If-Match": `"${one.mod_revision}"` } });
+/** @type {(application: Values) => object} */
+const if_unchanged = application => ({ headers: { "If-Match": `"${application.mod_revision}"` } });
 
-/** An application is replaced as a whole, unless somebody has changed it meanwhile. @type {(one: Values, changes: Values) => Promise<void>} */
-export async function change(one, changes) {
-  await send("PUT", path_of(one.name), { ...one, usage: undefined, tokens: undefined, warnings: undefined, ...changes }, if_unchanged(one));
+/** An application is replaced as a whole, unless somebody has changed it meanwhile. @type {(application: Values, changes: Values) => Promise<void>} */
+export async function change(application, changes) {
+  await send("PUT", path_of(application.name), { ...application, usage: undefined, tokens: undefined, warnings: undefined, ...changes }, if_unchanged(application));
 }
 
-/** @type {(made: Values, one: Values) => Promise<unknown>} */
-const made_view = async (made, one) => secret_view(made, one, await read("access-points").catch(() => null));
+/** @type {(made: Values, application: Values) => Promise<unknown>} */
+const made_view = async (made, application) => secret_view(made, application, await read("access-points").catch(() => null));
 
 const add = () =>
   ask_live({
@@ -76,59 +76,59 @@ const add = () =>
     },
   });
 
-/** What these settings destroy or refuse. @type {(one: Values, wanted: Values) => string[]} */
-function losses_of(one, { quota_bytes, eviction, history_bytes }) {
-  const used = one.usage.counted_bytes;
+/** What these settings destroy or refuse. @type {(application: Values, wanted: Values) => string[]} */
+function losses_of(application, { quota_bytes, eviction, history_bytes }) {
+  const used = application.usage.counted_bytes;
   const limit = quota_bytes ?? (eviction === "none" ? Infinity : known("status")?.state_quota_bytes / 2);
-  const is_new_limit = quota_bytes !== one.quota_bytes || eviction !== one.eviction;
-  const when_over = eviction === "none" ? `block new keys, because ${one.name} already uses ${bytes(used)}` : `evict keys from ${one.name} (currently ${bytes(used)}) until it fits the quota`;
+  const is_new_limit = quota_bytes !== application.quota_bytes || eviction !== application.eviction;
+  const when_over = eviction === "none" ? `block new keys, because ${application.name} already uses ${bytes(used)}` : `evict keys from ${application.name} (currently ${bytes(used)}) until it fits the quota`;
   return [
     is_new_limit && used > limit ? when_over : "",
-    (history_bytes ?? Infinity) < (one.history_bytes ?? Infinity) && one.usage.keys > 0 ? "limit the history, which cancels lagging watches" : "",
+    (history_bytes ?? Infinity) < (application.history_bytes ?? Infinity) && application.usage.keys > 0 ? "limit the history, which cancels lagging watches" : "",
   ].filter(Boolean);
 }
 
-/** @type {(one: Values) => void} */
-const edit = one =>
+/** @type {(application: Values) => void} */
+const edit = application =>
   ask_live({
-    title: `Limits for ${one.name}`,
+    title: `Limits for ${application.name}`,
     label: "Save",
     text: "Databases that have their own settings keep them.",
     fields: [
-      { name: "quota_bytes", label: "Quota", value: size_text(one.quota_bytes), hint: "For example, 64MiB. Leave empty to use the cluster quota (half of it if eviction is enabled)." },
-      { name: "eviction", label: "When full", value: one.eviction, options: Object.entries(WHEN_FULL) },
-      { name: "history_bytes", label: "History size", value: size_text(one.history_bytes), hint: "History retained for watches. Leave empty to use the shared budget, or enter 0 to disable." },
-      { name: "connections_max", label: "Max. connections per node", type: "number", min: 1, class: "half", value: one.connections_max },
-      { name: "work_percent", label: "Max. share of node time (%)", type: "number", min: 1, max: 100, class: "half", value: one.work_percent },
-      { name: "script_seconds", label: "Script timeout (seconds)", type: "number", min: 1, max: 30, value: one.script_seconds, hint: "Defaults to 5." },
+      { name: "quota_bytes", label: "Quota", value: size_text(application.quota_bytes), hint: "For example, 64MiB. Leave empty to use the cluster quota (half of it if eviction is enabled)." },
+      { name: "eviction", label: "When full", value: application.eviction, options: Object.entries(WHEN_FULL) },
+      { name: "history_bytes", label: "History size", value: size_text(application.history_bytes), hint: "History retained for watches. Leave empty to use the shared budget, or enter 0 to disable." },
+      { name: "connections_max", label: "Max. connections per node", type: "number", min: 1, class: "half", value: application.connections_max },
+      { name: "work_percent", label: "Max. share of node time (%)", type: "number", min: 1, max: 100, class: "half", value: application.work_percent },
+      { name: "script_seconds", label: "Script timeout (seconds)", type: "number", min: 1, max: 30, value: application.script_seconds, hint: "Defaults to 5." },
     ],
     command: values =>
       line(
         "set",
-        one.name,
+        application.name,
         `--quota ${word(values.quota_bytes)} --eviction ${values.eviction} --history ${word(values.history_bytes)}`,
         `--connections-max ${word(`${values.connections_max}`)} --work-percent ${word(`${values.work_percent}`)}`,
         `--script-seconds ${word(`${values.script_seconds}`)}`,
       ),
     run: async (/** @type {Values} */ values) => {
       for (const field of ["quota_bytes", "history_bytes"]) values[field] = parse_size(field, values[field]);
-      confirm_losses(losses_of(one, values));
-      await change(one, values);
+      confirm_losses(losses_of(application, values));
+      await change(application, values);
     },
   });
 
-/** @type {(one: Values) => void} */
-const rotate = one =>
+/** @type {(application: Values) => void} */
+const rotate = application =>
   ask_live({
-    title: `Rotate the token for ${one.name}`,
+    title: `Rotate the token for ${application.name}`,
     label: "Rotate token",
     text: "This creates a new token with the same permissions. Update the application before the old token expires.",
     fields: [{ name: "hours", label: "Old token expires", value: OVERLAPS[0][0], options: OVERLAPS }],
-    command: ({ hours }) => line("rotate", one.name, `--overlap ${hours}h`),
+    command: ({ hours }) => line("rotate", application.name, `--overlap ${hours}h`),
     run: async (/** @type {Values} */ { hours }) => {
-      const made = await send("POST", `${path_of(one.name)}/rotate`, { overlap_seconds: hours * HOUR_SECONDS }, { keyed: false });
+      const made = await send("POST", `${path_of(application.name)}/rotate`, { overlap_seconds: hours * HOUR_SECONDS }, { keyed: false });
       return [
-        await made_view(made, one),
+        await made_view(made, application),
         made.replaced.map((/** @type {Values} */ { name, expires_at }) =>
           h("p", {}, "The old token ", h("bdi", {}, name), Number(hours) ? ` expires on ${time_of(expires_at)}.` : " is no longer valid."),
         ),
@@ -137,50 +137,50 @@ const rotate = one =>
     },
   });
 
-/** @type {(one: Values) => void} */
-const adopt = one =>
+/** @type {(application: Values) => void} */
+const adopt = application =>
   ask({
-    title: `Adopt ${one.name}`,
+    title: `Adopt ${application.name}`,
     label: "Adopt",
     text:
       "Adopting an application lets you set a single quota, limits and login rules. No keys are moved, existing tokens keep working, and databases keep their settings. " +
       "Databases without settings become private.",
-    command: line("adopt", one.name),
+    command: line("adopt", application.name),
     run: async () => {
-      await send("POST", `${path_of(one.name)}/adopt`, undefined, { keyed: false });
+      await send("POST", `${path_of(application.name)}/adopt`, undefined, { keyed: false });
     },
   });
 
-/** @type {(one: Values) => void} */
-const remove = one =>
+/** @type {(application: Values) => void} */
+const remove = application =>
   ask({
-    title: `Remove ${one.name}`,
+    title: `Remove ${application.name}`,
     danger: true,
     label: "Remove application",
-    confirm: one.name,
+    confirm: application.name,
     text: "This deletes the application's keys, tokens and login rules. Its clients will lose access immediately. The keys can be recovered only from a backup.",
     effects: [
-      ["Keys", `${number(one.usage.keys)} (${bytes(one.usage.bytes)})`, "deleted"],
-      ["Namespaces in use", list(one.usage.namespaces.map((/** @type {Values} */ { name }) => name)) || "none", "deleted"],
-      ["Tokens", one.tokens?.length ?? "unknown", "revoked"],
-      ...(one.hosts.length ? [["Login rules", list(one.hosts.map((/** @type {Values} */ { host }) => host)), "deleted"]] : []),
+      ["Keys", `${number(application.usage.keys)} (${bytes(application.usage.bytes)})`, "deleted"],
+      ["Namespaces in use", list(application.usage.namespaces.map((/** @type {Values} */ { name }) => name)) || "none", "deleted"],
+      ["Tokens", application.tokens?.length ?? "unknown", "revoked"],
+      ...(application.hosts.length ? [["Login rules", list(application.hosts.map((/** @type {Values} */ { host }) => host)), "deleted"]] : []),
     ],
-    command: line("remove", one.name),
+    command: line("remove", application.name),
     run: async () => {
-      const done = await send("DELETE", path_of(one.name), undefined, if_unchanged(one));
-      if (app.id === one.name) location.hash = "#/applications";
-      return h("p", {}, `Removed ${one.name} and deleted ${count(done.deleted_keys, "key")}.`);
+      const done = await send("DELETE", path_of(application.name), undefined, if_unchanged(application));
+      if (app.id === application.name) location.hash = "#/applications";
+      return h("p", {}, `Removed ${application.name} and deleted ${count(done.deleted_keys, "key")}.`);
     },
   });
 
 export const add_button = () => button("Add application", add, { role: "admin", kind: "main" });
 
-/** @type {(one: Values) => object[]} */
-export const application_buttons = one =>
-  one.adopted
+/** @type {(application: Values) => object[]} */
+export const application_buttons = application =>
+  application.adopted
     ? [
-        button("Change limits", () => edit(one), { role: "admin" }),
-        button("Rotate token", () => rotate(one), { role: "admin" }),
-        button("Remove", () => remove(one), { role: "admin" }),
+        button("Change limits", () => edit(application), { role: "admin" }),
+        button("Rotate token", () => rotate(application), { role: "admin" }),
+        button("Remove", () => remove(application), { role: "admin" }),
       ]
-    : [button("Adopt", () => adopt(one), { role: "admin", kind: "main" })];
+    : [button("Adopt", () => adopt(application), { role: "admin", kind: "main" })];

@@ -102,10 +102,10 @@ function rule_rows(rules) {
   };
 }
 
-/** Without a host, it adds one that is like the first. @type {(one: Values, host?: Host) => void} */
-const edit_host = (one, host) =>
+/** Without a host, it adds one that is like the first. @type {(application: Values, host?: Host) => void} */
+const edit_host = (application, host) =>
   ask({
-    title: host ? `Login rules for ${host.host}` : `Add a host to ${one.name}`,
+    title: host ? `Login rules for ${host.host}` : `Add a host to ${application.name}`,
     label: "Save",
     text: "Changes take effect immediately, without restarting the load balancer.",
     fields: [
@@ -113,26 +113,26 @@ const edit_host = (one, host) =>
       {
         name: "upstreams",
         label: "Upstream servers",
-        value: (host ?? one.hosts[0])?.upstreams.join(", "),
+        value: (host ?? application.hosts[0])?.upstreams.join(", "),
         hint: "Comma-separated, for example 10.0.0.7:3000 or https://wiki.internal. Applies only to the HAProxy bundled with Patronus.",
       },
-      rule_rows((host ?? one.hosts[0])?.rules ?? [DEFAULT_RULE]),
+      rule_rows((host ?? application.hosts[0])?.rules ?? [DEFAULT_RULE]),
     ],
     run: async (/** @type {Values} */ values) => {
       const wanted = { host: values.host.trim(), upstreams: split(values.upstreams), rules: values.rules };
-      await change(one, { hosts: host ? one.hosts.map((/** @type {Host} */ each) => (each === host ? wanted : each)) : [...one.hosts, wanted] });
+      await change(application, { hosts: host ? application.hosts.map((/** @type {Host} */ each) => (each === host ? wanted : each)) : [...application.hosts, wanted] });
     },
   });
 
-/** @type {(one: Values, host: Host) => void} */
-const remove_host = (one, host) =>
+/** @type {(application: Values, host: Host) => void} */
+const remove_host = (application, host) =>
   ask({
     title: `Remove ${host.host}`,
     danger: true,
     label: "Remove host",
     confirm: host.host,
     text: "The host's rules and upstream servers will be deleted. If it remains in the app_hosts setting, it is protected only by the load balancer's own rules.",
-    run: () => change(one, { hosts: one.hosts.filter((/** @type {Host} */ each) => each !== host) }),
+    run: () => change(application, { hosts: application.hosts.filter((/** @type {Host} */ each) => each !== host) }),
   });
 
 /** @type {{name: string, class?: string, width?: string, value: (rule: Rule) => string}[]} */
@@ -145,22 +145,22 @@ const COLUMNS = [
   },
 ];
 
-/** @type {(one: Values, host: Host) => object} */
-function host_card(one, host) {
+/** @type {(application: Values, host: Host) => object} */
+function host_card(application, host) {
   const rules = host.rules.some(rule => rule.path === "/") ? host.rules : [DEFAULT_RULE, ...host.rules];
   return card(
     `Login rules for ${host.host}`,
     table(`rules of ${host.host}`, rules, COLUMNS, rule => rule.path + conditions_of(rule), "Path"),
     host.upstreams.length > 0 && h("span", { class: "soft small" }, `served by ${host.upstreams.join(", ")}`),
-    button("Edit", () => edit_host(one, host), /** @type {any} */ ({ role: "admin", name: `Edit ${host.host}` })),
-    button("Remove", () => remove_host(one, host), /** @type {any} */ ({ role: "admin", name: `Remove ${host.host}` })),
+    button("Edit", () => edit_host(application, host), /** @type {any} */ ({ role: "admin", name: `Edit ${host.host}` })),
+    button("Remove", () => remove_host(application, host), /** @type {any} */ ({ role: "admin", name: `Remove ${host.host}` })),
   );
 }
 
-/** @type {(one: Values) => unknown} */
-export function host_cards(one) {
-  const add = button("Add host", () => edit_host(one), { role: "admin" });
-  return one.hosts.length
-    ? [one.hosts.map((/** @type {Host} */ host) => host_card(one, host)), h("div", { key: "add host" }, add)]
+/** @type {(application: Values) => unknown} */
+export function host_cards(application) {
+  const add = button("Add host", () => edit_host(application), { role: "admin" });
+  return application.hosts.length
+    ? [application.hosts.map((/** @type {Host} */ host) => host_card(application, host)), h("div", { key: "add host" }, add)]
     : card("Login", h("p", { class: "body soft" }, "Add a host to have the load balancer restrict the application's pages to this cluster's users."), add);
 }

@@ -38,11 +38,11 @@ export const survey_every = keys => 10 + keys / SURVEYED_KEYS_PER_SECOND;
 export function list_needs(every) {
   if (!known("applications")?.length) return [all_applications(every)];
   const large = /** @type {Values[]} */ (known("applications"))
-    .filter(one => one.usage.bytes >= HUGE_KEY_BYTES)
+    .filter(application => application.usage.bytes >= HUGE_KEY_BYTES)
     .sort((a, b) => b.usage.bytes - a.usage.bytes)
     .slice(0, SURVEYED);
-  const names = large.map(one => one.name).sort();
-  const keys = large.reduce((sum, one) => sum + one.usage.keys, 0);
+  const names = large.map(application => application.name).sort();
+  const keys = large.reduce((sum, application) => sum + application.usage.keys, 0);
   const survey = async (/** @type {string} */ name) => [name, await read(`${path_of(name)}/keys`).catch(() => null)];
   return [
     all_applications(every),
@@ -73,7 +73,7 @@ export function certain(figures, response) {
 
 /** Names the nodes that one of these responses lacks. @type {(...responses: (Values | undefined)[]) => unknown} */
 export function missing_note(...responses) {
-  const nodes = [...new Set(responses.flatMap(one => one?.missing_nodes ?? []))];
+  const nodes = [...new Set(responses.flatMap(response => response?.missing_nodes ?? []))];
   return (
     nodes.length > 0 &&
     h(
@@ -85,15 +85,15 @@ export function missing_note(...responses) {
   );
 }
 
-/** @type {(one: Values) => boolean} */
+/** @type {(application: Values) => boolean} */
 const is_nearly_full = ({ usage, eviction }) => eviction === "none" && usage.counted_bytes > NEARLY_FULL * (usage.limit_bytes ?? Infinity);
 
-/** Why an application stands out. @type {(one: Values, figures: Values, survey?: Values) => Sign[]} */
-export function signs_of(one, { requests, requests_per_second = 0, errors, slow, largest_bytes, connections }, survey) {
+/** Why an application stands out. @type {(application: Values, figures: Values, survey?: Values) => Sign[]} */
+export function signs_of(application, { requests, requests_per_second = 0, errors, slow, largest_bytes, connections }, survey) {
   const key_bytes = survey?.largest[0]?.bytes;
   const is_leaking = connections >= MANY_CONNECTIONS && requests_per_second < connections / IDLE_SECONDS;
   return [
-    is_nearly_full(one) && ["full", "critical", `${Math.round((100 * one.usage.counted_bytes) / one.usage.limit_bytes)} % of quota used`],
+    is_nearly_full(application) && ["full", "critical", `${Math.round((100 * application.usage.counted_bytes) / application.usage.limit_bytes)} % of quota used`],
     errors >= ERRORS_MIN && errors >= ERROR_SHARE * requests && ["errors", "critical", `${count(errors, "request")} failed`],
     slow > 0 && ["slow", "warning", count(slow, "slow or large command")],
     key_bytes >= HUGE_KEY_BYTES
@@ -110,31 +110,31 @@ export function application_rows() {
   const sources = ["applications", "activity", "surveys"].map(known);
   if (sources.every((source, at) => source === latest.sources[at])) return latest.rows;
   const [all = [], activity, surveys] = sources;
-  const active = new Map(activity?.items.map((/** @type {Values} */ one) => [one.name, one]));
+  const active = new Map(activity?.items.map((/** @type {Values} */ row) => [row.name, row]));
   /** @type {Row[]} */
-  const rows = all.map((/** @type {Values} */ one) => {
-    const figures = certain(active.get(one.name), activity);
-    return { ...one, figures, signs: signs_of(one, figures, surveys?.get(one.name)) };
+  const rows = all.map((/** @type {Values} */ application) => {
+    const figures = certain(active.get(application.name), activity);
+    return { ...application, figures, signs: signs_of(application, figures, surveys?.get(application.name)) };
   });
   rows.sort((a, b) => b.signs.length - a.signs.length || (b.figures.work_percent ?? 0) - (a.figures.work_percent ?? 0));
   latest = { sources, rows };
   return rows;
 }
 
-/** @type {(one: Values) => unknown} */
-export function memory_of(one) {
-  const { bytes: all, counted_bytes, limit_bytes } = one.usage;
+/** @type {(application: Values) => unknown} */
+export function memory_of(application) {
+  const { bytes: all, counted_bytes, limit_bytes } = application.usage;
   if (!limit_bytes) return bytes(all);
   return [
     `${bytes(counted_bytes)} of ${bytes(limit_bytes)}`,
     all > counted_bytes && ` + ${bytes(all - counted_bytes)}`,
-    h("progress", { class: is_nearly_full(one) ? "after critical" : "after", max: limit_bytes, value: counted_bytes, "aria-hidden": "true" }),
+    h("progress", { class: is_nearly_full(application) ? "after critical" : "after", max: limit_bytes, value: counted_bytes, "aria-hidden": "true" }),
   ];
 }
 
-/** @type {(one: Values) => unknown} */
-export const badges_of = one =>
-  [one.redis && "Redis", one.etcd && "etcd", one.hosts.length > 0 && "login", one.eviction !== "none" && "eviction", !one.adopted && "not adopted"].map(
+/** @type {(application: Values) => unknown} */
+export const badges_of = application =>
+  [application.redis && "Redis", application.etcd && "etcd", application.hosts.length > 0 && "login", application.eviction !== "none" && "eviction", !application.adopted && "not adopted"].map(
     word => word && [" ", h("span", { class: "badge" }, word)],
   );
 
@@ -151,7 +151,7 @@ const signs_view = (/** @type {Row} */ { signs }) => signs.map(({ kind, text }) 
 export const COLUMNS = [
   {
     name: "Application",
-    value: (/** @type {Row} */ row) => [row.name, ...row.hosts.map((/** @type {Values} */ one) => one.host)].join(" "),
+    value: (/** @type {Row} */ row) => [row.name, ...row.hosts.map((/** @type {Values} */ login) => login.host)].join(" "),
     view: (/** @type {Row} */ row) => [application_link(row.name), badges_of(row), h("div", { class: "signs small" }, signs_view(row))],
   },
   figure_column("Requests", "requests_per_second", value => `${number(value)} /s`, { class: "end tight", width: "10%" }),

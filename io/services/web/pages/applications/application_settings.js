@@ -12,22 +12,22 @@ import { ago, bytes, card, facts, table, under } from "./ui.js";
  * @typedef {import("./application_tables.js").Column} Column
  */
 
-/** @type {(one: Values) => object} */
-const limit_card = one =>
+/** @type {(application: Values) => object} */
+const limit_card = application =>
   card(
     "Limits",
     h(
       "div",
       { class: "body" },
-      one.adopted
+      application.adopted
         ? facts([
-            ["Quota", one.usage.limit_bytes ? `${bytes(one.usage.limit_bytes)}${one.quota_bytes ? "" : " (half of the cluster quota)"}` : "cluster quota only"],
-            ["When full", WHEN_FULL[one.eviction]],
-            ["History", one.history_bytes == null ? "shared budget" : one.history_bytes ? `${bytes(one.history_bytes)} per namespace` : "none"],
-            ["Connections", one.connections_max ? `${number(one.connections_max)} per node` : "node limit only"],
-            ["Share of node time", one.work_percent ? `at most ${one.work_percent} %` : "any spare capacity"],
-            ["Script timeout", one.redis && `${one.script_seconds ?? 5} s`],
-            ["Added", one.created_at && ago(one.created_at)],
+            ["Quota", application.usage.limit_bytes ? `${bytes(application.usage.limit_bytes)}${application.quota_bytes ? "" : " (half of the cluster quota)"}` : "cluster quota only"],
+            ["When full", WHEN_FULL[application.eviction]],
+            ["History", application.history_bytes == null ? "shared budget" : application.history_bytes ? `${bytes(application.history_bytes)} per namespace` : "none"],
+            ["Connections", application.connections_max ? `${number(application.connections_max)} per node` : "node limit only"],
+            ["Share of node time", application.work_percent ? `at most ${application.work_percent} %` : "any spare capacity"],
+            ["Script timeout", application.redis && `${application.script_seconds ?? 5} s`],
+            ["Added", application.created_at && ago(application.created_at)],
           ])
         : h("p", {}, "This application is defined only by its tokens. Adopt it to set a single quota, limits and login rules. Existing keys and tokens are not affected."),
     ),
@@ -55,7 +55,7 @@ const NAMESPACE_COLUMNS = [
   { name: "Keys", class: "end tight", width: "100px", value: row => row.keys, view: row => number(row.keys) },
 ];
 
-/** @type {(one: Values) => object} */
+/** @type {(application: Values) => object} */
 const namespace_card = ({ usage, redis, name }) =>
   card(
     redis ? "Databases" : "Namespaces",
@@ -80,7 +80,7 @@ const TOKEN_COLUMNS = [
   },
 ];
 
-/** @type {(one: Values) => object} */
+/** @type {(application: Values) => object} */
 const token_card = ({ tokens }) =>
   card(
     "Tokens",
@@ -89,9 +89,9 @@ const token_card = ({ tokens }) =>
       : h("p", { class: "body soft" }, may("admin") ? "No tokens. Click “Rotate token” to create one." : "Only administrators can view tokens."),
   );
 
-/** @type {(one: Values) => unknown} */
-export const settings_view = one => [
-  h("div", { class: "columns", key: "limits" }, limit_card(one), namespace_card(one)),
-  token_card(one),
-  one.adopted && host_cards(one),
+/** @type {(application: Values) => unknown} */
+export const settings_view = application => [
+  h("div", { class: "columns", key: "limits" }, limit_card(application), namespace_card(application)),
+  token_card(application),
+  application.adopted && host_cards(application),
 ];

@@ -74,11 +74,11 @@ const kind_of = (/** @type {Values} */ client) => client.name || client.library;
 /** What the listed connections from one address have in common. @type {(address: string) => Values} */
 export function clients_at(address) {
   /** @type {Values[]} */
-  const clients = known("clients").items.filter((/** @type {Values} */ one) => without_port(one.address) === without_port(address));
+  const clients = known("clients").items.filter((/** @type {Values} */ client) => without_port(client.address) === without_port(address));
   return {
     kinds: most_frequent(clients.map(kind_of)),
-    commands: most_frequent(clients.map(one => one.last_command)),
-    idle_seconds: clients.map(one => one.idle_seconds).sort((a, b) => a - b)[clients.length >> 1],
+    commands: most_frequent(clients.map(client => client.last_command)),
+    idle_seconds: clients.map(client => client.idle_seconds).sort((a, b) => a - b)[clients.length >> 1],
     age_seconds: clients[0]?.age_seconds,
   };
 }

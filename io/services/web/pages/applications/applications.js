@@ -66,7 +66,7 @@ function list_view() {
   ];
 }
 
-/** The parts of an application's page, chosen by ?show=. @type {{id: string, name: string, needs: () => object[], view: (one: Values) => unknown}[]} */
+/** The parts of an application's page, chosen by ?show=. @type {{id: string, name: string, needs: () => object[], view: (application: Values) => unknown}[]} */
 const PARTS = [
   { id: "activity", name: "Activity", needs: activity_needs, view: activity_view },
   { id: "settings", name: "Settings", needs: () => [], view: settings_view },
@@ -77,22 +77,22 @@ const current_part = () => PARTS.find(({ id }) => id === app.query.get("show")) 
 
 function application_view() {
   const up = h("p", { key: "up" }, h("a", { href: "#/applications" }, "Applications"));
-  const one = known("application");
+  const application = known("application");
   if (app.data.application?.problem?.status === 404)
     return [up, title(app.id), h("section", { class: "card", key: "none" }, empty("Application not found", "It may have been removed."))];
-  if (!one) return [up, title(app.id), pending("application")];
+  if (!application) return [up, title(app.id), pending("application")];
   return [
     up,
-    title([one.name, badges_of(one)], ...application_buttons(one)),
-    (one.warnings ?? []).map((/** @type {string} */ text) => h("div", { class: "note warning", key: text }, icon("warning"), h("span", {}, text))),
+    title([application.name, badges_of(application)], ...application_buttons(application)),
+    (application.warnings ?? []).map((/** @type {string} */ text) => h("div", { class: "note warning", key: text }, icon("warning"), h("span", {}, text))),
     h(
       "div",
       { class: "tabs", key: "parts", role: "navigation", "aria-label": "Application sections" },
       PARTS.map(part =>
-        h("a", { href: `#/${path_of(one.name)}?show=${part.id}`, "aria-current": part === current_part() ? "page" : null }, part.name),
+        h("a", { href: `#/${path_of(application.name)}?show=${part.id}`, "aria-current": part === current_part() ? "page" : null }, part.name),
       ),
     ),
-    current_part().view(one),
+    current_part().view(application),
   ];
 }
 

@@ -24,16 +24,16 @@ const LIFE_LEFT_MIN = 1 / 6;
 
 export const balancer_need = { name: "balancers", path: "cluster/balancers", every: 2 };
 
-/** @type {(one: Balancer) => [string, string]} */
-function condition(one) {
-  if (one.state === "down") return ["critical", one.silent_ms == null ? "down" : `down for ${duration(one.silent_ms)}`];
-  if (!one.enrolled) return ["advice", "sending health checks"];
-  if (one.state !== "up") return ["unknown", "no contact yet"];
-  if (one.haproxy_runs === false) return ["critical", "HAProxy not running"];
-  if (one.ready_nodes === 0) return ["critical", "no ready nodes"];
-  if (["unreachable", "foreign"].includes(one.reach?.state ?? "")) return ["critical", "unreachable"];
-  if (one.without_vrrp) return ["warning", "up, VRRP blocked"];
-  return one.error ? ["warning", "up, with an error"] : ["ok", "up"];
+/** @type {(balancer: Balancer) => [string, string]} */
+function condition(balancer) {
+  if (balancer.state === "down") return ["critical", balancer.silent_ms == null ? "down" : `down for ${duration(balancer.silent_ms)}`];
+  if (!balancer.enrolled) return ["advice", "sending health checks"];
+  if (balancer.state !== "up") return ["unknown", "no contact yet"];
+  if (balancer.haproxy_runs === false) return ["critical", "HAProxy not running"];
+  if (balancer.ready_nodes === 0) return ["critical", "no ready nodes"];
+  if (["unreachable", "foreign"].includes(balancer.reach?.state ?? "")) return ["critical", "unreachable"];
+  if (balancer.without_vrrp) return ["warning", "up, VRRP blocked"];
+  return balancer.error ? ["warning", "up, with an error"] : ["ok", "up"];
 }
 
 /** @param {Certificate} certificate */
@@ -45,7 +45,7 @@ function expiry({ not_before, not_after }) {
   return is_late ? state("warning", text, time_of(not_after)) : h("time", { datetime: not_after, title: time_of(not_after) }, text);
 }
 
-/** @param {Balancer} one */
+/** @param {Balancer} balancer */
 function certificate_view({ certificate, certificate_current, certificate_overdue }) {
   if (!certificate) return "–";
   return [
@@ -55,26 +55,26 @@ function certificate_view({ certificate, certificate_current, certificate_overdu
   ];
 }
 
-/** @type {(all: Balancers, one: Balancer) => void} */
-function remove(all, one) {
+/** @type {(all: Balancers, balancer: Balancer) => void} */
+function remove(all, balancer) {
   const working = all.items.filter(each => ["ok", "warning", "advice"].includes(condition(each)[0]));
   ask({
-    title: `Remove load balancer ${one.name}`,
+    title: `Remove load balancer ${balancer.name}`,
     danger: true,
     label: "Remove load balancer",
-    confirm: one.name,
-    text: `The load balancer will be removed from the cluster and receive no new certificates. Its existing certificates remain valid until they expire or are revoked.${one.node ? ` Node ${one.node} on the same machine is not affected.` : ""} To add the load balancer back, set it up again.`,
-    effects: [["Working load balancers", working.length, working.filter(each => each !== one).length]],
-    command: `patronusctl balancer remove ${quoted(one.name)}`,
+    confirm: balancer.name,
+    text: `The load balancer will be removed from the cluster and receive no new certificates. Its existing certificates remain valid until they expire or are revoked.${balancer.node ? ` Node ${balancer.node} on the same machine is not affected.` : ""} To add the load balancer back, set it up again.`,
+    effects: [["Working load balancers", working.length, working.filter(each => each !== balancer).length]],
+    command: `patronusctl balancer remove ${quoted(balancer.name)}`,
     run: async () => {
-      await write("DELETE", `cluster/balancers/${encodeURIComponent(one.name)}`, undefined, { keyed: false });
+      await write("DELETE", `cluster/balancers/${encodeURIComponent(balancer.name)}`, undefined, { keyed: false });
       expire("balancers");
     },
   });
 }
 
-/** @param {Balancer} one */
-const state_view = one => [state(...condition(one), undefined), one.error && h("span", { class: "soft small line" }, isolated(one.error))];
+/** @param {Balancer} balancer */
+const state_view = balancer => [state(...condition(balancer), undefined), balancer.error && h("span", { class: "soft small line" }, isolated(balancer.error))];
 
 /** @type {(all: Balancers) => {name: string, class?: string, width?: string, value: (row: Balancer) => unknown, view?: (row: Balancer) => unknown}[]} */
 const columns = all => [
@@ -82,36 +82,36 @@ const columns = all => [
     name: "Load balancer",
     class: "wrap",
     width: "20%",
-    value: one => one.name,
-    view: one => [
-      named(one.name),
+    value: balancer => balancer.name,
+    view: balancer => [
+      named(balancer.name),
       " ",
-      one.holds_address && h("span", { class: "badge leader" }, "virtual IP"),
-      !one.enrolled && h("span", { class: "badge" }, "not enrolled"),
-      h("span", { class: "narrow" }, state_view(one)),
-      one.address !== one.name && under([one.address, one.ready_nodes != null && ` · ${count(one.ready_nodes, "ready node")}`]),
-      one.certificate && under(["Certificate: ", certificate_view(one)]),
+      balancer.holds_address && h("span", { class: "badge leader" }, "virtual IP"),
+      !balancer.enrolled && h("span", { class: "badge" }, "not enrolled"),
+      h("span", { class: "narrow" }, state_view(balancer)),
+      balancer.address !== balancer.name && under([balancer.address, balancer.ready_nodes != null && ` · ${count(balancer.ready_nodes, "ready node")}`]),
+      balancer.certificate && under(["Certificate: ", certificate_view(balancer)]),
     ],
   },
-  { name: "State", class: "middle wrap", value: one => condition(one)[1], view: state_view },
+  { name: "State", class: "middle wrap", value: balancer => condition(balancer)[1], view: state_view },
   {
     name: "Address",
     class: "middle wrap",
     width: "14%",
-    value: one => one.address,
-    view: one => [one.address, one.node && h("span", { class: "soft small line" }, `same host as ${one.node}`)],
+    value: balancer => balancer.address,
+    view: balancer => [balancer.address, balancer.node && h("span", { class: "soft small line" }, `same host as ${balancer.node}`)],
   },
-  { name: "Ready nodes", class: "middle end", width: "11%", value: one => one.ready_nodes },
-  { name: "Certificate", class: "middle wrap", width: "21%", value: one => one.certificate?.not_after, view: certificate_view },
-  ...(may("admin") && all.items.some(one => one.enrolled)
+  { name: "Ready nodes", class: "middle end", width: "11%", value: balancer => balancer.ready_nodes },
+  { name: "Certificate", class: "middle wrap", width: "21%", value: balancer => balancer.certificate?.not_after, view: certificate_view },
+  ...(may("admin") && all.items.some(balancer => balancer.enrolled)
     ? [
         {
           name: "Actions",
           class: "end tight",
           width: "112px",
           value: () => "",
-          view: (/** @type {Balancer} */ one) =>
-            one.enrolled && button("Remove", () => remove(all, one), /** @type {any} */ ({ role: "admin", kind: "plain", name: `Remove ${one.name}` })),
+          view: (/** @type {Balancer} */ balancer) =>
+            balancer.enrolled && button("Remove", () => remove(all, balancer), /** @type {any} */ ({ role: "admin", kind: "plain", name: `Remove ${balancer.name}` })),
         },
       ]
     : []),
@@ -119,9 +119,9 @@ const columns = all => [
 
 /** @param {Balancers} all */
 function holder_of({ items, settling }) {
-  const holders = items.filter(one => one.holds_address).map(one => one.name);
+  const holders = items.filter(balancer => balancer.holds_address).map(balancer => balancer.name);
   if (holders.length === 1) return state("ok", `held by ${holders[0]}`, undefined);
-  if (settling || items.some(one => one.state === "unknown")) return state("unknown", "failover may be in progress", undefined);
+  if (settling || items.some(balancer => balancer.state === "unknown")) return state("unknown", "failover may be in progress", undefined);
   return state("critical", holders.length ? `held by ${list(holders)} at the same time` : "not reported by any load balancer", undefined);
 }
 
@@ -180,9 +180,9 @@ function content(all) {
     kubernetes: null,
   });
   return [
-    all.items.some(one => one.enrolled) && h("div", { class: "body above", key: "shared" }, shared_facts(all)),
-    table("balancers", all.items, columns(all), one => `${one.enrolled} ${one.name}`),
-    all.items.some(one => !one.enrolled) &&
+    all.items.some(balancer => balancer.enrolled) && h("div", { class: "body above", key: "shared" }, shared_facts(all)),
+    table("balancers", all.items, columns(all), balancer => `${balancer.enrolled} ${balancer.name}`),
+    all.items.some(balancer => !balancer.enrolled) &&
       h("p", { class: "body below soft small", key: "others" }, "Load balancers that are not enrolled are detected only through their health checks.", enrol),
   ];
 }

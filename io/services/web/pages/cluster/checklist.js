@@ -24,23 +24,23 @@ const ITEMS = {
   authority: ["Certificate authority", "reference/security#certificates-with-patronusctl-setup"],
 };
 
-/** @type {(one: Item) => unknown} */
-function item_view(one) {
-  const [heading, place] = ITEMS[one.item] ?? [one.item, "reference/operating"];
-  const [kind, word] = one.done ? ["ok", "done"] : one.done === null ? ["unknown", "not checked"] : ["warning", "to do"];
-  const lacks_target = one.command?.includes(" backup set ");
+/** @type {(check: Item) => unknown} */
+function item_view(check) {
+  const [heading, place] = ITEMS[check.item] ?? [check.item, "reference/operating"];
+  const [kind, word] = check.done ? ["ok", "done"] : check.done === null ? ["unknown", "not checked"] : ["warning", "to do"];
+  const lacks_target = check.command?.includes(" backup set ");
   return h(
     "li",
-    { key: one.item, class: "stack" },
+    { key: check.item, class: "stack" },
     h(
       "div",
       {},
       h("p", {}, icon(kind), " ", h("b", {}, heading), h("span", { class: "soft" }, ` · ${word}`)),
-      h("p", {}, finding_text(`${one.text}. `), manual_link(place, "Learn more", heading)),
+      h("p", {}, finding_text(`${check.text}. `), manual_link(place, "Learn more", heading)),
     ),
     lacks_target
       ? h("div", { class: "row" }, button("Turn on backups", turn_on_backups, { role: "admin" }))
-      : one.command && command(completed(one.command), { is_elsewhere: true }),
+      : check.command && command(completed(check.command), { is_elsewhere: true }),
   );
 }
 
@@ -49,7 +49,7 @@ function content() {
   /** @type {Item[] | undefined} */
   const items = app.data.checklist?.value?.items;
   if (!items) return pending("checklist");
-  const done = items.filter(one => one.done).length;
+  const done = items.filter(check => check.done).length;
   return card(`${done} of ${items.length} done`, h("ul", { class: "checklist", role: "list" }, items.map(item_view)));
 }
 

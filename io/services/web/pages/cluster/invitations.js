@@ -26,7 +26,7 @@ export const invitation_needs = () => (may("admin") ? [{ name: "invitations", pa
 /** A new machine is set up like the others: with a load balancer if they have one. @type {(kind: string, token: string) => string} */
 function join_command(kind, token) {
   if (kind === "balancer") return `patronusctl balancer setup --join '${token}'`;
-  const has_balancers = app.data.balancers?.value?.items.some((/** @type {{node: ?string}} */ one) => one.node);
+  const has_balancers = app.data.balancers?.value?.items.some((/** @type {{node: ?string}} */ balancer) => balancer.node);
   return `patronusctl setup --yes ${has_balancers ? "--balancer" : "--start"} --join '${token}'`;
 }
 
@@ -96,18 +96,18 @@ const COLUMNS = [
     name: "Invitation",
     class: "wrap",
     width: "34%",
-    value: one => one.id,
-    view: one => [h("code", { class: "line" }, one.id), under(`${KINDS[one.kind] ?? one.kind}, used by ${use_of(one)}`), under(["expires ", expiry(one)])],
+    value: invitation => invitation.id,
+    view: invitation => [h("code", { class: "line" }, invitation.id), under(`${KINDS[invitation.kind] ?? invitation.kind}, used by ${use_of(invitation)}`), under(["expires ", expiry(invitation)])],
   },
-  { name: "Type", class: "middle", value: one => KINDS[one.kind] ?? one.kind },
+  { name: "Type", class: "middle", value: invitation => KINDS[invitation.kind] ?? invitation.kind },
   { name: "Used by", class: "middle wrap", width: "25%", value: use_of },
-  { name: "Expires", class: "middle", value: one => one.expires_at, view: expiry },
+  { name: "Expires", class: "middle", value: invitation => invitation.expires_at, view: expiry },
   {
     name: "Actions",
     class: "end tight",
     width: "112px",
     value: () => "",
-    view: one => button("Revoke", () => revoke(one), /** @type {any} */ ({ role: "admin", kind: "plain", name: `Revoke invitation ${one.id}` })),
+    view: invitation => button("Revoke", () => revoke(invitation), /** @type {any} */ ({ role: "admin", kind: "plain", name: `Revoke invitation ${invitation.id}` })),
   },
 ];
 

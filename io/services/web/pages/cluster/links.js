@@ -24,7 +24,7 @@ export function link_card({ nodes, network }) {
   const members = nodes.filter(node => node.role !== "replica" && node.role !== "expected");
   if (!network || members.length < 2) return null;
   /** @type {(from: Member, to: Member) => Link | undefined} */
-  const link = (from, to) => network.find(row => row.node === from.id)?.links.find(one => one.peer === to.id);
+  const link = (from, to) => network.find(row => row.node === from.id)?.links.find(candidate => candidate.peer === to.id);
   const columns = members.map(to => ({
     name: `To ${to.id}`,
     value: (/** @type {Member} */ from) => link(from, to)?.round_trip_us ?? 0,

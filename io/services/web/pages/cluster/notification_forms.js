@@ -181,7 +181,7 @@ export const confirm_targets = ({ targets, paused_until }) =>
     title: "Confirm targets",
     label: "Send notifications",
     text:
-      `This cluster will start sending notifications to ${list(targets.filter(one => one.needs_confirmation).map(one => one.name))}${paused_until ? ", and the pause will end" : ""}. ` +
+      `This cluster will start sending notifications to ${list(targets.filter(target => target.needs_confirmation).map(target => target.name))}${paused_until ? ", and the pause will end" : ""}. ` +
       "Confirm if this cluster replaces the original. If it is a test copy, remove the targets instead.",
     command: "patronusctl notify resume",
     run: async () => void (await change("DELETE", "notifications/pause")),

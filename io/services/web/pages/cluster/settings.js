@@ -56,7 +56,7 @@ async function save(config, method, path, body) {
 async function confirm_quota(config, value) {
   const quota = parse_size("quota_bytes", String(value ?? "")) ?? Number(config.defaults.quota_bytes);
   const items = await read_all("namespaces");
-  confirm_losses(items.flatMap((/** @type {object} */ one) => losses_of(one, quota)));
+  confirm_losses(items.flatMap((/** @type {object} */ namespace) => losses_of(namespace, quota)));
 }
 
 /** @type {(config: Config, name: string) => void} */
@@ -77,11 +77,11 @@ const edit = (config, name) =>
 function roll_back(config, version) {
   /** @type {Change[]} The latest first. */
   const changes = /** @type {any} */ (app).data.changes.value.changes;
-  const values = new Map(changes.filter(one => one.version > version).flatMap(one => one.edits.map(({ name, before }) => [name, before])));
+  const values = new Map(changes.filter(change => change.version > version).flatMap(change => change.edits.map(({ name, before }) => [name, before])));
   ask({
     title: "Undo changes",
     text: "This reverts the selected change and all later changes. The rollback is recorded as a new change.",
-    effects: [...values].map(([name, value]) => [name, ...[config[name], value].map(one => shown(name, one ?? config.defaults[name]))]),
+    effects: [...values].map(([name, value]) => [name, ...[config[name], value].map(setting => shown(name, setting ?? config.defaults[name]))]),
     command: `patronusctl config rollback ${version}`,
     label: "Undo",
     run: async () => {
@@ -94,14 +94,14 @@ function roll_back(config, version) {
 /** @type {(config: Config, name: string) => unknown[]} */
 function value_view(config, name) {
   const shared = config[name] ?? config.defaults[name];
-  const others = config.overrides.filter(one => one.name === name && one.value !== shared);
+  const others = config.overrides.filter(override => override.name === name && override.value !== shared);
   /** @type {{ id: string, healthy: boolean }[]} */
   const nodes = app.data.status?.value?.nodes ?? [];
-  const details = others.map(one => ` · ${one.node} uses ${one.value || "none"}`).join("");
+  const details = others.map(override => ` · ${override.node} uses ${override.value || "none"}`).join("");
   const soft = (/** @type {string} */ text) => h("span", { class: "soft", title: text }, text);
   // A value that no node uses must not look like the one in effect.
-  if (others.length > 0 && nodes.every(({ id, healthy }) => !healthy || others.some(one => one.node === id))) {
-    const is_same = others.every(one => one.value === others[0].value);
+  if (others.length > 0 && nodes.every(({ id, healthy }) => !healthy || others.some(override => override.node === id))) {
+    const is_same = others.every(override => override.value === others[0].value);
     return is_same ? [shown(name, others[0].value), soft(" (set on each node)")] : ["set on each node", soft(details)];
   }
   return [shown(name, shared), config[name] === null && soft(" (default)"), details && soft(details)];
@@ -136,18 +136,18 @@ const changes_table = (config, changes) =>
     "changes",
     changes,
     /** @type {{ name: string, class?: string, width?: string, value: (row: Change) => unknown, view?: (row: Change) => unknown }[]} */ ([
-      { name: "Change", width: "45%", value: edits_of, view: one => [edits_of(one), under(one.user_name ?? one.user)] },
-      { name: "Changed by", class: "middle", value: one => one.user_name ?? one.user },
-      { name: "When", value: one => one.time, view: one => ago(one.time) },
+      { name: "Change", width: "45%", value: edits_of, view: change => [edits_of(change), under(change.user_name ?? change.user)] },
+      { name: "Changed by", class: "middle", value: change => change.user_name ?? change.user },
+      { name: "When", value: change => change.time, view: change => ago(change.time) },
       {
         name: "Actions",
         class: "end",
         value: () => "",
-        view: one =>
-          button("Undo", () => roll_back(config, one.version - 1), /** @type {any} */ ({ kind: "plain", role: "admin", name: `Undo ${edits_of(one)}` })),
+        view: change =>
+          button("Undo", () => roll_back(config, change.version - 1), /** @type {any} */ ({ kind: "plain", role: "admin", name: `Undo ${edits_of(change)}` })),
       },
     ]),
-    (/** @type {Change} */ one) => one.version,
+    (/** @type {Change} */ change) => change.version,
   );
 
 export const settings = {

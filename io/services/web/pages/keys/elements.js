@@ -22,8 +22,8 @@ export const line_of = (text, base64) =>
 /** @type {(item: { type: string, size?: number }) => string} */
 export function summary({ type, size }) {
   if (type === "string") return `string of ${bytes(size ?? 0)}`;
-  const [name, one, many] = KINDS[type];
-  return size == null ? name : `${name} with ${count(size, one, many)}`;
+  const [name, singular, many] = KINDS[type];
+  return size == null ? name : `${name} with ${count(size, singular, many)}`;
 }
 
 /** @typedef {{ folder?: boolean, keys?: number, type?: string, size?: number }} Row */

@@ -25,8 +25,8 @@ const namespace = () => app.id || "locks";
 const creator = lease => lease.created_by_name ?? lease.created_by ?? "unknown";
 /** @type {(lease: Row) => string} */
 const time_left = lease => `in ${duration(Math.max(1000, Date.parse(lease.expires_at) - Date.now() - contact.ahead_ms))}`;
-/** @type {(one: Row) => string} */
-const full_name = one => `${one.namespace}/${one.name}`;
+/** @type {(entry: Row) => string} */
+const full_name = entry => `${entry.namespace}/${entry.name}`;
 /** @type {(views: unknown[]) => unknown[]} */
 const listed = views => views.map((view, at) => [at > 0 && ", ", h("bdi", {}, view)]);
 /** @type {(lock: Row) => unknown} */
@@ -60,7 +60,7 @@ const release = lock =>
 /** @type {(lease: Row) => unknown} */
 const holdings = ({ holds }) =>
   holds.length
-    ? [listed(holds.map((/** @type {Row} */ one) => `${one.is_lock ? "lock" : "key"} ${full_name(one)}`)), holds.length >= HOLDINGS_SHOWN && ", …"]
+    ? [listed(holds.map((/** @type {Row} */ holding) => `${holding.is_lock ? "lock" : "key"} ${full_name(holding)}`)), holds.length >= HOLDINGS_SHOWN && ", …"]
     : "nothing";
 
 /** @type {(lease: Row) => void} */
@@ -144,7 +144,7 @@ const chooser = () => [
       onchange: (/** @type {any} */ event) => (location.hash = `#/locks/${encodeURIComponent(event.target.value)}`),
     }),
   ),
-  h("datalist", { id: "namespaces" }, data("namespaces")?.value?.map((/** @type {Row} */ one) => h("option", { value: one.name }))),
+  h("datalist", { id: "namespaces" }, data("namespaces")?.value?.map((/** @type {Row} */ entry) => h("option", { value: entry.name }))),
 ];
 
 // A list that takes long to load is loaded less often.

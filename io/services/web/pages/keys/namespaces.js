@@ -16,7 +16,7 @@ import { button, bytes, card, command, count, empty, facts, pending, quoted, sea
 /** @type {(name: string) => any} */
 const known = name => /** @type {any} */ (app).data[name]?.value;
 
-const evicts = (/** @type {Namespace} */ one) => (one.eviction ?? "none") !== "none";
+const evicts = (/** @type {Namespace} */ namespace) => (namespace.eviction ?? "none") !== "none";
 
 export const all_namespaces = { name: "namespaces", every: 3, load: () => read_all("namespaces") };
 export const namespace_list_needs = () => [all_namespaces, all_applications(5)];
@@ -33,7 +33,7 @@ export const namespace_needs = name => [
     : []),
 ];
 
-/** @type {(one: Namespace) => unknown} */
+/** @type {(namespace: Namespace) => unknown} */
 function size_of({ usage, quota_bytes, eviction }) {
   if (!quota_bytes) return bytes(usage.bytes);
   const text = `${bytes(usage.bytes)} of ${bytes(quota_bytes)}`;
@@ -43,10 +43,10 @@ function size_of({ usage, quota_bytes, eviction }) {
     is_tight ? state("warning", text, "Nearly full") : text,
   ];
 }
-/** @type {(one: Namespace) => unknown} */
-const badges_of = one =>
-  [one.private && "private", evicts(one) && "eviction"].map(word => word && [" ", h("span", { class: "badge" }, word)]);
-/** @type {(one: Namespace) => string} */
+/** @type {(namespace: Namespace) => unknown} */
+const badges_of = namespace =>
+  [namespace.private && "private", evicts(namespace) && "eviction"].map(word => word && [" ", h("span", { class: "badge" }, word)]);
+/** @type {(namespace: Namespace) => string} */
 const history_of = ({ usage, history_bytes: budget }) =>
   budget === 0 ? "none" : usage.history_bytes == null ? "–" : `${bytes(usage.history_bytes)}${budget ? ` of ${bytes(budget)}` : ""}`;
 
@@ -62,24 +62,24 @@ const open = () =>
     },
   });
 
-/** @type {{ name: string, class?: string, width?: string, value: (one: Namespace) => unknown, view?: (one: Namespace) => unknown }[]} */
+/** @type {{ name: string, class?: string, width?: string, value: (namespace: Namespace) => unknown, view?: (namespace: Namespace) => unknown }[]} */
 const COLUMNS = [
   {
     name: "Namespace",
-    value: one => one.name,
-    view: one => [h("a", { href: `#/state/${encodeURIComponent(one.name)}` }, one.name), badges_of(one), under(size_of(one))],
+    value: namespace => namespace.name,
+    view: namespace => [h("a", { href: `#/state/${encodeURIComponent(namespace.name)}` }, namespace.name), badges_of(namespace), under(size_of(namespace))],
   },
   {
     name: "Application",
     class: "middle",
     width: "18%",
-    value: one => one.owner,
-    view: one => (one.owner ? application_link(one.owner) : "–"),
+    value: namespace => namespace.owner,
+    view: namespace => (namespace.owner ? application_link(namespace.owner) : "–"),
   },
-  { name: "Size", class: "middle", width: "22%", value: one => one.usage.bytes, view: size_of },
-  { name: "History", class: "wide end", width: "18%", value: one => one.usage.history_bytes, view: history_of },
-  { name: "Grants", class: "wide end", width: "10%", value: one => one.grants?.length || null },
-  { name: "Keys", class: "end tight", width: "12%", value: one => one.usage.keys, view: one => one.usage.keys.toLocaleString("en") },
+  { name: "Size", class: "middle", width: "22%", value: namespace => namespace.usage.bytes, view: size_of },
+  { name: "History", class: "wide end", width: "18%", value: namespace => namespace.usage.history_bytes, view: history_of },
+  { name: "Grants", class: "wide end", width: "10%", value: namespace => namespace.grants?.length || null },
+  { name: "Keys", class: "end tight", width: "12%", value: namespace => namespace.usage.keys, view: namespace => namespace.usage.keys.toLocaleString("en") },
 ];
 
 /** @type {{sources: unknown[], rows?: Namespace[]}} */
@@ -90,12 +90,12 @@ function listed_namespaces() {
   if (sources.every((source, at) => source === listed.sources[at])) return listed.rows;
   /** @type {Namespace[][]} */
   const [all, applications = []] = sources;
-  const owners = new Map(applications.flatMap(one => [one.name, one.etcd_namespace].map(name => [name, one])));
-  const rows = all?.flatMap(one => {
-    const numbered = owners.get(/^(.*)-(?:[1-9]|1[0-5])$/.exec(one.name)?.[1] ?? "");
-    const owner = owners.get(one.name) ?? (numbered?.redis ? numbered : undefined);
-    const is_unused = owner && owner === numbered && !one.usage.keys && !owner.usage.namespaces.some((/** @type {Namespace} */ { name }) => name === one.name);
-    return is_unused ? [] : [{ ...one, owner: owner?.name }];
+  const owners = new Map(applications.flatMap(application => [application.name, application.etcd_namespace].map(name => [name, application])));
+  const rows = all?.flatMap(namespace => {
+    const numbered = owners.get(/^(.*)-(?:[1-9]|1[0-5])$/.exec(namespace.name)?.[1] ?? "");
+    const owner = owners.get(namespace.name) ?? (numbered?.redis ? numbered : undefined);
+    const is_unused = owner && owner === numbered && !namespace.usage.keys && !owner.usage.namespaces.some((/** @type {Namespace} */ { name }) => name === namespace.name);
+    return is_unused ? [] : [{ ...namespace, owner: owner?.name }];
   });
   listed = { sources, rows };
   return rows;
@@ -111,7 +111,7 @@ export function namespace_list() {
         "section",
         { class: "card", key: "namespaces" },
         all.length
-          ? table("namespaces", all, COLUMNS, one => one.name)
+          ? table("namespaces", all, COLUMNS, namespace => namespace.name)
           : empty("No keys yet", "Keys and values stored by your applications appear here.", login_help(), command("patronusctl state put demo greeting hello")),
       ),
   ];
@@ -130,53 +130,53 @@ export function parse_size(field, text) {
   return Math.round(Number(number) * (decimal ? 1000 : 1024) ** (prefix ? "KMG".indexOf(prefix.toUpperCase()) + 1 : 0));
 }
 
-/** @type {(one: Namespace, verb: string, options?: string) => string} */
+/** @type {(namespace: Namespace, verb: string, options?: string) => string} */
 const line = ({ name }, verb, options = "") => `patronusctl namespace ${verb} ${options}${name.startsWith("-") ? "-- " : ""}${name}`;
-/** @type {(one: Namespace, method: string, body?: object, more?: string) => Promise<void>} */
-async function send(one, method, body, more = "") {
-  const condition = one.mod_revision ? { "If-Match": `"${one.mod_revision}"` } : { "If-None-Match": "*" };
+/** @type {(namespace: Namespace, method: string, body?: object, more?: string) => Promise<void>} */
+async function send(namespace, method, body, more = "") {
+  const condition = namespace.mod_revision ? { "If-Match": `"${namespace.mod_revision}"` } : { "If-None-Match": "*" };
   try {
-    await write(method, `namespaces/${one.name}${more}`, body && { ...one, ...body }, { headers: body && condition });
+    await write(method, `namespaces/${namespace.name}${more}`, body && { ...namespace, ...body }, { headers: body && condition });
   } finally {
     expire("namespace", "namespaces", "keys");
   }
 }
 
-/** What a namespace loses with these settings. @type {(one: Namespace, cluster_quota: number) => string[]} */
-export function losses_of(one, cluster_quota) {
-  const quota = one.quota_bytes ?? cluster_quota / 2;
+/** What a namespace loses with these settings. @type {(namespace: Namespace, cluster_quota: number) => string[]} */
+export function losses_of(namespace, cluster_quota) {
+  const quota = namespace.quota_bytes ?? cluster_quota / 2;
   return [
-    evicts(one) && one.usage.bytes > quota ? `evict keys from ${one.name} to reduce it from ${bytes(one.usage.bytes)} to ${bytes(quota)}` : "",
-    one.usage.history_bytes > (one.history_bytes ?? Infinity) ? `truncate the history of ${one.name}, which cancels lagging watches` : "",
+    evicts(namespace) && namespace.usage.bytes > quota ? `evict keys from ${namespace.name} to reduce it from ${bytes(namespace.usage.bytes)} to ${bytes(quota)}` : "",
+    namespace.usage.history_bytes > (namespace.history_bytes ?? Infinity) ? `truncate the history of ${namespace.name}, which cancels lagging watches` : "",
   ].filter(Boolean);
 }
 
-/** @type {(one: Namespace) => string} */
-const quota_hint = one => (one.application ? "the application's quota" : "the cluster quota (half of it if eviction is enabled)");
-/** @type {(one: Namespace) => void} */
-const edit = one =>
+/** @type {(namespace: Namespace) => string} */
+const quota_hint = namespace => (namespace.application ? "the application's quota" : "the cluster quota (half of it if eviction is enabled)");
+/** @type {(namespace: Namespace) => void} */
+const edit = namespace =>
   ask_live({
-    title: `Settings for ${one.name}`,
+    title: `Settings for ${namespace.name}`,
     label: "Save",
     fields: [
-      { name: "quota_bytes", label: "Quota", value: size_text(one.quota_bytes), hint: `For example, 64MiB. Leave empty to use ${quota_hint(one)}.` },
-      { name: "eviction", label: "When full", value: one.eviction, options: Object.entries(WHEN_FULL) },
-      { name: "history_bytes", label: "History size", value: size_text(one.history_bytes), hint: "History retained for watches. Leave empty to use the shared budget, or enter 0 to disable." },
-      { name: "private", label: `Private: accessible only to ${PRIVATE}`, type: "checkbox", value: one.private },
-      ...(one.earlier_tokens ? [{ name: "earlier_tokens", label: `Also accessible to ${EARLIER}`, type: "checkbox", value: true }] : []),
+      { name: "quota_bytes", label: "Quota", value: size_text(namespace.quota_bytes), hint: `For example, 64MiB. Leave empty to use ${quota_hint(namespace)}.` },
+      { name: "eviction", label: "When full", value: namespace.eviction, options: Object.entries(WHEN_FULL) },
+      { name: "history_bytes", label: "History size", value: size_text(namespace.history_bytes), hint: "History retained for watches. Leave empty to use the shared budget, or enter 0 to disable." },
+      { name: "private", label: `Private: accessible only to ${PRIVATE}`, type: "checkbox", value: namespace.private },
+      ...(namespace.earlier_tokens ? [{ name: "earlier_tokens", label: `Also accessible to ${EARLIER}`, type: "checkbox", value: true }] : []),
     ],
     command: values => {
       const [quota, history] = [values.quota_bytes, values.history_bytes].map(text => quoted(text.replaceAll(" ", "") || "none"));
-      return line(one, "set", `--quota ${quota} --eviction ${values.eviction} --history ${history} --${values.private ? "private" : "public"} `);
+      return line(namespace, "set", `--quota ${quota} --eviction ${values.eviction} --history ${history} --${values.private ? "private" : "public"} `);
     },
     run: async (/** @type {Namespace} */ values) => {
       for (const field of ["quota_bytes", "history_bytes"]) values[field] = parse_size(field, values[field]);
-      const losses = losses_of({ ...one, ...values }, known("status")?.state_quota_bytes);
-      if (!evicts(values) && values.quota_bytes !== one.quota_bytes && one.usage.bytes > (values.quota_bytes ?? Infinity))
-        losses.push(`block new keys, because ${one.name} already exceeds ${bytes(values.quota_bytes)}`);
-      if (one.private && !values.private) losses.push(`make ${one.name} accessible to all viewers and operators`);
+      const losses = losses_of({ ...namespace, ...values }, known("status")?.state_quota_bytes);
+      if (!evicts(values) && values.quota_bytes !== namespace.quota_bytes && namespace.usage.bytes > (values.quota_bytes ?? Infinity))
+        losses.push(`block new keys, because ${namespace.name} already exceeds ${bytes(values.quota_bytes)}`);
+      if (namespace.private && !values.private) losses.push(`make ${namespace.name} accessible to all viewers and operators`);
       confirm_losses(losses);
-      await send(one, "PUT", { ...values, earlier_tokens: values.earlier_tokens || undefined });
+      await send(namespace, "PUT", { ...values, earlier_tokens: values.earlier_tokens || undefined });
     },
   });
 /** @type {Grant} */
@@ -188,20 +188,20 @@ export const WHEN_FULL = {
 const PRIVATE = "administrators, grantees and tokens scoped to this namespace";
 const EARLIER = "unrestricted API tokens from before the upgrade";
 
-/** @type {(one: Namespace, is_all: boolean) => void} */
-const remove = (one, is_all) =>
+/** @type {(namespace: Namespace, is_all: boolean) => void} */
+const remove = (namespace, is_all) =>
   ask({
-    title: `${is_all ? "Delete" : "Clear"} ${one.name}`,
+    title: `${is_all ? "Delete" : "Clear"} ${namespace.name}`,
     danger: true,
     label: is_all ? "Delete namespace" : "Delete all keys",
-    confirm: one.name,
+    confirm: namespace.name,
     effects: [
-      ["Keys", one.usage.keys, 0],
-      ["Settings and grants", one.mod_revision ? "set" : "none", is_all ? "none" : "unchanged"],
-      ...(is_all && one.private ? [["New keys", "private", "private"]] : []),
+      ["Keys", namespace.usage.keys, 0],
+      ["Settings and grants", namespace.mod_revision ? "set" : "none", is_all ? "none" : "unchanged"],
+      ...(is_all && namespace.private ? [["New keys", "private", "private"]] : []),
     ],
-    command: line(one, is_all ? "remove" : "clear"),
-    run: () => (is_all ? send(one, "DELETE") : send(one, "POST", undefined, "/clear")),
+    command: line(namespace, is_all ? "remove" : "clear"),
+    run: () => (is_all ? send(namespace, "DELETE") : send(namespace, "POST", undefined, "/clear")),
   });
 
 // "group shop", "user ID" or "token ID".
@@ -210,31 +210,31 @@ const grantee = grant => ["group", "user", "token"].flatMap(kind => (grant[kind]
 /** @type {() => [string, string][]} */
 const accounts = () =>
   ["user", "token"].flatMap(
-    kind => known(`${kind}s`)?.items.map((/** @type {Grant} */ one) => [`${kind} ${one.id}`, `${kind} ${one.email ?? one.name}`]) ?? [],
+    kind => known(`${kind}s`)?.items.map((/** @type {Grant} */ account) => [`${kind} ${account.id}`, `${kind} ${account.email ?? account.name}`]) ?? [],
   );
-/** @type {(one: Namespace, who: string) => Grant[]} */
-const without = (one, who) => one.grants.filter((/** @type {Grant} */ grant) => grantee(grant) !== who);
+/** @type {(namespace: Namespace, who: string) => Grant[]} */
+const without = (namespace, who) => namespace.grants.filter((/** @type {Grant} */ grant) => grantee(grant) !== who);
 
-/** @type {(one: Namespace) => void} */
-const grant = one =>
+/** @type {(namespace: Namespace) => void} */
+const grant = namespace =>
   ask_live({
-    title: `Grant access to ${one.name}`,
+    title: `Grant access to ${namespace.name}`,
     label: "Grant",
     fields: [
       { name: "who", label: "Grant to", options: [["", "a group"], ...accounts()] },
       { name: "group", label: "Group name", hint: "Required only when granting access to a group." },
       { name: "access", label: "Access", value: "read", options: [["read", "read"], ["write", "read and write"]] },
     ],
-    command: ({ who, group, access }) => line(one, "grant", `--${who || `group ${quoted(group || "NAME")}`} --access ${access} `),
+    command: ({ who, group, access }) => line(namespace, "grant", `--${who || `group ${quoted(group || "NAME")}`} --access ${access} `),
     run: async (/** @type {Grant} */ { who, group, access }) => {
       if (!who && !group) throw invalid("group", "name is required");
       const [kind, name] = who ? who.split(" ") : ["group", group];
-      await send(one, "PUT", { grants: [...without(one, `${kind} ${name}`), { [kind]: name, access }] });
+      await send(namespace, "PUT", { grants: [...without(namespace, `${kind} ${name}`), { [kind]: name, access }] });
     },
   });
 
-/** @type {(one: Namespace, grant: Grant, names: Map<string, string>) => unknown} */
-function grant_row(one, grant, names) {
+/** @type {(namespace: Namespace, grant: Grant, names: Map<string, string>) => unknown} */
+function grant_row(namespace, grant, names) {
   const who = grantee(grant);
   const name = names.get(who) ?? who;
   const revoke = () =>
@@ -242,8 +242,8 @@ function grant_row(one, grant, names) {
       title: `Revoke the grant for ${name}`,
       danger: true,
       label: "Revoke",
-      command: line(one, "revoke", `--${who} `),
-      run: () => send(one, "PUT", { grants: without(one, who) }),
+      command: line(namespace, "revoke", `--${who} `),
+      run: () => send(namespace, "PUT", { grants: without(namespace, who) }),
     });
   return h(
     "li",
@@ -254,16 +254,16 @@ function grant_row(one, grant, names) {
   );
 }
 
-/** @type {(one: Namespace) => string} */
-function quota_of(one) {
-  if (one.shares_quota) return "shared application quota";
-  return one.quota_bytes ? bytes(one.quota_bytes) : evicts(one) ? "half of the cluster quota" : "cluster quota only";
+/** @type {(namespace: Namespace) => string} */
+function quota_of(namespace) {
+  if (namespace.shares_quota) return "shared application quota";
+  return namespace.quota_bytes ? bytes(namespace.quota_bytes) : evicts(namespace) ? "half of the cluster quota" : "cluster quota only";
 }
 
 // The usage in one line, and on request the settings and grants.
 export function namespace_summary() {
-  const one = known("namespace");
-  if (!one) return null;
+  const namespace = known("namespace");
+  if (!namespace) return null;
   const toggle = () => {
     shows_settings = !shows_settings;
     update();
@@ -274,9 +274,9 @@ export function namespace_summary() {
     h(
       "div",
       { class: "row", key: "usage" },
-      h("span", { class: "soft" }, count(one.usage.keys, "key")),
-      h("span", { class: "soft" }, size_of(one), badges_of(one)),
-      one.application && h("span", { class: "soft" }, "owned by application ", application_link(one.application)),
+      h("span", { class: "soft" }, count(namespace.usage.keys, "key")),
+      h("span", { class: "soft" }, size_of(namespace), badges_of(namespace)),
+      namespace.application && h("span", { class: "soft" }, "owned by application ", application_link(namespace.application)),
       h("button", { type: "button", class: "plain", "aria-expanded": `${shows_settings}`, onclick: toggle }, "Settings and grants"),
     ),
     shows_settings &&
@@ -289,23 +289,23 @@ export function namespace_summary() {
             "div",
             { class: "body" },
             facts([
-              ["Quota", quota_of(one)],
-              ["When full", WHEN_FULL[one.eviction]],
-              ["History", `${history_of(one)}, from revision ${one.usage.oldest_revision}`],
-              ["Accessible to", one.private ? `${PRIVATE}${one.earlier_tokens ? `; also ${EARLIER}` : ""}` : "all viewers, operators and grantees"],
+              ["Quota", quota_of(namespace)],
+              ["When full", WHEN_FULL[namespace.eviction]],
+              ["History", `${history_of(namespace)}, from revision ${namespace.usage.oldest_revision}`],
+              ["Accessible to", namespace.private ? `${PRIVATE}${namespace.earlier_tokens ? `; also ${EARLIER}` : ""}` : "all viewers, operators and grantees"],
             ]),
           ),
-          button("Change", () => edit(one), for_admin),
-          button("Clear", () => remove(one, false), { why_not: one.usage.keys ? "" : "This namespace has no keys." }),
-          one.mod_revision > 0 && button("Delete", () => remove(one, true), for_admin),
+          button("Change", () => edit(namespace), for_admin),
+          button("Clear", () => remove(namespace, false), { why_not: namespace.usage.keys ? "" : "This namespace has no keys." }),
+          namespace.mod_revision > 0 && button("Delete", () => remove(namespace, true), for_admin),
         ),
-        one.grants &&
+        namespace.grants &&
           card(
             "Grants",
-            one.grants.length
-              ? h("ul", { class: "body stack" }, one.grants.map((/** @type {Grant} */ each) => grant_row(one, each, names)))
+            namespace.grants.length
+              ? h("ul", { class: "body stack" }, namespace.grants.map((/** @type {Grant} */ each) => grant_row(namespace, each, names)))
               : h("p", { class: "body soft" }, "No grants. A grant gives a group, user or token access regardless of role."),
-            button("Add grant", () => grant(one), for_admin),
+            button("Add grant", () => grant(namespace), for_admin),
           ),
       ),
   ];

@@ -99,7 +99,7 @@ export function site_alarms(id, policies) {
   const ids = new Set(policies.map(policy => policy.id));
   const is_own = (/** @type {Alarm} */ alarm) => alarm.site?.id === id;
   const all = known_alarms() ?? [];
-  return alarm_card([...all.filter(is_own), ...all.filter(alarm => !is_own(alarm) && alarm.policies.some(one => ids.has(one.id)))]);
+  return alarm_card([...all.filter(is_own), ...all.filter(alarm => !is_own(alarm) && alarm.policies.some(policy => ids.has(policy.id)))]);
 }
 
 /**
@@ -110,7 +110,7 @@ export function site_alarms(id, policies) {
 export const policy_alarms = (policy, astray = []) =>
   alarm_card(
     known_alarms()?.filter(({ code, text, site, policies, policy_count }) => {
-      const is_listed = policies.some(one => one.id === policy.id);
+      const is_listed = policies.some(affected => affected.id === policy.id);
       const is_at_end = site?.id === policy.source_site || site?.id === policy.destination_site;
       if (code === "route_differs") return astray.includes(site?.id ?? "");
       if (is_at_end && (code.endsWith("_down") || code === "agent_silent")) return true;

@@ -19,7 +19,7 @@ export async function read_excerpt(path, filters, key_of) {
     read(`${path}${path.includes("?") ? "&" : "?"}limit=${EXCERPT}${filter && `&${filter}`}`);
   const first = await page("");
   if (!first.cursor) return { items: first.items, is_complete: true };
-  const all = [...(await Promise.all(filters.map(page))), first].flatMap(one => one.items);
+  const all = [...(await Promise.all(filters.map(page))), first].flatMap(response => response.items);
   return { items: [...new Map(all.map(item => [key_of(item), item])).values()], is_complete: false };
 }
 

@@ -31,9 +31,9 @@ export function reload(...names) {
 
 /** @type {(name: string, items: any[], ids: string[]) => Promise<any[]>} */
 async function with_changed(name, items, ids) {
-  const read_one = (/** @type {string} */ id) =>
+  const read_item = (/** @type {string} */ id) =>
     read(`${name}/${encodeURIComponent(id)}`).catch(problem => (problem.status === 404 ? [] : Promise.reject(problem)));
-  const fresh = new Map((await Promise.all(ids.map(read_one))).flat().map(item => [item.id, item]));
+  const fresh = new Map((await Promise.all(ids.map(read_item))).flat().map(item => [item.id, item]));
   const kept = items.flatMap(item => (ids.includes(item.id) ? (fresh.get(item.id) ?? []) : item));
   return [...new Set([...kept, ...fresh.values()])];
 }

@@ -134,7 +134,7 @@ export function plan_maintenance(sites, is_recurring = false) {
 }
 
 /** @type {(site: Site, member: "maintenance" | "recurring_maintenance") => void} */
-const end_one = (site, member) =>
+const end_window = (site, member) =>
   ask({
     title: `End ${member.replace("_", " ")} for ${site.name}`,
     label: "End maintenance",
@@ -171,7 +171,7 @@ export function maintenance_notes(site) {
           because(single),
           "Alarms are suppressed during this window.",
         ],
-        button(lasts_now(single) ? "End maintenance" : "Cancel maintenance", () => end_one(site, "maintenance")),
+        button(lasts_now(single) ? "End maintenance" : "Cancel maintenance", () => end_window(site, "maintenance")),
       ),
     recurring &&
       note(
@@ -179,7 +179,7 @@ export function maintenance_notes(site) {
         "recurring",
         [`Maintenance ${recurrence_text(recurring)}`, because(recurring), problem ? isolated(`${sentence(problem)}.`) : next_window(site)],
         button("Change", () => plan_maintenance([site], true)),
-        button("Stop repeating", () => end_one(site, "recurring_maintenance")),
+        button("Stop repeating", () => end_window(site, "recurring_maintenance")),
       ),
   ];
 }

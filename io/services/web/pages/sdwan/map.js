@@ -42,7 +42,7 @@ function problems_of(sites) {
   const tags = new Set(sites.flatMap(site => site.tags ?? []));
   /** @type {Policy[]} */
   const policies = app.data.policies.value.filter(
-    (/** @type {Policy} */ one) => inside.has(one.source_site) || inside.has(one.destination_site) || tags.has(one.source_tag),
+    (/** @type {Policy} */ policy) => inside.has(policy.source_site) || inside.has(policy.destination_site) || tags.has(policy.source_tag),
   );
   const silent = new Set(app.data.sites.value.flatMap((/** @type {Site} */ site) => (site_condition(site)[1] === "offline" ? site.id : [])));
   return [

@@ -146,7 +146,7 @@ function links_of(links, places) {
   if (links.length <= FEW) return { drawn: links, total: links.length };
   const near = links.filter(({ ends }) => places.has(ends[0]) || places.has(ends[1]));
   const is_within = (/** @type {Link} */ { ends }) => places.has(ends[0]) && places.has(ends[1]);
-  const leaving = near.filter(one => !is_within(one) && (near.length <= FEW || rank(one.kind) <= rank("warning")));
+  const leaving = near.filter(edge => !is_within(edge) && (near.length <= FEW || rank(edge.kind) <= rank("warning")));
   return { drawn: [...worst_first(near.filter(is_within)), ...worst_first(leaving)].slice(0, LINKS_MAX), total: near.length };
 }
 

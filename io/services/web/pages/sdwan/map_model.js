@@ -74,8 +74,8 @@ export function links_between(places, routes) {
   /** @type {Map<number, Link>} */
   const links = new Map();
   for (const { ends, kind, path } of routes) {
-    const [one, other] = ends.map(id => place_of.get(id) ?? -1);
-    const [from, to] = [Math.min(one, other), Math.max(one, other)];
+    const [first, other] = ends.map(id => place_of.get(id) ?? -1);
+    const [from, to] = [Math.min(first, other), Math.max(first, other)];
     if (from < 0 || from === to) continue;
     const key = from * places.length + to;
     const link = links.get(key) ?? { ends: [places[from], places[to]], routes: 0, down: 0, kind, path };

@@ -105,9 +105,9 @@ export function site_links(route) {
 /** @type {(site: string, address: string) => string} */
 export function line_name(site, address) {
   const endpoints = site_of(site)?.endpoints ?? [];
-  const type = endpoints.find(one => one.address === address)?.interface_type;
+  const type = endpoints.find(endpoint => endpoint.address === address)?.interface_type;
   if (!type) return address;
-  return endpoints.filter(one => one.interface_type === type).length > 1 ? `${type} ${address}` : type;
+  return endpoints.filter(endpoint => endpoint.interface_type === type).length > 1 ? `${type} ${address}` : type;
 }
 /** @param {Path} path */
 export const line_names = path => [

@@ -67,7 +67,7 @@ const degradation = ({ path, use }) =>
   use !== "unusable" &&
   h("span", { class: "line small" }, state(...path_condition(path)), path.reason && [": ", isolated(path.reason)]);
 
-/** @type {{name: string, value: (one: PathChoice) => any, view?: (one: PathChoice) => any, class?: string, width?: string}[]} */
+/** @type {{name: string, value: (choice: PathChoice) => any, view?: (choice: PathChoice) => any, class?: string, width?: string}[]} */
 const CHOICE_COLUMNS = [
   {
     name: "Uplinks",
@@ -76,7 +76,7 @@ const CHOICE_COLUMNS = [
     value: ({ path }) => line_names(path).join(" "),
     view: ({ path }) => [path_link(path), path.status !== "down" && under(measured(path, "latency_ms", "ms"))],
   },
-  { name: "Selection", class: "wrap", value: ({ use }) => Object.keys(USES).indexOf(use), view: one => [usage(one), degradation(one)] },
+  { name: "Selection", class: "wrap", value: ({ use }) => Object.keys(USES).indexOf(use), view: choice => [usage(choice), degradation(choice)] },
   ...LIMITS.map(({ member, what, unit }) => ({
     name: sentence(what),
     class: "middle end",
@@ -94,7 +94,7 @@ const end_link = ({ site }) => link("sites", site_of(site) ?? { id: site, name: 
 function applied_card(pair) {
   /** @param {?string} [id] */
   const lines = id => {
-    const path = choices().find(one => one.path.id === id)?.path;
+    const path = choices().find(choice => choice.path.id === id)?.path;
     return path && path_link(path);
   };
   /** @param {End} end */
@@ -125,25 +125,25 @@ const REASONS = {
   better: "the new path was significantly better",
   changed: "a user changed the policy or a site",
 };
-/** @param {Switch} one */
+/** @param {Switch} change */
 function reason_of({ reason, value }) {
-  const broken = LIMITS.find(one => one.reason === reason);
+  const broken = LIMITS.find(limit => limit.reason === reason);
   if (!broken) return REASONS[reason] ?? reason;
   return `${broken.what}${value == null ? "" : ` of ${figure(value, broken.unit)}`} exceeded the limit`;
 }
 /** @param {?string} id */
 function switch_end(id) {
-  const path = choices().find(one => one.path.id === id)?.path;
+  const path = choices().find(choice => choice.path.id === id)?.path;
   return path ? path_link(path) : id ? h("span", { class: "soft" }, "deleted path") : h("span", { class: "soft" }, "no path");
 }
 
-/** @type {{name: string, value: (one: Switch) => any, view?: (one: Switch) => any, class?: string, width?: string}[]} */
+/** @type {{name: string, value: (change: Switch) => any, view?: (change: Switch) => any, class?: string, width?: string}[]} */
 const SWITCH_COLUMNS = [
-  { name: "Marker", class: "middle", value: one => one.number, width: "8%" },
-  { name: "When", value: one => one.at, view: one => [moment(one.at), under(`marker ${one.number}`)], width: "22%" },
-  { name: "From", class: "middle", value: one => one.from, view: one => switch_end(one.from), width: "18%" },
-  { name: "To", class: "middle", value: one => one.to, view: one => switch_end(one.to), width: "18%" },
-  { name: "Reason", class: "wrap", value: reason_of, view: one => [reason_of(one), under(["to ", switch_end(one.to)])] },
+  { name: "Marker", class: "middle", value: change => change.number, width: "8%" },
+  { name: "When", value: change => change.at, view: change => [moment(change.at), under(`marker ${change.number}`)], width: "22%" },
+  { name: "From", class: "middle", value: change => change.from, view: change => switch_end(change.from), width: "18%" },
+  { name: "To", class: "middle", value: change => change.to, view: change => switch_end(change.to), width: "18%" },
+  { name: "Reason", class: "wrap", value: reason_of, view: change => [reason_of(change), under(["to ", switch_end(change.to)])] },
 ];
 
 /** What stands in place of the switches and shares until they are there. */
@@ -172,7 +172,7 @@ function shares() {
 const history = (policy, switches) =>
   charts((/** @type {{paths: {path: Path, samples: object[]}[]}} */ { paths }) => {
     const series = paths.map(({ path, samples }) => ({ name: arrow(line_names(path)), samples }));
-    const marks = switches.map(one => ({ at: Date.parse(one.at), text: String(one.number) })).reverse();
+    const marks = switches.map(change => ({ at: Date.parse(change.at), text: String(change.number) })).reverse();
     return (
       series.length > 0 &&
       LIMITS.map(({ limit, member, what, unit }) => chart_of(sentence(what), member, unit, series, { limit: policy[limit], marks }))
@@ -208,7 +208,7 @@ function switch_card(switches) {
   if (switches.length === 0) return card("Path changes", h("p", { class: "body soft" }, "No path changes recorded for this policy."));
   return card(
     "Path changes",
-    table("switches", switches, SWITCH_COLUMNS, (/** @type {Switch} */ one) => one.number),
+    table("switches", switches, SWITCH_COLUMNS, (/** @type {Switch} */ change) => change.number),
     h("span", { class: "soft small" }, total > switches.length && `Showing the latest ${switches.length} of ${total}. `, "Path changes appear as numbered markers in the charts."),
   );
 }
@@ -217,14 +217,14 @@ function switch_card(switches) {
 function pair_view(policy, pair) {
   const known = app.data.switches?.value;
   /** @type {Switch[]} */
-  const switches = known?.items.map((/** @type {Switch} */ one, /** @type {number} */ at) => ({ ...one, number: known.total - at })) ?? [];
+  const switches = known?.items.map((/** @type {Switch} */ change, /** @type {number} */ at) => ({ ...change, number: known.total - at })) ?? [];
   const { selected_path, compliance } = pair;
   const own = { ...policy, source_site: pair.source.site, source_tag: "", pairs: null, selected_path, compliance };
   const paths = choices().map(({ path }) => path);
   return [
     policy_alarms(own, [pair.source, pair.destination].flatMap(end => (end.state === "differs" ? end.site : []))),
     pair_note(policy, pair),
-    card("Paths", table("choices", choices(), CHOICE_COLUMNS, (/** @type {PathChoice} */ one) => one.path.id, "Selection")),
+    card("Paths", table("choices", choices(), CHOICE_COLUMNS, (/** @type {PathChoice} */ choice) => choice.path.id, "Selection")),
     definitions(),
     h("div", { class: "columns even", key: "facts" }, state_card(own, policy_condition(own, paths)), applied_card(pair)),
     card("Time within limits", shares()),

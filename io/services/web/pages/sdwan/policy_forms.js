@@ -79,7 +79,7 @@ export function edit_policy(policy) {
       ...routing_fields(policy),
     ],
     run: async (/** @type {Record<string, any>} */ { source, destination, networks, priority, ...rest }) => {
-      const routing = { networks: networks.split(/[,;]/).filter((/** @type {string} */ one) => one.trim()), priority: priority ?? 0 };
+      const routing = { networks: networks.split(/[,;]/).filter((/** @type {string} */ network) => network.trim()), priority: priority ?? 0 };
       const body = { ...rest, ...source, ...destination, ...routing };
       const written = policy
         ? write("PUT", `policies/${policy.id}`, body, { headers: { "If-Match": `"${policy.mod_revision}"` } })

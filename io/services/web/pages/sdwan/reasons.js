@@ -12,7 +12,7 @@ import { facts } from "./ui.js";
 export function dead_line(path) {
   for (const [id, address] of [[path.source_site, path.source_endpoint], [path.destination_site, path.destination_endpoint]]) {
     const site = site_of(id);
-    if (site?.endpoints.some(one => one.address === address && one.reachable === false))
+    if (site?.endpoints.some(endpoint => endpoint.address === address && endpoint.reachable === false))
       return `the ${line_name(id, address)} uplink at ${site.name} is down`;
   }
   return null;

@@ -41,7 +41,7 @@ const own_endpoint = path => (path.destination_site === app.id ? path.destinatio
 function charted_paths() {
   const cost = (/** @type {Path} */ path) => (path.packet_loss_pct ?? 101) * 1e6 + (path.latency_ms ?? 0);
   // The choice stays while the page is open, so that the charts don't change with every measurement.
-  const shown = app.data.past?.value?.paths?.map((/** @type {{path: Path}} */ one) => one.path.id) ?? [];
+  const shown = app.data.past?.value?.paths?.map((/** @type {{path: Path}} */ series) => series.path.id) ?? [];
   return [...grouped(own_paths(), own_endpoint).values()].map(
     paths => paths.find(path => shown.includes(path.id)) ?? paths.sort((a, b) => cost(a) - cost(b))[0],
   );
@@ -63,29 +63,29 @@ export const site_needs = () => [
 const next_hop = ({ gateway, interface: device }) => [gateway && `via ${gateway}`, device && `on ${device}`].filter(Boolean).join(" ");
 
 /** @type {(line: Endpoint) => {bytes_per_month: number, cost_per_month: ?number} | undefined} */
-const probe_traffic = line => app.data.probe_traffic?.value?.items.find((/** @type {Endpoint} */ one) => one.address === line.address);
+const probe_traffic = line => app.data.probe_traffic?.value?.items.find((/** @type {Endpoint} */ item) => item.address === line.address);
 /** @param {Endpoint} line */
 function probe_traffic_view(line) {
   const traffic = probe_traffic(line);
   return traffic && [`about ${bytes(traffic.bytes_per_month)}`, traffic.cost_per_month != null && under(`costs ${traffic.cost_per_month.toFixed(2)}`)];
 }
 
-/** @type {{name: string, value: (one: Endpoint) => any, view?: (one: Endpoint) => any, class?: string, width?: string}[]} */
+/** @type {{name: string, value: (endpoint: Endpoint) => any, view?: (endpoint: Endpoint) => any, class?: string, width?: string}[]} */
 const ENDPOINT_COLUMNS = [
-  { name: "Uplink", value: one => one.interface_type, view: one => [named(one.interface_type), under(one.address), under(next_hop(one))] },
+  { name: "Uplink", value: endpoint => endpoint.interface_type, view: endpoint => [named(endpoint.interface_type), under(endpoint.address), under(next_hop(endpoint))] },
   {
     name: "State",
-    value: one => String(one.reachable),
-    view(one) {
-      if (one.reachable == null) return state("unknown", "not probed yet");
+    value: endpoint => String(endpoint.reachable),
+    view(endpoint) {
+      if (endpoint.reachable == null) return state("unknown", "not probed yet");
       if (!is_measured(app.data.site.value)) return state("unknown", "no recent data");
-      return one.reachable ? state("ok", "reachable") : state("critical", "down");
+      return endpoint.reachable ? state("ok", "reachable") : state("critical", "down");
     },
   },
-  { name: "Address", class: "middle", value: one => one.address, view: one => h("code", { title: one.address }, one.address), width: "26%" },
-  { name: "Gateway and interface", class: "middle", value: one => next_hop(one) || null, width: "26%" },
-  { name: "Cost per GB", class: "middle end", value: one => (one.cost_unknown ? "unknown" : one.cost_per_gb) },
-  { name: "Probe data/month", class: "end", value: one => probe_traffic(one)?.bytes_per_month ?? null, view: probe_traffic_view },
+  { name: "Address", class: "middle", value: endpoint => endpoint.address, view: endpoint => h("code", { title: endpoint.address }, endpoint.address), width: "26%" },
+  { name: "Gateway and interface", class: "middle", value: endpoint => next_hop(endpoint) || null, width: "26%" },
+  { name: "Cost per GB", class: "middle end", value: endpoint => (endpoint.cost_unknown ? "unknown" : endpoint.cost_per_gb) },
+  { name: "Probe data/month", class: "end", value: endpoint => probe_traffic(endpoint)?.bytes_per_month ?? null, view: probe_traffic_view },
 ];
 
 /** @param {Site} site */
@@ -172,7 +172,7 @@ export function site_view() {
     ),
     maintenance_notes(site),
     site_alarms(site.id, policies),
-    card("Uplinks", table("endpoints", site.endpoints, ENDPOINT_COLUMNS, (/** @type {Endpoint} */ one) => one.address)),
+    card("Uplinks", table("endpoints", site.endpoints, ENDPOINT_COLUMNS, (/** @type {Endpoint} */ endpoint) => endpoint.address)),
     h("div", { class: "columns even", key: "facts" }, state_card(site), agent_card(site)),
     traffic(site),
   ];

@@ -201,7 +201,7 @@ export const show_responder = site =>
       if (site.endpoints.length < 2) return start(site.endpoints[0]?.address ?? "7700");
       return [
         h("p", {}, "Start one responder per uplink. If they run on the same machine, replace 0.0.0.0 with each uplink's own address. Otherwise, all measurements go through the same uplink."),
-        site.endpoints.map(one => [h("h2", {}, named(one.interface_type), ` (${one.address})`), start(one.address)]),
+        site.endpoints.map(endpoint => [h("h2", {}, named(endpoint.interface_type), ` (${endpoint.address})`), start(endpoint.address)]),
       ];
     },
   });

@@ -39,7 +39,7 @@ function join_steps({ invitation, site_count, expires_at }) {
 
 /** @param {string} text */
 function typed_addresses(text) {
-  const addresses = text.split(/[\s,;]+/).filter(Boolean).map(one => (one.includes("://") ? one : `https://${one}`));
+  const addresses = text.split(/[\s,;]+/).filter(Boolean).map(address => (address.includes("://") ? address : `https://${address}`));
   const is_wrong = (/** @type {string} */ address) => !URL.canParse(address) || !/^https?:\/\/[^/?#@]+\/*$/i.test(address);
   if (addresses.length === 0 || addresses.some(is_wrong)) throw invalid("addresses", "must be URLs without a path, such as https://patronus.example.org:8440");
   return addresses.map(address => new URL(address).origin);
@@ -132,7 +132,7 @@ function invitation_row(invitation) {
 /** Those that can still claim a site. Nothing while there are none. */
 export function open_invitations() {
   /** @type {Invitation[]} */
-  const open = app.data.site_invitations?.value?.items.filter((/** @type {Invitation} */ one) => one.open_count > 0) ?? [];
+  const open = app.data.site_invitations?.value?.items.filter((/** @type {Invitation} */ invitation) => invitation.open_count > 0) ?? [];
   return (
     open.length > 0 &&
     h("details", { key: "invitations" }, h("summary", {}, count(open.length, "open invitation")), h("ul", { role: "list" }, open.map(invitation_row)))

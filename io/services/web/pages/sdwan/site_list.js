@@ -62,12 +62,12 @@ const COLUMNS = [
     name: "Uplinks",
     class: "middle",
     width: "13%",
-    value: site => site.endpoints.map(one => one.interface_type).join(", "),
-    words: site => [...site.endpoints.flatMap(one => [one.interface_type, one.address]), ...(site.networks ?? [])].join(" "),
+    value: site => site.endpoints.map(endpoint => endpoint.interface_type).join(", "),
+    words: site => [...site.endpoints.flatMap(endpoint => [endpoint.interface_type, endpoint.address]), ...(site.networks ?? [])].join(" "),
     view(site) {
       const { endpoints } = site;
       if (endpoints.length === 0) return "none";
-      return is_measured(site) ? `${endpoints.filter(one => one.reachable).length} of ${endpoints.length} reachable` : "–";
+      return is_measured(site) ? `${endpoints.filter(endpoint => endpoint.reachable).length} of ${endpoints.length} reachable` : "–";
     },
   },
   { name: "Agent", class: "middle", width: "12%", value: site => agent_of(site)?.state, words: () => "", view: agent_state },
