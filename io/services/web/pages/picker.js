@@ -13,13 +13,13 @@ const OPTIONS_SHOWN = 8;
 
 /** Equal names come first, then those that begin with the text. @type {(options: Option[], text: string) => Option[]} */
 function matching(options, text) {
-  const wanted = folded(text).trim();
+  const query = folded(text).trim();
   /** @type {string[]} */
-  const parts = wanted.split(/\s+/);
+  const parts = query.split(/\s+/);
   const found = options.flatMap(option => {
     const name = folded(option.name);
     const all = `${name} ${folded(option.detail)}`;
-    return parts.every(part => all.includes(part)) ? { option, rank: name === wanted ? 0 : name.startsWith(wanted) ? 1 : 2 } : [];
+    return parts.every(part => all.includes(part)) ? { option, rank: name === query ? 0 : name.startsWith(query) ? 1 : 2 } : [];
   });
   return found.sort((a, b) => a.rank - b.rank).map(({ option }) => option);
 }

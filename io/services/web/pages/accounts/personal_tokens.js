@@ -35,8 +35,8 @@ const add = applications =>
     ],
     run: async (/** @type {Record<string, any>} */ values) => {
       const chosen = applications.map(({ name }) => name).filter(name => values[`for-${name}`]);
-      const wanted = { name: values.name, applications: chosen, ttl_seconds: values.days * DAY_SECONDS };
-      const made = await write("POST", "auth/personal-tokens", wanted, { keyed: false });
+      const body = { name: values.name, applications: chosen, ttl_seconds: values.days * DAY_SECONDS };
+      const made = await write("POST", "auth/personal-tokens", body, { keyed: false });
       expire("personal");
       return [
         h("p", {}, "Copy the token now. It won't be shown again. Use it as your git password, or send it as a bearer token."),

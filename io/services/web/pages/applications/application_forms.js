@@ -69,14 +69,14 @@ const add = () =>
       const [name, host, group, upstream] = [values.name, values.host, values.group, values.upstream].map(text => text.trim());
       if (!host && (group || upstream)) throw invalid("host", "is required when a group or upstream server is set");
       const hosts = host ? [{ host, upstreams: upstream ? [upstream] : [], rules: group ? [{ path: "/", groups: [group] }] : [] }] : [];
-      const wanted = { name, ...USES[values.use].settings, quota_bytes: parse_size("quota_bytes", values.quota_bytes), hosts };
-      const made = await send("POST", "applications", wanted, { keyed: false });
+      const body = { name, ...USES[values.use].settings, quota_bytes: parse_size("quota_bytes", values.quota_bytes), hosts };
+      const made = await send("POST", "applications", body, { keyed: false });
       location.hash = `#/${path_of(made.name)}?show=connect`;
-      return made_view(made, wanted);
+      return made_view(made, body);
     },
   });
 
-/** What these settings destroy or refuse. @type {(application: Values, wanted: Values) => string[]} */
+/** What these settings destroy or refuse. @type {(application: Values, body: Values) => string[]} */
 function losses_of(application, { quota_bytes, eviction, history_bytes }) {
   const used = application.usage.counted_bytes;
   const limit = quota_bytes ?? (eviction === "none" ? Infinity : known("status")?.state_quota_bytes / 2);

@@ -119,8 +119,8 @@ const edit_host = (application, host) =>
       rule_rows((host ?? application.hosts[0])?.rules ?? [DEFAULT_RULE]),
     ],
     run: async (/** @type {Values} */ values) => {
-      const wanted = { host: values.host.trim(), upstreams: split(values.upstreams), rules: values.rules };
-      await change(application, { hosts: host ? application.hosts.map((/** @type {Host} */ each) => (each === host ? wanted : each)) : [...application.hosts, wanted] });
+      const edited = { host: values.host.trim(), upstreams: split(values.upstreams), rules: values.rules };
+      await change(application, { hosts: host ? application.hosts.map((/** @type {Host} */ each) => (each === host ? edited : each)) : [...application.hosts, edited] });
     },
   });
 

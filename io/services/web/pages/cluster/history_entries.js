@@ -29,7 +29,7 @@ const KINDS = [
 const CLOCK = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
 const DAY = new Intl.DateTimeFormat("en-GB", { dateStyle: "full" });
 
-let entries_wanted = ENTRIES_STEP;
+let entry_limit = ENTRIES_STEP;
 
 const offered_kinds = () => KINDS.filter(({ role }) => !role || may(role));
 /** From the address: ?show=events,leaders. @returns {string[]} */
@@ -54,8 +54,8 @@ async function read_first(path, size) {
 const need = (name, path, size) => ({ name, path: `${path} ${size}`, every: Math.max(3, size / 200), load: () => read_first(path, size) });
 
 export const entry_needs = () => [
-  need("events", "cluster/events", entries_wanted * (app.tables.timeline?.filter ? LOADED_PER_SHOWN : 1)),
-  ...(may("admin") ? [need("audit", "audit", entries_wanted * LOADED_PER_SHOWN), ...name_needs] : []),
+  need("events", "cluster/events", entry_limit * (app.tables.timeline?.filter ? LOADED_PER_SHOWN : 1)),
+  ...(may("admin") ? [need("audit", "audit", entry_limit * LOADED_PER_SHOWN), ...name_needs] : []),
 ];
 
 /** @type {(event: ClusterEvent) => Entry} */
@@ -182,14 +182,14 @@ function kind_choices() {
 }
 
 function show_older() {
-  entries_wanted += ENTRIES_STEP;
+  entry_limit += ENTRIES_STEP;
   update();
   wake();
 }
 
 export function timeline_card() {
   const { entries, complete_from } = loaded_entries();
-  const is_cut = entries.length > entries_wanted;
+  const is_cut = entries.length > entry_limit;
   const missing = pending("events") ?? (may("admin") ? pending("audit") : null);
   const end = complete_from > 0 ? `No ${entries.length ? "other " : ""}entries since ${time_of(complete_from)}.` : entries.length ? "No older entries." : "No matching entries.";
   return card(
@@ -198,12 +198,12 @@ export function timeline_card() {
       "div",
       { class: "timeline" },
       missing && h("div", { class: "end", key: "missing" }, missing),
-      days_of(entries.slice(0, entries_wanted)),
+      days_of(entries.slice(0, entry_limit)),
       h(
         "div",
         { class: "row end", key: "end" },
         (is_cut || complete_from > 0) && h("button", { type: "button", onclick: show_older }, "Show older"),
-        entries.length < entries_wanted && !missing && h("span", { class: "soft" }, end),
+        entries.length < entry_limit && !missing && h("span", { class: "soft" }, end),
       ),
     ),
     kind_choices(),

@@ -30,9 +30,9 @@ function join_command(kind, token) {
   return `patronusctl setup --yes ${has_balancers ? "--balancer" : "--start"} --join '${token}'`;
 }
 
-/** @param {object} wanted */
-async function create(wanted) {
-  const { token, expires_at, kind, count: machines } = await write("POST", PATH, wanted, { keyed: false });
+/** @param {object} body */
+async function create(body) {
+  const { token, expires_at, kind, count: machines } = await write("POST", PATH, body, { keyed: false });
   expire("invitations");
   const where = machines === 1 ? "the new machine" : `each of the ${machines} machines`;
   return [

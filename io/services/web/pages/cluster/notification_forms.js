@@ -134,8 +134,8 @@ export const add_target = () =>
     label: "Add target",
     fields: fields_of("webhook"),
     command: add_command({ kind: "webhook", test: true }),
-    run: async (/** @type {Values} */ { wanted: { test, to, ...wanted } }, /** @type {(text: string) => void} */ progress) => {
-      const { name, secret } = await change("POST", "notifications/targets", { ...wanted, ...(to && { to: addresses(to) }) });
+    run: async (/** @type {Values} */ { wanted: { test, to, ...target } }, /** @type {(text: string) => void} */ progress) => {
+      const { name, secret } = await change("POST", "notifications/targets", { ...target, ...(to && { to: addresses(to) }) });
       if (test) progress("Sending a test notification…");
       const [kind, text] = test ? await send_test(name) : [];
       return [

@@ -16,8 +16,8 @@ export const pattern_of = ({ folder, filter }) => (is_pattern(filter) ? literal(
 
 /** @type {(namespace: string, query: Record<string, string | number | undefined>) => Promise<KeyPage>} */
 function read_page(namespace, query) {
-  const given = Object.entries(query).flatMap(([name, value]) => (value ? `${name}=${encodeURIComponent(value)}` : []));
-  return read(`state/${encodeURIComponent(namespace)}?${given.join("&")}`);
+  const parameters = Object.entries(query).flatMap(([name, value]) => (value ? `${name}=${encodeURIComponent(value)}` : []));
+  return read(`state/${encodeURIComponent(namespace)}?${parameters.join("&")}`);
 }
 
 /**

@@ -25,12 +25,12 @@ function by_links(places, neighbours) {
   const ring = places.filter(place => !hubs.includes(place)).sort((a, b) => side(a) - side(b) || a.name.localeCompare(b.name));
   /** @type {(turn: number, radius: number) => number[]} */
   const point = (turn, radius) => [0.5 - radius * Math.cos(turn * 2 * Math.PI), 0.5 - radius * Math.sin(turn * 2 * Math.PI)];
-  const wishes = new Map(ring.map((place, at) => [place, point(at / ring.length, 0.5)]));
+  const targets = new Map(ring.map((place, at) => [place, point(at / ring.length, 0.5)]));
   hubs.forEach((hub, number) => {
     const turns = ring.flatMap((place, at) => (side(place) === number ? at / ring.length : []));
-    wishes.set(hub, point(turns.length ? mean(turns) : number / hubs.length, hubs.length > 1 ? 0.2 : 0));
+    targets.set(hub, point(turns.length ? mean(turns) : number / hubs.length, hubs.length > 1 ? 0.2 : 0));
   });
-  return wishes;
+  return targets;
 }
 
 /** The control point of the flattest curve that passes no third place: a link there would seem to end at it. @type {(link: Link, places: Place[], height: number, width: number) => number[]} */
@@ -63,7 +63,7 @@ export function lay_out(all, links, width) {
   for (const { ends } of links) ends.forEach((end, at) => neighbours.get(end)?.push(ends[1 - at]));
   // Those with the most links choose their cells first.
   const places = [...all].sort((a, b) => Number(neighbours.get(b)?.length) - Number(neighbours.get(a)?.length));
-  const wishes = by_links(places, neighbours);
+  const targets = by_links(places, neighbours);
   const columns = Math.max(2, Math.floor(width / CELL_PX.width));
   const rows = Math.max(Math.min(ROWS_MIN, Math.ceil(places.length / 2)), Math.ceil((places.length * CELLS_PER_PLACE) / columns));
   const cell_width = width / columns;
@@ -72,7 +72,7 @@ export function lay_out(all, links, width) {
     Array.from({ length: columns - (row % 2) }, (_, column) => ({ x: (column + (row % 2 ? 1 : 0.5)) * cell_width, y: row * CELL_PX.height + 32 })),
   ).flat();
   for (const place of places) {
-    const [across, down] = wishes.get(place) ?? [];
+    const [across, down] = targets.get(place) ?? [];
     const [x, y] = [cell_width / 2 + across * (width - cell_width), 32 + down * (rows - 1) * CELL_PX.height];
     const distances = free.map(cell => Math.hypot(cell.x - x, cell.y - y));
     Object.assign(place, free.splice(distances.indexOf(Math.min(...distances)), 1)[0]);

@@ -74,8 +74,8 @@ export const routing_need = route => ({
   path: route,
   every: 15,
   async load() {
-    for (const wanted of ["applied", "differs", "silent"])
-      if ((await read(`${route}?state=${wanted}&limit=1`)).items.length > 0) return { is_routed: true };
+    for (const route_state of ["applied", "differs", "silent"])
+      if ((await read(`${route}?state=${route_state}&limit=1`)).items.length > 0) return { is_routed: true };
     return { is_routed: false };
   },
 });

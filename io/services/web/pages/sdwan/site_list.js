@@ -76,8 +76,8 @@ const COLUMNS = [
 ];
 
 // The last two arguments make the list follow the agents, and the maintenance windows that begin or end.
-const filtered = memoized((/** @type {[Site[], ?string, ?string, unknown, number]} */ ...[all, tag, wanted]) =>
-  all.filter(site => (!tag || site.tags?.includes(tag)) && (!wanted || !Object.hasOwn(STATES, wanted) || STATES[wanted][1](site))),
+const filtered = memoized((/** @type {[Site[], ?string, ?string, unknown, number]} */ ...[all, tag, state_filter]) =>
+  all.filter(site => (!tag || site.tags?.includes(tag)) && (!state_filter || !Object.hasOwn(STATES, state_filter) || STATES[state_filter][1](site))),
 );
 
 /** @type {(name: string, label: string, value: ?string, options: string[][]) => object} */
@@ -92,11 +92,11 @@ function select(name, label, value, options) {
   return h("select", { class: "filter", "aria-label": label, value: value ?? "", onchange }, all);
 }
 
-const tag_select = memoized((/** @type {Site[]} */ all, /** @type {?string} */ wanted) => {
+const tag_select = memoized((/** @type {Site[]} */ all, /** @type {?string} */ selected_tag) => {
   const uses = grouped(all.flatMap(site => site.tags ?? []), tag => tag);
-  if (wanted && !uses.has(wanted)) uses.set(wanted, []);
+  if (selected_tag && !uses.has(selected_tag)) uses.set(selected_tag, []);
   const options = [...uses].map(([tag, { length }]) => [tag, `${tag} (${length.toLocaleString("en")})`]);
-  return uses.size > 0 && select("tag", "Filter by tag", wanted, options.sort(([a], [b]) => compare(a, b)));
+  return uses.size > 0 && select("tag", "Filter by tag", selected_tag, options.sort(([a], [b]) => compare(a, b)));
 });
 
 /** @param {Site[]} chosen */
@@ -121,8 +121,8 @@ function action_bar(chosen) {
 
 /** @param {Site[]} all */
 export function site_list(all) {
-  const [tag, wanted] = ["tag", "state"].map(name => app.query.get(name));
-  const rows = table("sites", filtered(all, tag, wanted, agents(), Math.floor(Date.now() / 60_000)), COLUMNS, (/** @type {Site} */ site) => site.id, "State");
+  const [tag, state_filter] = ["tag", "state"].map(name => app.query.get(name));
+  const rows = table("sites", filtered(all, tag, state_filter, agents(), Math.floor(Date.now() / 60_000)), COLUMNS, (/** @type {Site} */ site) => site.id, "State");
   const [found, chosen] = [shown_rows("sites").length, choice.among(all)];
   return [
     h(
@@ -130,7 +130,7 @@ export function site_list(all) {
       { class: "row", key: "filters" },
       search("sites", "by name, tag or address"),
       tag_select(all, tag),
-      select("state", "Filter by state", wanted, Object.entries(STATES).map(([id, [name]]) => [id, name])),
+      select("state", "Filter by state", state_filter, Object.entries(STATES).map(([id, [name]]) => [id, name])),
       h("span", { class: "soft", role: "status" }, found < all.length && count(found, "site matches", "sites match")),
     ),
     // Before the table, so that the keyboard reaches it without passing every row. The style sheet shows it below.
