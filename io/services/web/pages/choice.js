@@ -17,7 +17,7 @@ export class Choice {
   #ids = new Set();
   #anchor = ""; // the row at which a range begins
   #among = memoized((/** @type {any[]} */ rows, /** @type {Set<string>} */ ids) => rows.filter(row => ids.has(row.id)));
-  #shown = memoized((/** @type {Row[]} */ rows, /** @type {Set<string>} */ ids) => rows.filter(row => ids.has(row.id)).length);
+  #count_chosen = memoized((/** @type {Row[]} */ rows, /** @type {Set<string>} */ ids) => rows.filter(row => ids.has(row.id)).length);
 
   /** @param {string} table the table's id */
   constructor(table) {
@@ -27,7 +27,7 @@ export class Choice {
   /** @template {Row} R @param {R[]} rows @returns {R[]} */
   among = rows => this.#among(rows, this.#ids);
   /** How many of the chosen rows match the table's filter. */
-  shown_count = () => this.#shown(shown_rows(this.table), this.#ids);
+  shown_count = () => this.#count_chosen(shown_rows(this.table), this.#ids);
 
   clear() {
     this.#ids = new Set();

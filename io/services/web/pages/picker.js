@@ -68,12 +68,12 @@ export class Picker {
   #open = () => this.#show(matching(this.field.options, this.#chosen ? "" : this.#text));
 
   #press = (/** @type {KeyboardEvent} */ event) => {
-    const shown = this.#found?.slice(0, OPTIONS_SHOWN);
+    const options = this.#found?.slice(0, OPTIONS_SHOWN);
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (step && !shown) this.#open();
-    else if (step && shown?.length) this.#active = (this.#active + step + shown.length) % shown.length;
-    else if (event.key === "Enter" && shown?.length) this.#choose(shown[this.#active]);
-    else if (event.key === "Escape" && shown) this.#found = null;
+    if (step && !options) this.#open();
+    else if (step && options?.length) this.#active = (this.#active + step + options.length) % options.length;
+    else if (event.key === "Enter" && options?.length) this.#choose(options[this.#active]);
+    else if (event.key === "Escape" && options) this.#found = null;
     else return;
     event.preventDefault();
     update();

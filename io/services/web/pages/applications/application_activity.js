@@ -63,16 +63,16 @@ const sign_notes = (application, activity, figures) =>
 /** @type {(application: Values, activity: Values | undefined, figures: Values) => unknown} */
 function figure_card(application, activity, figures) {
   /** @type {(member: string, text?: (value: number) => string) => string} */
-  const shown = (member, text = number) => (figures[member] == null ? "–" : text(figures[member]));
+  const formatted = (member, text = number) => (figures[member] == null ? "–" : text(figures[member]));
   const reads = (figures.hits ?? 0) + (figures.misses ?? 0);
   const pairs = [
-    ["Requests", shown("requests_per_second", value => `${number(value)} /s`)],
-    ["Errors", shown("errors")],
-    ["Latency p99", shown("latency_p99_ms", latency)],
-    ["Share of load", shown("work_percent", value => `${Math.round(value)} %`)],
-    ["Connections", shown("connections")],
+    ["Requests", formatted("requests_per_second", value => `${number(value)} /s`)],
+    ["Errors", formatted("errors")],
+    ["Latency p99", formatted("latency_p99_ms", latency)],
+    ["Share of load", formatted("work_percent", value => `${Math.round(value)} %`)],
+    ["Connections", formatted("connections")],
     ["Hit rate", reads ? `${number((100 * (figures.hits ?? 0)) / reads)} %` : "–"],
-    ["Evictions", shown("evictions")],
+    ["Evictions", formatted("evictions")],
     [`Memory (${count(application.usage.keys, "key")})`, memory_of(application)],
   ];
   return card(

@@ -15,9 +15,9 @@ import { command, count, empty, icon, pending, search, table, title } from "./ui
 // A narrow window has room for one figure, which is the one that the list is sorted by.
 const chosen_column = () => COLUMNS.slice(1).find(({ name }) => name === app.tables.applications?.by);
 function columns() {
-  const shown = chosen_column() ?? COLUMNS[1];
-  const shown_class = shown.name === "Memory" || shown.name === "Connections" ? "end" : "end tight";
-  return COLUMNS.map((column, at) => (at ? { ...column, class: column === shown ? shown_class : column.class.replace("tight", "middle") } : column));
+  const sort_column = chosen_column() ?? COLUMNS[1];
+  const sort_class = sort_column.name === "Memory" || sort_column.name === "Connections" ? "end" : "end tight";
+  return COLUMNS.map((column, at) => (at ? { ...column, class: column === sort_column ? sort_class : column.class.replace("tight", "middle") } : column));
 }
 const sort_choice = () =>
   h(

@@ -41,7 +41,7 @@ const MEANINGS = {
 };
 
 /** @type {(name: string, value: Value) => string} */
-const shown = (name, value) => (name === "quota_bytes" && value ? bytes(Number(value)) : String(value || "none"));
+const formatted = (name, value) => (name === "quota_bytes" && value ? bytes(Number(value)) : String(value || "none"));
 
 /** @type {(config: Config, method: string, path: string, body: object) => Promise<void>} */
 async function save(config, method, path, body) {
@@ -64,7 +64,7 @@ const edit = (config, name) =>
   ask_live({
     title: `Change ${name}`,
     text: "The new value takes effect immediately on all nodes that don't override it.",
-    fields: [{ name, label: MEANINGS[name] ?? name, value: config[name], hint: `Leave empty to use the default (${shown(name, config.defaults[name])}).` }],
+    fields: [{ name, label: MEANINGS[name] ?? name, value: config[name], hint: `Leave empty to use the default (${formatted(name, config.defaults[name])}).` }],
     command: values => `patronusctl config ${values[name] === "" ? `unset ${name}` : `set ${name} ${quoted(String(values[name]))}`}`,
     label: "Save",
     run: async (/** @type {Record<string, string>} */ values) => {
@@ -81,7 +81,7 @@ function roll_back(config, version) {
   ask({
     title: "Undo changes",
     text: "This reverts the selected change and all later changes. The rollback is recorded as a new change.",
-    effects: [...values].map(([name, value]) => [name, ...[config[name], value].map(setting => shown(name, setting ?? config.defaults[name]))]),
+    effects: [...values].map(([name, value]) => [name, ...[config[name], value].map(setting => formatted(name, setting ?? config.defaults[name]))]),
     command: `patronusctl config rollback ${version}`,
     label: "Undo",
     run: async () => {
@@ -102,14 +102,14 @@ function value_view(config, name) {
   // A value that no node uses must not look like the one in effect.
   if (others.length > 0 && nodes.every(({ id, healthy }) => !healthy || others.some(override => override.node === id))) {
     const is_same = others.every(override => override.value === others[0].value);
-    return is_same ? [shown(name, others[0].value), soft(" (set on each node)")] : ["set on each node", soft(details)];
+    return is_same ? [formatted(name, others[0].value), soft(" (set on each node)")] : ["set on each node", soft(details)];
   }
-  return [shown(name, shared), config[name] === null && soft(" (default)"), details && soft(details)];
+  return [formatted(name, shared), config[name] === null && soft(" (default)"), details && soft(details)];
 }
 
 /** @type {(change: Change) => string} */
 const edits_of = change =>
-  change.edits.map(({ name, after }) => `${name}: ${after === null ? "default" : shown(name, after)}`).join("; ");
+  change.edits.map(({ name, after }) => `${name}: ${after === null ? "default" : formatted(name, after)}`).join("; ");
 
 /** @type {(config: Config) => unknown} */
 const values_table = config =>

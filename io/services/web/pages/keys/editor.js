@@ -70,12 +70,12 @@ function changes(before, after) {
   const lines = difference(a.split("\n"), b.split("\n"));
   const is_near = (/** @type {number} */ at) =>
     lines.slice(Math.max(0, at - CONTEXT), at + CONTEXT + 1).some(line => line[0] !== " ");
-  const shown = lines.flatMap((line, at) => (is_near(at) ? [line] : at && is_near(at - 1) ? ["…"] : []));
+  const excerpt = lines.flatMap((line, at) => (is_near(at) ? [line] : at && is_near(at - 1) ? ["…"] : []));
   return h(
     "pre",
     { class: "diff", tabindex: 0 },
-    shown.slice(0, LINES_MAX).map(line => h(line[0] === "+" ? "ins" : line[0] === "-" ? "del" : "span", {}, `${line[0]} ${line.slice(1)}`)),
-    shown.length > LINES_MAX && `… and ${shown.length - LINES_MAX} more lines`,
+    excerpt.slice(0, LINES_MAX).map(line => h(line[0] === "+" ? "ins" : line[0] === "-" ? "del" : "span", {}, `${line[0]} ${line.slice(1)}`)),
+    excerpt.length > LINES_MAX && `… and ${excerpt.length - LINES_MAX} more lines`,
   );
 }
 

@@ -32,7 +32,7 @@ async function survey(search, preview, is_open) {
 
 /** @type {(preview: Preview) => unknown} */
 function preview_view({ names, matches, is_complete }) {
-  const shown = names.slice(0, NAMES_SHOWN);
+  const first_names = names.slice(0, NAMES_SHOWN);
   return h(
     "div",
     { class: "stack", key: "preview", role: "status" },
@@ -41,8 +41,8 @@ function preview_view({ names, matches, is_complete }) {
       h(
         "ul",
         { class: "names", role: "list" },
-        shown.map(name => h("li", {}, h("code", {}, h("bdi", {}, name)))),
-        matches > shown.length && h("li", { class: "soft" }, `and ${(matches - shown.length).toLocaleString("en")} more`),
+        first_names.map(name => h("li", {}, h("code", {}, h("bdi", {}, name)))),
+        matches > first_names.length && h("li", { class: "soft" }, `and ${(matches - first_names.length).toLocaleString("en")} more`),
       ),
   );
 }

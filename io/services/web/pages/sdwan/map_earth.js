@@ -192,9 +192,9 @@ function member_list(members) {
 }
 
 /** The model that was drawn last, for listeners that outlive a drawing. @type {Earth} */
-let shown;
+let current_earth;
 /** @type {import("./map_gestures.js").Move} */
-const move = (factor, from = [0, 0], to = [0, 0]) => look(moved(camera_of(shown), shown.frame, factor, from, to));
+const move = (factor, from = [0, 0], to = [0, 0]) => look(moved(camera_of(current_earth), current_earth.frame, factor, from, to));
 const show_all = () => look(null);
 
 /** @type {(name: string, drawing: string, onclick: () => void) => object} */
@@ -215,7 +215,7 @@ const opening = (earth, cluster) => ({
 
 /** @param {Earth} earth */
 export function earth_view(earth) {
-  shown = earth;
+  current_earth = earth;
   const [camera, { frame }] = [camera_of(earth), earth];
   const level = level_at(earth, camera.size);
   for (const place of level.places) [place.x, place.y] = pixel_of(place.point, camera, frame);

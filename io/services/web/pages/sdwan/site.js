@@ -41,9 +41,9 @@ const own_endpoint = path => (path.destination_site === app.id ? path.destinatio
 function charted_paths() {
   const cost = (/** @type {Path} */ path) => (path.packet_loss_pct ?? 101) * 1e6 + (path.latency_ms ?? 0);
   // The choice stays while the page is open, so that the charts don't change with every measurement.
-  const shown = app.data.past?.value?.paths?.map((/** @type {{path: Path}} */ series) => series.path.id) ?? [];
+  const charted_ids = app.data.past?.value?.paths?.map((/** @type {{path: Path}} */ series) => series.path.id) ?? [];
   return [...grouped(own_paths(), own_endpoint).values()].map(
-    paths => paths.find(path => shown.includes(path.id)) ?? paths.sort((a, b) => cost(a) - cost(b))[0],
+    paths => paths.find(path => charted_ids.includes(path.id)) ?? paths.sort((a, b) => cost(a) - cost(b))[0],
   );
 }
 

@@ -119,8 +119,8 @@ const import_options = table => [
 
 /** @param {Table} table */
 function import_file(table) {
-  const NOTHING = { file: undefined, bytes: null, shown: null, why_not: "Choose a file first." };
-  /** @type {{file?: File, bytes: ?ArrayBuffer, shown: any, why_not: string}} */
+  const NOTHING = { file: undefined, bytes: null, view: null, why_not: "Choose a file first." };
+  /** @type {{file?: File, bytes: ?ArrayBuffer, view: any, why_not: string}} */
   let chosen = NOTHING;
   /** @type {Record<string, string>} */
   const query = {};
@@ -132,7 +132,7 @@ function import_file(table) {
   async function check(file) {
     if (!file) return;
     /** @type {typeof chosen} */
-    const own = (chosen = { file, bytes: null, shown: h("p", { class: "soft" }, "Checking the file…"), why_not: "Validation is in progress." });
+    const own = (chosen = { file, bytes: null, view: h("p", { class: "soft" }, "Checking the file…"), why_not: "Validation is in progress." });
     update();
     try {
       await new Promise(resolve => setTimeout(resolve, TYPING_MS));
@@ -140,9 +140,9 @@ function import_file(table) {
       own.bytes = await file.arrayBuffer();
       const report = await send(table, own.bytes, { ...query, dry_run: "1" });
       if (own === chosen) columns = report.columns ?? [];
-      Object.assign(own, { shown: preview(table, report), why_not: report.created + report.changed ? "" : "The file contains no changes." });
+      Object.assign(own, { view: preview(table, report), why_not: report.created + report.changed ? "" : "The file contains no changes." });
     } catch (problem) {
-      Object.assign(own, { shown: refusal(/** @type {Error} */ (problem)), why_not: "Confirm or map the columns, or fix the errors and choose the file again." });
+      Object.assign(own, { view: refusal(/** @type {Error} */ (problem)), why_not: "Confirm or map the columns, or fix the errors and choose the file again." });
       update();
       const listed = await send(table, own.bytes, { ...query, dry_run: "1", only_columns: "1" }).catch(() => null);
       if (own === chosen) columns = listed?.columns ?? [];
@@ -188,7 +188,7 @@ function import_file(table) {
       { name: "file", label: "Excel workbook (.xlsx), CSV or JSON file", type: "file", hint: `Columns: ${COLUMNS[table]}`, onchange, onclick: forget },
       ...import_options(table).map(option => ({ ...option, oninput })),
       { name: "columns", view: () => h("div", { key: "columns" }, column_choices(table, columns, meanings, choose)) },
-      { name: "preview", view: () => h("div", { class: "stack", key: "preview", role: "status" }, chosen.shown) },
+      { name: "preview", view: () => h("div", { class: "stack", key: "preview", role: "status" }, chosen.view) },
     ],
     why_not: () => chosen.why_not,
     command: file_command(`${NOUNS[table]} import`, "<", `${table}.csv`),
