@@ -8,7 +8,7 @@ import { read_all } from "./api.js";
  */
 
 /** "{}" stands for the record's object. @type {Record<string, string>} */
-const WORDS = {
+const ACTION_TEXTS = {
   "app.add": "added application {}",
   "app.adopt": "adopted application {}",
   "app.login": "logged in to {}",
@@ -99,7 +99,7 @@ function name_of(id, recorded) {
 /** Who, the words before the object, the object, and the words after it. @param {AuditRecord} record */
 export function action_parts({ user_id, action, object, user_name, object_name }) {
   // A node of a later release may record an action that this page doesn't know.
-  const [before, after] = (WORDS[action] ?? `performed ${action} {}`).split("{}");
+  const [before, after] = (ACTION_TEXTS[action] ?? `performed ${action} {}`).split("{}");
   return [user_id ? name_of(user_id, user_name) : "The cluster", ` ${before}`, after === undefined ? "" : name_of(object, object_name), after ?? ""];
 }
 

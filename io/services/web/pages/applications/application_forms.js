@@ -26,8 +26,8 @@ const USES = {
 
 /** @type {(verb: string, name: string, ...options: unknown[]) => string} */
 function line(verb, name, ...options) {
-  const words = name.startsWith("-") ? [...options, "--", quoted(name)] : [quoted(name), ...options];
-  return ["patronusctl app", verb, ...words].filter(Boolean).join(" ");
+  const args = name.startsWith("-") ? [...options, "--", quoted(name)] : [quoted(name), ...options];
+  return ["patronusctl app", verb, ...args].filter(Boolean).join(" ");
 }
 const word = (/** @type {string} */ text) => quoted(text.replaceAll(" ", "") || "none");
 

@@ -13,7 +13,7 @@ import { card, duration, isolated, matches, pending, search, sentence, time_of }
  * @typedef {import("./actions.js").AuditRecord} AuditRecord
  * @typedef {import("./events.js").ClusterEvent} ClusterEvent
  * @typedef {{index: number, term: number, leader: string, cause: string, time: string, estimated?: boolean}} LeaderChange
- * @typedef {{key: string, kind: string, ms: number, words: () => string, cells: () => unknown[]}} Entry `words` are for the filter.
+ * @typedef {{key: string, kind: string, ms: number, filter_text: () => string, cells: () => unknown[]}} Entry `filter_text` are for the filter.
  */
 
 const ENTRIES_STEP = 50;
@@ -70,7 +70,7 @@ function event_entry(event) {
     key: `event ${id}`,
     kind: "events",
     ms: Date.parse(began_at),
-    words: () => `${id} ${code} ${severity} ${text} ${subject.kind} ${subject.name ?? ""} ${ended_at ? "ended resolved" : "open"} ${event.flaps ? "flapped" : ""} ${acknowledged?.name ?? ""}`,
+    filter_text: () => `${id} ${code} ${severity} ${text} ${subject.kind} ${subject.name ?? ""} ${ended_at ? "ended resolved" : "open"} ${event.flaps ? "flapped" : ""} ${acknowledged?.name ?? ""}`,
     cells: () => [
       severity_of(event),
       h(
@@ -92,7 +92,7 @@ function leader_entry(change) {
     key: `leader ${change.index}`,
     kind: "leaders",
     ms: Date.parse(change.time),
-    words: () => `${change.leader} became leader ${change.cause} ${cause}`,
+    filter_text: () => `${change.leader} became leader ${change.cause} ${cause}`,
     cells() {
       const pause = pause_of(change, app.data.pauses?.value);
       return [
@@ -109,7 +109,7 @@ const action_entry = record => ({
   key: `action ${record.revision}`,
   kind: is_login(record) ? "logins" : "actions",
   ms: Date.parse(record.at),
-  words: () => `${action_text(record)} ${record.action} ${record.object} ${record.detail}`,
+  filter_text: () => `${action_text(record)} ${record.action} ${record.object} ${record.detail}`,
   cells() {
     const [who, before, object, after] = action_parts(record);
     return [
@@ -145,7 +145,7 @@ function loaded_entries() {
     return entries;
   });
   const is_filtered = Boolean(app.tables.timeline?.filter);
-  const entries = all.filter(({ kind, ms, words }) => kinds.includes(kind) && ms >= complete_from && (!is_filtered || matches("timeline", words())));
+  const entries = all.filter(({ kind, ms, filter_text }) => kinds.includes(kind) && ms >= complete_from && (!is_filtered || matches("timeline", filter_text())));
   return { entries: entries.sort((a, b) => b.ms - a.ms), complete_from };
 }
 

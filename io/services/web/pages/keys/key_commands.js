@@ -33,9 +33,9 @@ function parse_reply(bytes) {
   return next();
 }
 
-/** @type {(namespace: string, kind: "read" | "write", ...words: string[]) => Promise<any>} */
-async function run(namespace, kind, ...words) {
-  const body = `*${words.length}\r\n${words.map(word => `$${new TextEncoder().encode(word).length}\r\n${word}\r\n`).join("")}`;
+/** @type {(namespace: string, kind: "read" | "write", ...args: string[]) => Promise<any>} */
+async function run(namespace, kind, ...args) {
+  const body = `*${args.length}\r\n${args.map(word => `$${new TextEncoder().encode(word).length}\r\n${word}\r\n`).join("")}`;
   const options = { body, keyed: false, headers: { "Content-Type": "application/x-resp" } };
   const response = await request("POST", `redis/${encodeURIComponent(namespace)}/${kind}`, options);
   return parse_reply(new Uint8Array(await response.arrayBuffer()));

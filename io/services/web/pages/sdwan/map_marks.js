@@ -15,7 +15,7 @@ export const LINE_PX = 14;
 const NAME_LENGTH_MAX = 15;
 const LINKS_CROWDED = 20; // more links are thinner, and the healthy ones paler
 /** @type {Record<string, string>} */
-const LINK_WORDS = { ok: "up", warning: "impaired", critical: "down", advice: "maintenance", unknown: "not measured" };
+const LINK_LABELS = { ok: "up", warning: "impaired", critical: "down", advice: "maintenance", unknown: "not measured" };
 
 /** @param {string} name */
 export function shortened(name) {
@@ -79,7 +79,7 @@ function link_view({ ends: [from, to], kind, routes, down, path }, d, strength) 
       class: `link ${kind} ${strength}`,
       onclick: () => (location.hash = policy ? `#/policies/${policy.id}${policy.source_tag ? `/${path.source_site}` : ""}` : `#/paths/${path.id}`),
     },
-    h("title", {}, `${LINK_WORDS[kind]}: ${what}`),
+    h("title", {}, `${LINK_LABELS[kind]}: ${what}`),
     h("path", { d }),
     h("path", { d, class: "target" }),
   );
@@ -112,7 +112,7 @@ export const legend = note =>
     // Other states are written beside their places.
     h("span", {}, icon("ok"), " active"),
     ["ok", "warning", "critical", "unknown"].map(kind =>
-      h("span", {}, h("svg", { class: `swatch link ${kind}`, viewBox: "0 0 22 8", "aria-hidden": "true" }, h("path", { d: "M0 4h22" })), LINK_WORDS[kind]),
+      h("span", {}, h("svg", { class: `swatch link ${kind}`, viewBox: "0 0 22 8", "aria-hidden": "true" }, h("path", { d: "M0 4h22" })), LINK_LABELS[kind]),
     ),
     h("span", { class: "grow right" }, note),
   );
