@@ -7,7 +7,7 @@ import { icon, title } from "./ui.js";
 /** @typedef {{title: () => string, needs: () => any[], view: () => unknown}} Page */
 
 const TIMEOUT_MS = 4000; // the balancer needs up to three seconds to notice a node that hangs
-const PATIENCE_MAX = 8; // each attempt waits longer, since a slow line needs more time for the map's land
+const TIMEOUT_FACTOR_MAX = 8; // each attempt waits longer, since a slow line needs more time for the map's land
 const RETRY_MS = 1000;
 const RELOAD_AFTER_MS = 3000; // since the document was loaded, so that reloads can't follow each other at once
 const IMPORTS = /\bfrom\s*"\.\/(\w+\.js)"/g;
@@ -45,7 +45,7 @@ async function load(name) {
   const seen = new Set();
   const attempts = (known?.attempts ?? 0) + 1;
   try {
-    await download(`${name}.js`, seen, TIMEOUT_MS * Math.min(attempts, PATIENCE_MAX));
+    await download(`${name}.js`, seen, TIMEOUT_MS * Math.min(attempts, TIMEOUT_FACTOR_MAX));
     // If the node has died between the download and the import, only a new document helps.
     const module = await import(`./${name}.js`).catch(error => {
       console.log(error);

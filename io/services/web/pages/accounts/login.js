@@ -59,7 +59,7 @@ export const fault = () =>
 
 // For a request that does no harm twice, if a node dies.
 /** @type {(request: () => Promise<any>) => Promise<any>} */
-async function patiently(request) {
+async function with_retries(request) {
   for (let attempt = 1; ; ++attempt) {
     try {
       return await request();
@@ -87,10 +87,10 @@ async function complete(factor) {
 }
 
 const ask_passkey = async (/** @type {boolean} */ is_alone) =>
-  use_passkey(await patiently(() => login_step("passkeys/challenge")), is_alone, half?.passkey_ids);
+  use_passkey(await with_retries(() => login_step("passkeys/challenge")), is_alone, half?.passkey_ids);
 
 async function go_to_provider(query = "") {
-  const { location: next } = await patiently(() => login_step(`sso/begin${query}`));
+  const { location: next } = await with_retries(() => login_step(`sso/begin${query}`));
   try {
     sessionStorage.setItem(WAY_BACK, location.hash);
   } catch {
@@ -108,7 +108,7 @@ async function come_back() {
     /* as above */
   }
   is_returning = true;
-  await run(() => patiently(() => finish_login("sso/login", answer)));
+  await run(() => with_retries(() => finish_login("sso/login", answer)));
   if (form.problem && session.token) notify("critical", `${explain(form.problem)} You are still logged in as ${session.user.email}.`);
   // The code leaves the browser's history.
   location.replace(way_back.startsWith("#/") && !way_back.startsWith("#/sso") ? way_back : "#/overview");

@@ -2,7 +2,7 @@
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { client_card, clients_at, command_card, command_text, key_cards, key_name, slow_card } from "./application_tables.js";
-import { certain, known, latency, memory_of, missing_note, number, path_of, signs_of, survey_every, window_text } from "./application_list.js";
+import { certain, known, latency, memory_of, missing_note, number, path_of, signs_of, scan_interval, window_text } from "./application_list.js";
 import { plot_view } from "./plot.js";
 import { chosen_range } from "./range.js";
 import { bytes, card, count, icon, pending, sentence } from "./ui.js";
@@ -16,7 +16,7 @@ export const activity_needs = () =>
     ["application_activity", "activity", 2],
     ["clients", "clients?limit=1000", 5],
     ["slow", "slow", 5],
-    ["survey", "keys", survey_every(known("application")?.usage.keys ?? 0)],
+    ["survey", "keys", scan_interval(known("application")?.usage.keys ?? 0)],
   ]).map(([name, part, every]) => ({ name, path: `${path_of(app.id)}/${part}`, every, of: app.id }));
 
 /** @type {(rows: Values[] | undefined, member: string) => Values | undefined} */

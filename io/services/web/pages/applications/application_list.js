@@ -11,8 +11,8 @@ import { bytes, card, count, duration, icon, list, state, table } from "./ui.js"
  */
 
 const ROWS_IN_OVERVIEW = 5;
-const SURVEYED = 3; // of the largest applications, since a survey goes through all keys
-const SURVEYED_KEYS_PER_SECOND = 5000;
+const SCANNED_APPLICATIONS = 3; // of the largest applications, since a survey goes through all keys
+const SCANNED_KEYS_PER_SECOND = 5000;
 const HUGE_KEY_BYTES = 1_048_576;
 const HUGE_MESSAGE_BYTES = 524_288;
 const MANY_CONNECTIONS = 100;
@@ -32,7 +32,7 @@ export const application_link = name => h("a", { href: `#/${path_of(name)}` }, n
 export const all_applications = every => ({ name: "applications", every, load: () => read_all("applications") });
 
 /** How often so many keys may be surveyed, in seconds. @type {(keys: number) => number} */
-export const survey_every = keys => 10 + keys / SURVEYED_KEYS_PER_SECOND;
+export const scan_interval = keys => 10 + keys / SCANNED_KEYS_PER_SECOND;
 
 /** @type {(every: number) => object[]} */
 export function list_needs(every) {
@@ -40,18 +40,18 @@ export function list_needs(every) {
   const large = /** @type {Values[]} */ (known("applications"))
     .filter(application => application.usage.bytes >= HUGE_KEY_BYTES)
     .sort((a, b) => b.usage.bytes - a.usage.bytes)
-    .slice(0, SURVEYED);
+    .slice(0, SCANNED_APPLICATIONS);
   const names = large.map(application => application.name).sort();
   const keys = large.reduce((sum, application) => sum + application.usage.keys, 0);
-  const survey = async (/** @type {string} */ name) => [name, await read(`${path_of(name)}/keys`).catch(() => null)];
+  const scan_keys = async (/** @type {string} */ name) => [name, await read(`${path_of(name)}/keys`).catch(() => null)];
   return [
     all_applications(every),
     { name: "activity", path: "activity", every: 3 },
     {
       name: "surveys",
       path: `${names}`,
-      every: Math.max(every, survey_every(keys)),
-      load: async () => new Map(/** @type {any} */ (await Promise.all(names.map(survey)))),
+      every: Math.max(every, scan_interval(keys)),
+      load: async () => new Map(/** @type {any} */ (await Promise.all(names.map(scan_keys)))),
     },
   ];
 }
@@ -88,9 +88,9 @@ export function missing_note(...responses) {
 /** @type {(application: Values) => boolean} */
 const is_nearly_full = ({ usage, eviction }) => eviction === "none" && usage.counted_bytes > NEARLY_FULL * (usage.limit_bytes ?? Infinity);
 
-/** Why an application stands out. @type {(application: Values, figures: Values, survey?: Values) => Sign[]} */
-export function signs_of(application, { requests, requests_per_second = 0, errors, slow, largest_bytes, connections }, survey) {
-  const key_bytes = survey?.largest[0]?.bytes;
+/** Why an application stands out. @type {(application: Values, figures: Values, key_scan?: Values) => Sign[]} */
+export function signs_of(application, { requests, requests_per_second = 0, errors, slow, largest_bytes, connections }, key_scan) {
+  const key_bytes = key_scan?.largest[0]?.bytes;
   const is_leaking = connections >= MANY_CONNECTIONS && requests_per_second < connections / IDLE_SECONDS;
   return [
     is_nearly_full(application) && ["full", "critical", `${Math.round((100 * application.usage.counted_bytes) / application.usage.limit_bytes)} % of quota used`],
@@ -109,12 +109,12 @@ let latest = { sources: [], rows: [] };
 export function application_rows() {
   const sources = ["applications", "activity", "surveys"].map(known);
   if (sources.every((source, at) => source === latest.sources[at])) return latest.rows;
-  const [all = [], activity, surveys] = sources;
+  const [all = [], activity, key_scans] = sources;
   const active = new Map(activity?.items.map((/** @type {Values} */ row) => [row.name, row]));
   /** @type {Row[]} */
   const rows = all.map((/** @type {Values} */ application) => {
     const figures = certain(active.get(application.name), activity);
-    return { ...application, figures, signs: signs_of(application, figures, surveys?.get(application.name)) };
+    return { ...application, figures, signs: signs_of(application, figures, key_scans?.get(application.name)) };
   });
   rows.sort((a, b) => b.signs.length - a.signs.length || (b.figures.work_percent ?? 0) - (a.figures.work_percent ?? 0));
   latest = { sources, rows };

@@ -187,8 +187,8 @@ const KEY = {
 const TYPE = { name: "Type", class: "middle", width: "88px", value: row => row.type };
 
 export function key_cards() {
-  const survey = known("survey");
-  const note = survey?.examined < survey?.keys && `scanned ${number(survey.examined)} of ${count(survey.keys, "key")}`;
+  const key_scan = known("survey");
+  const note = key_scan?.examined < key_scan?.keys && `scanned ${number(key_scan.examined)} of ${count(key_scan.keys, "key")}`;
   const is_hidden = known("application_activity")?.keys_hidden;
   return [
     table_card("Largest keys", "survey", "largest", [KEY, TYPE, figure("Size", "bytes", bytes)], { none: "This application has no keys.", note }),

@@ -16,7 +16,7 @@ const progress = (at, all) => `${Math.floor((100 * at) / all)} %: ${bytes(at)} o
 
 // Parts can be repeated, so a short outage doesn't end a long transfer.
 /** @type {<T>(transfer: () => Promise<T>) => Promise<T>} */
-async function patiently(transfer) {
+async function with_retries(transfer) {
   for (let tries = 1; ; ++tries) {
     try {
       return await transfer();
@@ -39,7 +39,7 @@ export const download = ({ id, node, bytes: size }) =>
       for (let at = 0; at < size; at += parts[parts.length - 1].size) {
         tell(progress(at, size));
         const path = about(node, `snapshots/${id}?offset=${at}`);
-        parts.push(await patiently(async () => (await request("GET", path, { timeout_ms: PART_MS })).blob()));
+        parts.push(await with_retries(async () => (await request("GET", path, { timeout_ms: PART_MS })).blob()));
       }
       const href = URL.createObjectURL(new Blob(parts));
       Object.assign(document.createElement("a"), { href, download: `${id}.snapshot` }).click();
@@ -65,7 +65,7 @@ async function send(file, node, tell) {
     tell(progress(at, file.size));
     const options = { body: file.slice(at, at + PART_BYTES), headers, keyed: false, timeout_ms: PART_MS };
     try {
-      const response = await patiently(() => request("PUT", about(node, `snapshots/${id}?offset=${at}`), options));
+      const response = await with_retries(() => request("PUT", about(node, `snapshots/${id}?offset=${at}`), options));
       if (response.status === 201) return;
       at = Number(response.headers.get("X-Patronus-Snapshot-Offset"));
     } catch (/** @type {any} */ problem) {

@@ -15,7 +15,7 @@ const NAMES_SHOWN = 10;
 const BATCH = 128; // operations that a batch may have
 
 /** Fills `preview` step by step, while its dialog is open. @type {(search: Search, preview: Preview, is_open: () => boolean) => Promise<void>} */
-async function survey(search, preview, is_open) {
+async function fill_preview(search, preview, is_open) {
   for await (const page of matching_pages(search, { count_only: 1 })) {
     preview.revision ||= page.revision;
     preview.matches += page.matches ?? 0;
@@ -89,7 +89,7 @@ export function delete_matching(search) {
       ". Keys that first appear after this preview starts are kept.",
     ],
     fields,
-    check: () => survey(search, preview, () => app.dialog?.fields === fields),
+    check: () => fill_preview(search, preview, () => app.dialog?.fields === fields),
     why_not: () => (!preview.is_complete ? "The preview is still loading." : preview.matches === 0 ? "No keys match." : ""),
     run: async (/** @type {unknown} */ _, /** @type {(text: string) => void} */ tell) =>
       h("p", {}, `Deleted ${count(await delete_all(search, preview, tell), "key")}.`),
