@@ -96,13 +96,13 @@ function annotate({ ctx, chartArea: { left, right, top, bottom }, scales: { x, y
   ctx.textAlign = "center";
   let free = 0; // labels that would overlap are left out
   for (const mark of plot.marks) {
-    const place = x.getPixelForValue(mark.at);
-    if (place < left || place > right) continue;
-    rule(colors.soft, [2, 3], [place, top - 3, place, bottom]);
+    const mark_x = x.getPixelForValue(mark.at);
+    if (mark_x < left || mark_x > right) continue;
+    rule(colors.soft, [2, 3], [mark_x, top - 3, mark_x, bottom]);
     const half = ctx.measureText(mark.text).width / 2 + 2;
-    if (place - half < free) continue;
-    ctx.fillText(mark.text, place, top - 6);
-    free = place + half;
+    if (mark_x - half < free) continue;
+    ctx.fillText(mark.text, mark_x, top - 6);
+    free = mark_x + half;
   }
   ctx.restore();
 }

@@ -1,11 +1,11 @@
 // Links into the manual, which the nodes serve too. A place is a page of deploy/docs without ".md", and perhaps "#" and a heading.
 import { h } from "./view.js";
 
-/** @type {(place: string) => string} */
-export const manual_address = place => `#/manual/${place.replace("#", "?at=")}`;
+/** @type {(path: string) => string} */
+export const manual_address = path => `#/manual/${path.replace("#", "?at=")}`;
 
-/** `about` tells links with the same text apart for screen readers. @type {(place: string, text: string, about?: string) => unknown} */
-export const manual_link = (place, text, about) => h("a", { href: manual_address(place), "aria-label": about && `${text}: ${about}` }, text);
+/** `about` tells links with the same text apart for screen readers. @type {(path: string, text: string, about?: string) => unknown} */
+export const manual_link = (path, text, about) => h("a", { href: manual_address(path), "aria-label": about && `${text}: ${about}` }, text);
 
 /** The first row that matches a finding's code applies. @type {[RegExp, string][]} */
 const FINDINGS = [

@@ -26,7 +26,7 @@ const ITEMS = {
 
 /** @type {(check: Item) => unknown} */
 function item_view(check) {
-  const [heading, place] = ITEMS[check.item] ?? [check.item, "reference/operating"];
+  const [heading, manual_path] = ITEMS[check.item] ?? [check.item, "reference/operating"];
   const [kind, word] = check.done ? ["ok", "done"] : check.done === null ? ["unknown", "not checked"] : ["warning", "to do"];
   const lacks_target = check.command?.includes(" backup set ");
   return h(
@@ -36,7 +36,7 @@ function item_view(check) {
       "div",
       {},
       h("p", {}, icon(kind), " ", h("b", {}, heading), h("span", { class: "soft" }, ` · ${word}`)),
-      h("p", {}, finding_text(`${check.text}. `), manual_link(place, "Learn more", heading)),
+      h("p", {}, finding_text(`${check.text}. `), manual_link(manual_path, "Learn more", heading)),
     ),
     lacks_target
       ? h("div", { class: "row" }, button("Turn on backups", turn_on_backups, { role: "admin" }))

@@ -32,7 +32,7 @@ const state_view = (all, target) => [
 ];
 
 const kind_of = (/** @type {Target} */ { kind }) => KINDS[kind]?.name ?? kind;
-const place_of = (/** @type {Target} */ { host, to }) => (to?.length ? `${to.join(", ")} via ${host}` : host);
+const destination_of = (/** @type {Target} */ { host, to }) => (to?.length ? `${to.join(", ")} via ${host}` : host);
 // The cluster doesn't record each call of a heartbeat.
 const delivery_of = (/** @type {Target} */ { kind, delivered_at }) => (kind === "heartbeat" && delivered_at ? "not recorded" : ago(delivered_at));
 
@@ -45,7 +45,7 @@ const columns = all => [
     value: target => target.name,
     view: target => [
       named(target.name),
-      h("span", { class: "soft small line" }, `${kind_of(target)} · `, named(place_of(target))),
+      h("span", { class: "soft small line" }, `${kind_of(target)} · `, named(destination_of(target))),
       h("span", { class: "narrow" }, state_view(all, target)),
       under(["Last delivery: ", delivery_of(target)]),
     ],

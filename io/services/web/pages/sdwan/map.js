@@ -6,7 +6,7 @@ import { age_note } from "./list_parts.js";
 import { LONG_LIST, memoized } from "./lists.js";
 import { earth_model, earth_view, is_located, look } from "./map_earth.js";
 import { lay_out } from "./map_layout.js";
-import { legend, links_view, place_view, shortened, word_of, worst_first } from "./map_marks.js";
+import { legend, links_view, marker_view, shortened, word_of, worst_first } from "./map_marks.js";
 import { diagram_model, routes_of } from "./map_model.js";
 import { all_paths, all_policies, all_sites, link, named, policy_condition, rank, site_condition } from "./network.js";
 import { card, compare, count, empty, filter_of, matches, pending, search, state, title } from "./ui.js";
@@ -59,7 +59,7 @@ function problems_of(sites) {
 /** @type {(sites: Site[], routes: import("./map_model.js").Route[]) => ReturnType<typeof diagram_model> & {height: number}} */
 function diagram_of(sites, routes) {
   const model = diagram_model(sites, routes, app.query.getAll("group"));
-  return { ...model, height: lay_out(model.places, model.links, width) };
+  return { ...model, height: lay_out(model.markers, model.links, width) };
 }
 
 /** @param {Site[]} all @param {import("./map_model.js").Route[]} routes */
@@ -95,7 +95,7 @@ function current_model() {
 }
 
 /** @type {(diagram: ReturnType<typeof diagram_of>, has_legend: boolean) => object} */
-function diagram_view({ sites, trail, places, links, height }, has_legend) {
+function diagram_view({ sites, trail, markers, links, height }, has_legend) {
   const opened = trail.map(group => group.id);
   return h(
     "section",
@@ -109,10 +109,10 @@ function diagram_view({ sites, trail, places, links, height }, has_legend) {
     h(
       "svg",
       { class: "map", viewBox: `0 0 ${width} ${height}`, role: "group", "aria-label": "Sites and groups, ordered by severity" },
-      links_view(links, places, ({ ends: [from, to], via }) => `M${from.x} ${from.y}Q${via} ${to.x} ${to.y}`),
-      // The worst places come first, for the Tab key.
-      worst_first(places).map(place =>
-        place_view(place, { name: shortened(place.name), word: word_of(place), x: 0, y: 16 }, { href: address_of([...opened, place.id]) }),
+      links_view(links, markers, ({ ends: [from, to], via }) => `M${from.x} ${from.y}Q${via} ${to.x} ${to.y}`),
+      // The worst markers come first, for the Tab key.
+      worst_first(markers).map(marker =>
+        marker_view(marker, { name: shortened(marker.name), word: word_of(marker), x: 0, y: 16 }, { href: address_of([...opened, marker.id]) }),
       ),
     ),
     has_legend && legend(null),

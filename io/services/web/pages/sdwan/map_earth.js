@@ -3,8 +3,8 @@ import { h } from "./view.js";
 import { app, update } from "./state.js";
 import { WORLD_PX_MAX, clustered, confined, fitted, great_circles, halfway, moved, outline, pixel_of, point_of } from "./map_geometry.js";
 import { follow_gestures } from "./map_gestures.js";
-import { LINE_PX, extent_of, legend, links_view, place_view, shortened, word_of, worst_first } from "./map_marks.js";
-import { HUB_ROUTES_MIN, group_place, hub_places, links_between, site_place, surroundings } from "./map_model.js";
+import { LINE_PX, extent_of, legend, links_view, marker_view, shortened, word_of, worst_first } from "./map_marks.js";
+import { HUB_ROUTES_MIN, group_marker, hub_markers, links_between, site_marker, surroundings } from "./map_model.js";
 import { COUNTRIES } from "./map_world.js";
 import { link, rank } from "./network.js";
 import { count, state } from "./ui.js";
@@ -15,9 +15,9 @@ import { count, state } from "./ui.js";
  * @typedef {import("./map_geometry.js").Frame} Frame
  * @typedef {import("./map_marks.js").Label} Label
  * @typedef {import("./map_model.js").Link} Link
- * @typedef {import("./map_model.js").Place} Place
- * A place on the earth. `uses` counts the routes of its site. A cluster has `members`, and lies where the first of them does.
- * @typedef {Place & {point: number[], uses: number, members?: Pin[]}} Pin
+ * @typedef {import("./map_model.js").Marker} Marker
+ * A marker on the earth. `uses` counts the routes of its site. A cluster has `members`, and lies where the first of them does.
+ * @typedef {Marker & {point: number[], uses: number, members?: Pin[]}} Pin
  * @typedef {ReturnType<typeof earth_model>} Earth
  */
 
@@ -36,13 +36,13 @@ const sight = { camera: /** @type {?Camera} */ (null), listed: "" };
 /** @param {?Camera} camera null: all sites */
 export function look(camera) {
   Object.assign(sight, { camera, listed: "" });
-  app.highlighted = null; // a place that vanishes from under the pointer doesn't report that
+  app.highlighted = null; // a marker that vanishes from under the pointer doesn't report that
   update();
 }
 
 /** @param {Site} site */
 export const is_located = site => site.latitude != null && site.longitude != null;
-/** @param {Place} place */
+/** @param {Marker} marker */
 const position_of = ({ sites: [site] }) => [Number(site.longitude), Number(site.latitude)];
 
 /**
@@ -54,8 +54,8 @@ export function earth_model(sites, all_routes, width) {
   const { inside, routes, uses, busiest } = surroundings(sites, all_routes);
   // A cluster lies at its busiest site. States play no part in that, so nothing moves when a line fails.
   /** @type {Pin[]} */
-  const pins = [...sites.map(site => site_place(site)), ...hub_places(busiest.filter(site => !inside.has(site.id) && is_located(site)), inside)]
-    .map(place => Object.assign(place, { point: point_of(position_of(place)), uses: uses.get(place.id) ?? 0 }))
+  const pins = [...sites.map(site => site_marker(site)), ...hub_markers(busiest.filter(site => !inside.has(site.id) && is_located(site)), inside)]
+    .map(marker => Object.assign(marker, { point: point_of(position_of(marker)), uses: uses.get(marker.id) ?? 0 }))
     .sort((a, b) => b.uses - a.uses);
   const frame = { width, height: Math.round(Math.min(620, Math.max(290, width * 0.64))) };
   const own = pins.filter(pin => !pin.is_outside);
@@ -68,21 +68,21 @@ export function earth_model(sites, all_routes, width) {
     frame,
     reach: is_few ? REACH_PX.few : REACH_PX.many,
     whole: fitted([...own.map(pin => pin.point), ...bulges], frame, COUNTRY_PX),
-    /** @type {Map<number, {places: Pin[], links: Link[]}>} */
+    /** @type {Map<number, {markers: Pin[], links: Link[]}>} */
     levels: new Map(),
   };
 }
 
-/** Clusters change only in steps of the zoom, and never when the map is dragged. @type {(earth: Earth, size: number) => {places: Pin[], links: Link[]}} */
+/** Clusters change only in steps of the zoom, and never when the map is dragged. @type {(earth: Earth, size: number) => {markers: Pin[], links: Link[]}} */
 function level_at({ pins, routes, reach, levels }, size) {
   const step = Math.floor(2 * Math.log2(size));
   let level = levels.get(step);
   if (!level) {
-    const places = clustered(pins, 2 ** (step / 2), reach).map(members => {
+    const markers = clustered(pins, 2 ** (step / 2), reach).map(members => {
       const [first] = members;
-      return members.length === 1 ? first : { ...group_place(first.id, first.name, members), point: first.point, uses: first.uses, members };
+      return members.length === 1 ? first : { ...group_marker(first.id, first.name, members), point: first.point, uses: first.uses, members };
     });
-    levels.set(step, (level = { places, links: links_between(places, routes) }));
+    levels.set(step, (level = { markers, links: links_between(markers, routes) }));
   }
   return level;
 }
@@ -101,51 +101,51 @@ function open(earth, { id, members = [] }) {
 }
 const focus_map = () => /** @type {?HTMLElement} */ (document.querySelector(".earth > [tabindex]"))?.focus({ preventScroll: true });
 
-/** Among many sites, only the clusters of hubs have a name. @type {(place: Pin, is_few: boolean) => string} */
+/** Among many sites, only the clusters of hubs have a name. @type {(marker: Pin, is_few: boolean) => string} */
 function name_of({ name, is_group, sites, uses }, is_few) {
   if (!is_group) return shortened(name);
   if (is_few) return `${shortened(name)} +${sites.length - 1}`;
   return uses >= HUB_ROUTES_MIN ? `near ${shortened(name)}` : "";
 }
 
-/** Each label takes the first side of its place that is free. The worst places choose first. @type {(places: Pin[], frame: Frame, is_few: boolean) => Map<Pin, Label>} */
-function labels_of(places, { width, height }, is_few) {
-  const taken = places.map(place => [place.x, place.y, ...extent_of(place)]); // boxes, by their middles and half sizes
+/** Each label takes the first side of its marker that is free. The worst markers choose first. @type {(markers: Pin[], frame: Frame, is_few: boolean) => Map<Pin, Label>} */
+function labels_of(markers, { width, height }, is_few) {
+  const taken = markers.map(marker => [marker.x, marker.y, ...extent_of(marker)]); // boxes, by their middles and half sizes
   taken.push([width, 0, ...TOOLS_PX]);
   /** @type {(box: number[]) => boolean} */
   const is_free = ([x, y, across, down]) =>
     x >= across && x <= width - across && y >= down && y <= height - down &&
     taken.every(other => Math.abs(other[0] - x) >= other[2] + across || Math.abs(other[1] - y) >= other[3] + down);
   const labels = new Map();
-  for (const place of places) {
-    const [half_width, half_height] = extent_of(place);
-    const word = word_of(place);
-    const name = name_of(place, is_few);
+  for (const marker of markers) {
+    const [half_width, half_height] = extent_of(marker);
+    const word = word_of(marker);
+    const name = name_of(marker, is_few);
     // If there is no space for both lines, the state matters more than the name.
     for (const text of [name && { name, word }, word && { word }]) {
-      if (!text || labels.has(place)) continue;
+      if (!text || labels.has(marker)) continue;
       const lines = Object.values(text).flatMap(line => line ?? []);
       const [across, down] = [(Math.max(...lines.map(line => line.length)) * LETTER_PX) / 2, (lines.length * LINE_PX) / 2];
       const [aside, below] = [half_width + across + 2, half_height + down + 1];
-      const inwards = Math.max(0, across + 2 - place.x) + Math.min(0, width - across - 2 - place.x);
-      const side = [[inwards, below], [aside, 0], [-aside, 0], [inwards, -below]].find(([x, y]) => is_free([place.x + x, place.y + y, across, down]));
+      const inwards = Math.max(0, across + 2 - marker.x) + Math.min(0, width - across - 2 - marker.x);
+      const side = [[inwards, below], [aside, 0], [-aside, 0], [inwards, -below]].find(([x, y]) => is_free([marker.x + x, marker.y + y, across, down]));
       if (!side) continue;
-      taken.push([place.x + side[0], place.y + side[1], across, down]);
-      labels.set(place, { ...text, x: side[0], y: side[1] - down });
+      taken.push([marker.x + side[0], marker.y + side[1], across, down]);
+      labels.set(marker, { ...text, x: side[0], y: side[1] - down });
     }
   }
   return labels;
 }
 
 /**
- * A hub can have thousands of links to places out of sight, which would hide the map. So of many links, those that leave the frame
- * are drawn only if something is wrong with them. `total` counts all links of these places.
- * @type {(links: Link[], places: Set<Place>) => {drawn: Link[], total: number}}
+ * A hub can have thousands of links to markers out of sight, which would hide the map. So of many links, those that leave the frame
+ * are drawn only if something is wrong with them. `total` counts all links of these markers.
+ * @type {(links: Link[], markers: Set<Marker>) => {drawn: Link[], total: number}}
  */
-function links_of(links, places) {
+function links_of(links, markers) {
   if (links.length <= FEW) return { drawn: links, total: links.length };
-  const near = links.filter(({ ends }) => places.has(ends[0]) || places.has(ends[1]));
-  const is_within = (/** @type {Link} */ { ends }) => places.has(ends[0]) && places.has(ends[1]);
+  const near = links.filter(({ ends }) => markers.has(ends[0]) || markers.has(ends[1]));
+  const is_within = (/** @type {Link} */ { ends }) => markers.has(ends[0]) && markers.has(ends[1]);
   const leaving = near.filter(edge => !is_within(edge) && (near.length <= FEW || rank(edge.kind) <= rank("warning")));
   return { drawn: [...worst_first(near.filter(is_within)), ...worst_first(leaving)].slice(0, LINKS_MAX), total: near.length };
 }
@@ -218,13 +218,13 @@ export function earth_view(earth) {
   current_earth = earth;
   const [camera, { frame }] = [camera_of(earth), earth];
   const level = level_at(earth, camera.size);
-  for (const place of level.places) [place.x, place.y] = pixel_of(place.point, camera, frame);
-  // The worst places come first, for the Tab key.
-  const places = worst_first(level.places.filter(({ x, y }) => x >= 0 && x <= frame.width && y >= 0 && y <= frame.height));
-  const labels = labels_of(places, frame, earth.reach === REACH_PX.few);
-  const { drawn, total } = links_of(level.links, new Set(places));
+  for (const marker of level.markers) [marker.x, marker.y] = pixel_of(marker.point, camera, frame);
+  // The worst markers come first, for the Tab key.
+  const markers = worst_first(level.markers.filter(({ x, y }) => x >= 0 && x <= frame.width && y >= 0 && y <= frame.height));
+  const labels = labels_of(markers, frame, earth.reach === REACH_PX.few);
+  const { drawn, total } = links_of(level.links, new Set(markers));
   const curve = great_circles(camera, frame);
-  const listed = places.find(place => place.id === sight.listed)?.members;
+  const listed = markers.find(marker => marker.id === sight.listed)?.members;
   return h(
     "section",
     { class: "card", key: "earth", "aria-label": "Map" },
@@ -244,8 +244,8 @@ export function earth_view(earth) {
         h(
           "svg",
           { class: "map", ...frame },
-          links_view(drawn, places, ({ ends }) => curve(ends.map(position_of))),
-          places.map(place => place_view(place, labels.get(place) ?? null, opening(earth, place))),
+          links_view(drawn, markers, ({ ends }) => curve(ends.map(position_of))),
+          markers.map(marker => marker_view(marker, labels.get(marker) ?? null, opening(earth, marker))),
         ),
       ),
       h(

@@ -2,14 +2,14 @@
 // another. States play no part: nothing moves when a line fails.
 
 /**
- * @typedef {import("./map_model.js").Place} Place
+ * @typedef {import("./map_model.js").Marker} Marker
  * @typedef {import("./map_model.js").Link} Link
- * Where a place should be, from 0 to 1 in both directions.
- * @typedef {Map<Place, number[]>} Wishes
+ * Where a marker should be, from 0 to 1 in both directions.
+ * @typedef {Map<Marker, number[]>} Targets
  */
 
 const CELL_PX = { width: 104, height: 74 };
-const CELLS_PER_PLACE = 1.7;
+const CELLS_PER_MARKER = 1.7;
 const ROWS_MIN = 7;
 const BENDS = [0.06, -0.06, 0.14, -0.14, 0.22, -0.22, 0.32, -0.32]; // as parts of a link's length
 const HUBS_MAX = 6;
@@ -18,24 +18,24 @@ const HUB_LINKS_MIN = 3;
 /** @param {number[]} values */
 const mean = values => values.reduce((sum, value) => sum + value, 0) / values.length;
 
-/** Hubs in the middle, and around them the others, each on the side of its hub. @type {(places: Place[], neighbours: Map<Place, Place[]>) => Wishes} */
-function by_links(places, neighbours) {
-  const hubs = places.filter(place => !place.is_group && Number(neighbours.get(place)?.length) >= HUB_LINKS_MIN).slice(0, HUBS_MAX);
-  const side = (/** @type {Place} */ place) => hubs.findIndex(hub => neighbours.get(place)?.includes(hub));
-  const ring = places.filter(place => !hubs.includes(place)).sort((a, b) => side(a) - side(b) || a.name.localeCompare(b.name));
+/** Hubs in the middle, and around them the others, each on the side of its hub. @type {(markers: Marker[], neighbours: Map<Marker, Marker[]>) => Targets} */
+function by_links(markers, neighbours) {
+  const hubs = markers.filter(marker => !marker.is_group && Number(neighbours.get(marker)?.length) >= HUB_LINKS_MIN).slice(0, HUBS_MAX);
+  const side = (/** @type {Marker} */ marker) => hubs.findIndex(hub => neighbours.get(marker)?.includes(hub));
+  const ring = markers.filter(marker => !hubs.includes(marker)).sort((a, b) => side(a) - side(b) || a.name.localeCompare(b.name));
   /** @type {(turn: number, radius: number) => number[]} */
   const point = (turn, radius) => [0.5 - radius * Math.cos(turn * 2 * Math.PI), 0.5 - radius * Math.sin(turn * 2 * Math.PI)];
-  const targets = new Map(ring.map((place, at) => [place, point(at / ring.length, 0.5)]));
+  const targets = new Map(ring.map((marker, at) => [marker, point(at / ring.length, 0.5)]));
   hubs.forEach((hub, number) => {
-    const turns = ring.flatMap((place, at) => (side(place) === number ? at / ring.length : []));
+    const turns = ring.flatMap((marker, at) => (side(marker) === number ? at / ring.length : []));
     targets.set(hub, point(turns.length ? mean(turns) : number / hubs.length, hubs.length > 1 ? 0.2 : 0));
   });
   return targets;
 }
 
-/** The control point of the flattest curve that passes no third place: a link there would seem to end at it. @type {(link: Link, places: Place[], height: number, width: number) => number[]} */
-function control_point({ ends: [from, to] }, places, height, width) {
-  const others = places.filter(place => place !== from && place !== to);
+/** The control point of the flattest curve that passes no third marker: a link there would seem to end at it. @type {(link: Link, markers: Marker[], height: number, width: number) => number[]} */
+function control_point({ ends: [from, to] }, markers, height, width) {
+  const others = markers.filter(marker => marker !== from && marker !== to);
   const steps = Math.ceil(Math.hypot(to.x - from.x, to.y - from.y) / 12);
   const points = BENDS.map(bend => [(from.x + to.x) / 2 + (to.y - from.y) * bend, (from.y + to.y) / 2 - (to.x - from.x) * bend]);
   const costs = points.map(([via_x, via_y]) => {
@@ -46,8 +46,8 @@ function control_point({ ends: [from, to] }, places, height, width) {
       const y = (1 - t) ** 2 * from.y + 2 * t * (1 - t) * via_y + t * t * to.y;
       if (x < 0 || x > width || y < 0 || y > height) return Infinity;
       // Crossing a shape is worse than crossing the name below it.
-      for (const place of others) {
-        const [across, down] = [Math.abs(x - place.x), y - place.y];
+      for (const marker of others) {
+        const [across, down] = [Math.abs(x - marker.x), y - marker.y];
         if (across < 36 && down > -22 && down < 44) cost += across < 22 && down < 22 ? 4 : 1;
       }
     }
@@ -56,28 +56,28 @@ function control_point({ ends: [from, to] }, places, height, width) {
   return points[costs.indexOf(Math.min(...costs))];
 }
 
-/** Sets `x` and `y` of each place and `via` of each link, in px, and returns the height. @type {(all: Place[], links: Link[], width: number) => number} */
+/** Sets `x` and `y` of each marker and `via` of each link, in px, and returns the height. @type {(all: Marker[], links: Link[], width: number) => number} */
 export function lay_out(all, links, width) {
-  /** @type {Map<Place, Place[]>} */
-  const neighbours = new Map(all.map(place => [place, []]));
+  /** @type {Map<Marker, Marker[]>} */
+  const neighbours = new Map(all.map(marker => [marker, []]));
   for (const { ends } of links) ends.forEach((end, at) => neighbours.get(end)?.push(ends[1 - at]));
   // Those with the most links choose their cells first.
-  const places = [...all].sort((a, b) => Number(neighbours.get(b)?.length) - Number(neighbours.get(a)?.length));
-  const targets = by_links(places, neighbours);
+  const markers = [...all].sort((a, b) => Number(neighbours.get(b)?.length) - Number(neighbours.get(a)?.length));
+  const targets = by_links(markers, neighbours);
   const columns = Math.max(2, Math.floor(width / CELL_PX.width));
-  const rows = Math.max(Math.min(ROWS_MIN, Math.ceil(places.length / 2)), Math.ceil((places.length * CELLS_PER_PLACE) / columns));
+  const rows = Math.max(Math.min(ROWS_MIN, Math.ceil(markers.length / 2)), Math.ceil((markers.length * CELLS_PER_MARKER) / columns));
   const cell_width = width / columns;
-  // Every other row is shifted, so that few links run through a third place.
+  // Every other row is shifted, so that few links run through a third marker.
   const free = Array.from({ length: rows }, (_, row) =>
     Array.from({ length: columns - (row % 2) }, (_, column) => ({ x: (column + (row % 2 ? 1 : 0.5)) * cell_width, y: row * CELL_PX.height + 32 })),
   ).flat();
-  for (const place of places) {
-    const [across, down] = targets.get(place) ?? [];
+  for (const marker of markers) {
+    const [across, down] = targets.get(marker) ?? [];
     const [x, y] = [cell_width / 2 + across * (width - cell_width), 32 + down * (rows - 1) * CELL_PX.height];
     const distances = free.map(cell => Math.hypot(cell.x - x, cell.y - y));
-    Object.assign(place, free.splice(distances.indexOf(Math.min(...distances)), 1)[0]);
+    Object.assign(marker, free.splice(distances.indexOf(Math.min(...distances)), 1)[0]);
   }
-  const height = Math.max(...places.map(place => place.y)) + CELL_PX.height - 16;
-  for (const link of links) link.via = control_point(link, places, height, width);
+  const height = Math.max(...markers.map(marker => marker.y)) + CELL_PX.height - 16;
+  for (const link of links) link.via = control_point(link, markers, height, width);
   return height;
 }

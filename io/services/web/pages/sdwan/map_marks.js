@@ -1,13 +1,13 @@
-// How places and links look, on the geographic map and in the diagram.
+// How markers and links look, on the geographic map and in the diagram.
 import { h } from "./view.js";
 import { app, update } from "./state.js";
 import { policies_of, rank } from "./network.js";
 import { count, icon } from "./ui.js";
 
 /**
- * @typedef {import("./map_model.js").Place} Place
+ * @typedef {import("./map_model.js").Marker} Marker
  * @typedef {import("./map_model.js").Link} Link
- * The lines of text beside a place. `x` and `y` are the middle of their upper edge, from the middle of the place.
+ * The lines of text beside a marker. `x` and `y` are the middle of their upper edge, from the middle of the marker.
  * @typedef {{name?: string, word?: string, x: number, y: number}} Label
  */
 
@@ -22,10 +22,10 @@ export function shortened(name) {
   const letters = [...name];
   return letters.length > NAME_LENGTH_MAX ? `${letters.slice(0, 8).join("")}…${letters.slice(-6).join("")}` : name;
 }
-/** The state below a place's name, unless all is well. @param {Place} place */
-export const word_of = place => (place.kind === "ok" ? undefined : place.text.split(", ")[0]);
-/** Half the width and the height of a place's shape, in px. @param {Place} place */
-export const extent_of = place => (place.is_group ? [15 + place.sites.length.toLocaleString("en").length * 3.8, 12] : [12, 12]);
+/** The state below a marker's name, unless all is well. @param {Marker} marker */
+export const word_of = marker => (marker.kind === "ok" ? undefined : marker.text.split(", ")[0]);
+/** Half the width and the height of a marker's shape, in px. @param {Marker} marker */
+export const extent_of = marker => (marker.is_group ? [15 + marker.sites.length.toLocaleString("en").length * 3.8, 12] : [12, 12]);
 
 /** @type {(kind: string, x: number, size: number) => object} */
 function icon_at(kind, x, size) {
@@ -33,34 +33,34 @@ function icon_at(kind, x, size) {
   return h("svg", { ...props, class: kind, x: x - size / 2, y: -size / 2, width: size, height: size }, children);
 }
 
-/** @param {?string} id of the place whose links stand out */
+/** @param {?string} id of the marker whose links stand out */
 const highlight = id => () => {
   app.highlighted = id;
   update();
 };
 
-/** A site leads to its page. `opening` has the attributes that open a group. @type {(place: Place, label: ?Label, opening: object) => object} */
-export function place_view(place, label, opening) {
-  const { id, name, kind, is_group } = place;
-  const [half] = extent_of(place);
+/** A site leads to its page. `opening` has the attributes that open a group. @type {(marker: Marker, label: ?Label, opening: object) => object} */
+export function marker_view(marker, label, opening) {
+  const { id, name, kind, is_group } = marker;
+  const [half] = extent_of(marker);
   return h(
     "a",
     {
       key: `${is_group} ${id}`,
-      class: `place ${place.is_outside ? "outside" : ""}`,
-      transform: `translate(${Math.round(place.x)} ${Math.round(place.y)})`,
+      class: `place ${marker.is_outside ? "outside" : ""}`,
+      transform: `translate(${Math.round(marker.x)} ${Math.round(marker.y)})`,
       ...(is_group ? opening : { href: `#/sites/${id}` }),
       onpointerenter: highlight(id),
       onpointerleave: highlight(null),
       onfocus: highlight(id),
       onblur: highlight(null),
     },
-    h("title", {}, `${name}: ${is_group ? `group of ${count(place.sites.length, "site")}, ` : ""}${place.text}${place.is_outside ? ", linked to these sites" : ""}`),
+    h("title", {}, `${name}: ${is_group ? `group of ${count(marker.sites.length, "site")}, ` : ""}${marker.text}${marker.is_outside ? ", linked to these sites" : ""}`),
     is_group
       ? [
           h("rect", { class: kind, x: -half, y: -12, width: half * 2, height: 24, rx: 12 }),
           icon_at(kind, 13 - half, 16),
-          h("text", { x: 8, y: 4.5, class: "size" }, place.sites.length.toLocaleString("en")),
+          h("text", { x: 8, y: 4.5, class: "size" }, marker.sites.length.toLocaleString("en")),
         ]
       : [h("circle", { r: kind === "ok" ? 10 : 12 }), icon_at(kind, 0, kind === "ok" ? 18 : 22)],
     label?.name && h("text", { x: label.x, y: label.y + 11, class: "name" }, label.name),
@@ -88,14 +88,14 @@ function link_view({ ends: [from, to], kind, routes, down, path }, d, strength) 
 /** @type {<T extends {kind: string}>(all: T[]) => T[]} */
 export const worst_first = all => [...all].sort((a, b) => rank(a.kind) - rank(b.kind));
 
-/** The worst links are drawn last, on top. @type {(links: Link[], places: Place[], curve_of: (link: Link) => string) => object} */
-export function links_view(links, places, curve_of) {
-  const highlighted = places.find(place => place.id === app.highlighted);
+/** The worst links are drawn last, on top. @type {(links: Link[], markers: Marker[], curve_of: (link: Link) => string) => object} */
+export function links_view(links, markers, curve_of) {
+  const highlighted = markers.find(marker => marker.id === app.highlighted);
   const is_crowded = links.length > LINKS_CROWDED;
   const strength_of = (/** @type {Link} */ { ends }) => {
     if (highlighted) return ends.includes(highlighted) ? "" : "faint";
-    // A link to a place out of sight passes others, and must not seem to be theirs.
-    return is_crowded && !ends.every(end => places.includes(end)) ? "leaving" : "";
+    // A link to a marker out of sight passes others, and must not seem to be theirs.
+    return is_crowded && !ends.every(end => markers.includes(end)) ? "leaving" : "";
   };
   return h(
     "g",
@@ -109,7 +109,7 @@ export const legend = note =>
   h(
     "p",
     { class: "legend small soft" },
-    // Other states are written beside their places.
+    // Other states are written beside their markers.
     h("span", {}, icon("ok"), " active"),
     ["ok", "warning", "critical", "unknown"].map(kind =>
       h("span", {}, h("svg", { class: `swatch link ${kind}`, viewBox: "0 0 22 8", "aria-hidden": "true" }, h("path", { d: "M0 4h22" })), LINK_LABELS[kind]),

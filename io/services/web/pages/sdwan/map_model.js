@@ -1,4 +1,4 @@
-// What the map shows: places, which are sites or groups of sites, and the links between them.
+// What the map shows: markers, which are sites or groups of sites, and the links between them.
 import { grouped, is_outdated, is_silenced, policies_of, policy_condition, rank, route_key, site_condition, site_of } from "./network.js";
 import { fault_of } from "./reasons.js";
 
@@ -7,11 +7,11 @@ import { fault_of } from "./reasons.js";
  * @typedef {import("./network.js").Path} Path
  * A site, or a group of sites. `x` and `y` are in px. `is_outside`: it is shown only because of its links.
  * @typedef {{id: string, name: string, sites: Site[], is_group: boolean, is_outside?: boolean, kind: string, text: string,
- *   x: number, y: number}} Place
+ *   x: number, y: number}} Marker
  * A route is a pair of sites with paths. `ends` are the sites' ids.
  * @typedef {{ends: string[], kind: string, path: Path}} Route
- * All routes between two places. `path` is one of the worst route's. `via` is the control point of a curve in the diagram.
- * @typedef {{ends: Place[], kind: string, routes: number, down: number, path: Path, via?: number[]}} Link
+ * All routes between two markers. `path` is one of the worst route's. `via` is the control point of a curve in the diagram.
+ * @typedef {{ends: Marker[], kind: string, routes: number, down: number, path: Path, via?: number[]}} Link
  */
 
 const SINGLES_MAX = 40; // more sites are grouped
@@ -20,14 +20,14 @@ const HUBS_MAX = 6;
 /** A site with this many routes is a hub. */
 export const HUB_ROUTES_MIN = 8;
 
-/** @type {(site: Site, is_outside?: boolean) => Place} */
-export function site_place(site, is_outside) {
+/** @type {(site: Site, is_outside?: boolean) => Marker} */
+export function site_marker(site, is_outside) {
   const [kind, text] = site_condition(site);
   return { id: site.id, name: site.name, sites: [site], is_group: false, is_outside, kind, text, x: 0, y: 0 };
 }
 
-/** A group has the state of its worst site. @type {(id: string, name: string, members: Place[]) => Place} */
-export function group_place(id, name, members) {
+/** A group has the state of its worst site. @type {(id: string, name: string, members: Marker[]) => Marker} */
+export function group_marker(id, name, members) {
   const { kind, text } = members.reduce((worst, member) => (rank(member.kind) < rank(worst.kind) ? member : worst));
   const number = members.filter(member => member.text === text).length;
   const share = number < members.length ? number.toLocaleString("en") : "all";
@@ -64,21 +64,21 @@ export function surroundings(sites, all) {
   return { inside, routes, uses, busiest: [...uses].sort((a, b) => b[1] - a[1]).flatMap(([id]) => site_of(id) ?? []) };
 }
 
-/** The first few of these sites, which are shown since others depend on them. @type {(sites: Site[], inside: Set<string>) => Place[]} */
-export const hub_places = (sites, inside) => sites.slice(0, HUBS_MAX).map(site => site_place(site, !inside.has(site.id)));
+/** The first few of these sites, which are shown since others depend on them. @type {(sites: Site[], inside: Set<string>) => Marker[]} */
+export const hub_markers = (sites, inside) => sites.slice(0, HUBS_MAX).map(site => site_marker(site, !inside.has(site.id)));
 
-/** A site that is in two places belongs to the later. @type {(places: Place[], routes: Route[]) => Link[]} */
-export function links_between(places, routes) {
-  const place_of = new Map();
-  places.forEach((place, at) => place.sites.forEach(site => place_of.set(site.id, at)));
+/** A site that is in two markers belongs to the later. @type {(markers: Marker[], routes: Route[]) => Link[]} */
+export function links_between(markers, routes) {
+  const marker_of = new Map();
+  markers.forEach((marker, at) => marker.sites.forEach(site => marker_of.set(site.id, at)));
   /** @type {Map<number, Link>} */
   const links = new Map();
   for (const { ends, kind, path } of routes) {
-    const [first, other] = ends.map(id => place_of.get(id) ?? -1);
+    const [first, other] = ends.map(id => marker_of.get(id) ?? -1);
     const [from, to] = [Math.min(first, other), Math.max(first, other)];
     if (from < 0 || from === to) continue;
-    const key = from * places.length + to;
-    const link = links.get(key) ?? { ends: [places[from], places[to]], routes: 0, down: 0, kind, path };
+    const key = from * markers.length + to;
+    const link = links.get(key) ?? { ends: [markers[from], markers[to]], routes: 0, down: 0, kind, path };
     if (rank(kind) < rank(link.kind)) Object.assign(link, { kind, path });
     ++link.routes;
     if (kind === "critical") ++link.down;
@@ -120,11 +120,11 @@ export function diagram_model(all, all_routes, opened) {
   }
   const { inside, routes, uses, busiest } = surroundings(sites, all_routes);
   const is_grouped = sites.length > SINGLES_MAX;
-  const singles = (/** @type {Site[]} */ members) => members.map(site => site_place(site));
+  const singles = (/** @type {Site[]} */ members) => members.map(site => site_marker(site));
   // Hubs stand beside their groups, and so do the sites elsewhere that these sites depend on most.
-  const places = [
-    ...(is_grouped ? groups_of(sites).map(group => group_place(group.id, group.name, singles(group.sites))) : singles(sites)),
-    ...hub_places(busiest.filter(({ id }) => (is_grouped ? Number(uses.get(id)) >= HUB_ROUTES_MIN : !inside.has(id))), inside),
+  const markers = [
+    ...(is_grouped ? groups_of(sites).map(group => group_marker(group.id, group.name, singles(group.sites))) : singles(sites)),
+    ...hub_markers(busiest.filter(({ id }) => (is_grouped ? Number(uses.get(id)) >= HUB_ROUTES_MIN : !inside.has(id))), inside),
   ];
-  return { sites, trail, places, links: links_between(places, routes) };
+  return { sites, trail, markers, links: links_between(markers, routes) };
 }
