@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <variant>
 
 #include "io/base/json/base64.h"
 #include "io/base/json/json.h"
@@ -49,26 +48,26 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   std::string quoted;
   patronus::json::append_quoted(quoted, text);
-  require(std::holds_alternative<picojson::value>(patronus::json::parse(quoted)));
+  require(patronus::json::parse(quoted).ok());
   if (const auto bytes = patronus::json::base64_decode(text)) {
     require(patronus::json::base64_encode(*bytes) == text);
   }
 
   const auto first = patronus::json::parse(text);
-  if (const auto* error = std::get_if<patronus::json::Error>(&first)) {
+  if (const auto* error = first.if_error()) {
     require(error->offset <= text.size());
     return 0;
   }
   require(patronus::json::is_valid_utf8(text));
-  const auto& value = std::get<picojson::value>(first);
+  const auto& value = *first;
   std::string written;
   Writer out(written);
   write(out, value);
   const auto second = patronus::json::parse(written, {.bytes_max = SIZE_MAX});
-  require(std::holds_alternative<picojson::value>(second));
+  require(second.ok());
   std::string again;
   Writer once_more(again);
-  write(once_more, std::get<picojson::value>(second));
+  write(once_more, *second);
   // Compares texts, since picojson's comparison would convert integers to doubles.
   require(again == written);
   return 0;

@@ -12,7 +12,6 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <variant>
 
 #include "io/base/json/base64.h"
 #include "io/protocols/auth/challenge.h"
@@ -111,11 +110,11 @@ void try_tokens(std::string_view first, std::string_view second) {
   static const Signer kSigner;
   static const oidc::Provider kProvider{"https://i", "", "", "", "", {}, {kSigner.key()}};
   const oidc::Recipient to{kProvider, "c", 1'000'000};
-  require(std::holds_alternative<oidc::TokenFault>(oidc::check_id_token(first, to, "n")));
+  require(!oidc::check_id_token(first, to, "n").ok());
   const oidc::Claims claims = over(R"({"iss":"https://i","aud":"c","sub":"1","iat":1000,"exp":1300})", first);
   const std::string token = kSigner.token(over(R"({"alg":"RS256"})", second).serialize(), claims.serialize());
-  const bool is_id = std::holds_alternative<oidc::Claims>(oidc::check_id_token(token, to, "n"));
-  const bool is_logout = std::holds_alternative<oidc::Claims>(oidc::check_logout_token(token, to));
+  const bool is_id = oidc::check_id_token(token, to, "n").ok();
+  const bool is_logout = oidc::check_logout_token(token, to).ok();
   require(!(is_id && is_logout) && (!(is_id || is_logout) || oidc::text_claim(claims, "iss") == "https://i"));
 }
 

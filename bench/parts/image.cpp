@@ -245,10 +245,9 @@ std::optional<double> start_from(const std::string& directory, uint64_t count) {
   const size_t before = allocated_bytes();
   const Clock::time_point start = Clock::now();
   // This compares the state's hash too.
-  const std::variant<LoadedState, StateFault> loaded =
-      load_state(log, limits::kCheckpointMapBytes, [](uint64_t, uint64_t) {});
+  const auto loaded = load_state(log, limits::kCheckpointMapBytes, [](uint64_t, uint64_t) {});
   const double took = ms_since(start);
-  if (const auto* fault = std::get_if<StateFault>(&loaded)) {
+  if (const auto* fault = loaded.if_error()) {
     std::fprintf(stderr, "%s\n", fault->reason.c_str());
     return std::nullopt;
   }

@@ -73,6 +73,9 @@ class [[nodiscard]] Result<void, E> {
   std::string message() const { return ok() ? "" : error_->message; }
   // For `if (const auto failure = call().failure())`.
   std::optional<E> failure() const { return error_; }
+  // Null after a success.
+  const E* if_error() const { return error_ ? &*error_ : nullptr; }
+  E* if_error() { return error_ ? &*error_ : nullptr; }
   // The same result, with text before the message of an error.
   Result prefixed(std::string_view text) const { return ok() ? Result() : Result(error_->prefixed(text)); }
   void operator*() const {}
@@ -97,8 +100,12 @@ class [[nodiscard]] Result : private Result<void, E> {
   using Result<void, E>::error;
   using Result<void, E>::message;
   using Result<void, E>::failure;
+  using Result<void, E>::if_error;
   Result prefixed(std::string_view text) && {
     return ok() ? std::move(*this) : Result(error().prefixed(text));
+  }
+  Result suffixed(std::string_view text) && {
+    return ok() ? std::move(*this) : Result(error().suffixed(text));
   }
 
   T value_or(T fallback) && { return ok() ? std::move(*value_) : std::move(fallback); }

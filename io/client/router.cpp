@@ -125,10 +125,8 @@ std::string Router::endpoint_at(const std::string& address) const {
 }
 
 picojson::value json_of(const HttpReply& reply) {
-  std::variant<picojson::value, json::Error> parsed =
-      json::parse(reply.body, {.bytes_max = limits::kCtlAnswerBytesMax});
-  auto* value = std::get_if<picojson::value>(&parsed);
-  if (value != nullptr && value->is<picojson::object>()) return std::move(*value);
+  auto parsed = json::parse(reply.body, {.bytes_max = limits::kCtlAnswerBytesMax});
+  if (parsed.ok() && parsed->is<picojson::object>()) return *std::move(parsed);
   return picojson::value(picojson::object());
 }
 

@@ -4,7 +4,6 @@
 #include <cmath>
 #include <cstdint>
 #include <optional>
-#include <variant>
 #include <vector>
 
 #include "io/base/json/json.h"
@@ -239,7 +238,7 @@ std::vector<std::string_view> certain_fields(const Object& table) {
 
 Result<> check_response(std::string_view text, const Object& table) {
   const auto parsed = json::parse(text, {.bytes_max = text.size(), .members_max = text.size()});
-  const auto* object = std::get_if<picojson::value>(&parsed);
+  const auto* object = parsed.if_ok();
   if (object == nullptr || !object->is<picojson::object>()) return Error::invalid("is not a JSON object");
   for (const std::string_view name : certain_fields(table)) {
     if (!object->contains(std::string(name)))
@@ -261,7 +260,7 @@ void take_fields(const picojson::value& object, const Object& table, void* body)
 
 void take_fields(std::string_view text, const Object& table, void* body) {
   const auto parsed = json::parse(text, {.bytes_max = text.size(), .members_max = text.size()});
-  if (const auto* object = std::get_if<picojson::value>(&parsed)) take_fields(*object, table, body);
+  if (const auto* object = parsed.if_ok()) take_fields(*object, table, body);
 }
 
 }  // namespace patronus::contract

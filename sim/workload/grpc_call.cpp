@@ -190,7 +190,7 @@ GrpcCall::GrpcCall(grpc::Client& client, std::string_view path, const grpc::Clie
 }
 
 void GrpcCall::send(const std::string& json, bool is_last) {
-  client_.send(id_, to_protobuf(request_type_, std::get<Json>(json::parse(json))), is_last);
+  client_.send(id_, to_protobuf(request_type_, *json::parse(json)), is_last);
 }
 
 std::optional<std::string> GrpcCall::take_message() {

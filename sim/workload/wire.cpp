@@ -169,11 +169,11 @@ std::string encode_redis(const std::vector<model::Words>& commands) {
 }
 
 Json decode_json(const std::string& text, bool is_etcd) {
-  std::variant<Json, json::Error> parsed = json::parse(text);
-  if (!std::holds_alternative<Json>(parsed)) throw Violation("model", "a node sends malformed JSON: " + text);
-  recode_bytes(std::get<Json>(parsed), is_etcd,
+  auto parsed = json::parse(text);
+  if (!parsed.ok()) throw Violation("model", "a node sends malformed JSON: " + text);
+  recode_bytes(*parsed, is_etcd,
                [](const std::string& coded) { return json::base64_decode(coded).value_or("(not base64)"); });
-  return std::get<Json>(std::move(parsed));
+  return *std::move(parsed);
 }
 
 WireResult decode_http(const model::Request& request, const HttpAnswer& response) {

@@ -135,7 +135,7 @@ bool Host::query_snapshots(SnapshotQuery&& query) {
     const auto& bytes = at->second.second;
     const auto read = [&bytes](uint64_t offset, size_t bytes_max) {
       const size_t from = std::min<size_t>(offset, bytes.size());
-      return std::variant<std::string, SnapshotReading::Failed>(bytes.substr(from, bytes_max));
+      return Result<std::string>(bytes.substr(from, bytes_max));
     };
     if (query.task == SnapshotTask::kCheck || query.task == SnapshotTask::kRows) {
       answer.found = {info};

@@ -3,7 +3,6 @@
 #include <chrono>
 #include <string>
 #include <utility>
-#include <variant>
 
 #include "io/base/json/json.h"
 
@@ -22,8 +21,7 @@ void Receiver::take(const WebRequest& request, std::function<void(const WebAnswe
     if (header.starts_with("webhook-timestamp: "))
       last_timestamp_ = std::stoll(header.substr(header.find(' ')));
   }
-  const auto body =
-      std::get<picojson::value>(json::parse(request.form, {.bytes_max = 1U << 20U, .members_max = 10'000}));
+  const auto body = *json::parse(request.form, {.bytes_max = 1U << 20U, .members_max = 10'000});
   for (const picojson::value& one : body.get("notifications").get<picojson::array>()) {
     const auto text = [&](const char* name) { return one.get(name).to_str(); };
     attempts_.push_back({text("id"), text("key"), text("event"), text("code"), text("state"), is_taken});

@@ -9,7 +9,7 @@
 namespace patronus::json {
 namespace {
 
-std::variant<picojson::value, Error> parse_valid(std::string_view text) {
+Result<picojson::value, Error> parse_valid(std::string_view text) {
   // The validator has already refused all invalid text. Check picojson's result all the same: attackers use
   // differences between two parsers to get around checks.
   try {
@@ -27,15 +27,14 @@ std::variant<picojson::value, Error> parse_valid(std::string_view text) {
 
 }  // namespace
 
-std::variant<picojson::value, Error> parse(std::string_view text, const ParseLimits& limits) {
+Result<picojson::value, Error> parse(std::string_view text, const ParseLimits& limits) {
   if (std::optional<Error> error = validate(text, limits)) return *std::move(error);
   return parse_valid(text);
 }
 
-std::variant<picojson::value, Error> take_value(std::string_view& text) {
-  std::variant<size_t, Error> size = validate_first(text, {});
-  if (auto* error = std::get_if<Error>(&size)) return std::move(*error);
-  const std::string_view first = text.substr(0, std::get<size_t>(size));
+Result<picojson::value, Error> take_value(std::string_view& text) {
+  const size_t size = TRY(validate_first(text, {}));
+  const std::string_view first = text.substr(0, size);
   text.remove_prefix(first.size());
   return parse_valid(first);
 }

@@ -4,8 +4,8 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/base/json/utf8.h"
 #include "io/base/json/value.h"
 
@@ -31,13 +31,12 @@ inline constexpr size_t kDepthCeiling = 64;
 // 3629), a surrogate escape without its pair, the same key twice in an object (compared after unescaping),
 // integers outside int64, numbers outside the range of a double, and anything over a limit. A number without
 // fraction and exponent becomes an int64_t, any other a double. Throws only std::bad_alloc.
-[[nodiscard]] std::variant<picojson::value, Error> parse(std::string_view text,
-                                                         const ParseLimits& limits = {});
+Result<picojson::value, Error> parse(std::string_view text, const ParseLimits& limits = {});
 
 // Parses the first of several values, and removes it and the white space after it from the text. For
 // protocols that are more tolerant than parse(): of two equal keys the last counts, and an integer outside
 // int64 becomes a double.
-[[nodiscard]] std::variant<picojson::value, Error> take_value(std::string_view& text);
+Result<picojson::value, Error> take_value(std::string_view& text);
 
 // Removes a byte order mark, which parse() refuses. For texts that a person may have saved (RFC 8259 section
 // 8.1).

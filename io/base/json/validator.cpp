@@ -309,7 +309,7 @@ std::optional<Error> validate(std::string_view text, const ParseLimits& limits) 
   return Validator(text, limits, Validator::Rules::kStrict).run();
 }
 
-std::variant<size_t, Error> validate_first(std::string_view text, const ParseLimits& limits) {
+Result<size_t, Error> validate_first(std::string_view text, const ParseLimits& limits) {
   Validator validator(text, limits, Validator::Rules::kTolerant);
   if (std::optional<Error> error = validator.run()) return *std::move(error);
   return validator.bytes_read();

@@ -4,8 +4,8 @@
 #include <cstddef>
 #include <optional>
 #include <string_view>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/base/json/json.h"
 
 namespace patronus::json {
@@ -14,6 +14,6 @@ namespace patronus::json {
 // without recursion; keys are kept only while their object is open.
 [[nodiscard]] std::optional<Error> validate(std::string_view text, const ParseLimits& limits);
 // The size of the first value with the white space around it, by the rules of take_value().
-[[nodiscard]] std::variant<size_t, Error> validate_first(std::string_view text, const ParseLimits& limits);
+Result<size_t, Error> validate_first(std::string_view text, const ParseLimits& limits);
 
 }  // namespace patronus::json

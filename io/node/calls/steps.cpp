@@ -199,7 +199,8 @@ void Dispatcher::serve_pauses(Now now) {
 void Dispatcher::perform(RequestId, Waiting&& waiting, api::Reply&& step, Now now) {
   if (!step.only_if_unread || is_gone(waiting.conn))
     gateway_.submit({}, ClientWrite{{}, std::move(step.write), std::nullopt, {}}, now);
-  std::visit([&](auto&& response) { answer(waiting, std::move(response), now); }, std::move(step.response));
+  if (!step.response.ok()) return answer(waiting, step.response.error(), now);
+  answer(waiting, *std::move(step.response), now);
 }
 
 void Dispatcher::perform(RequestId, Waiting&& waiting, api::BeginStream&& step, Now now) {

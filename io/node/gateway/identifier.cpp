@@ -66,7 +66,7 @@ Identification Identifier::unknown(std::string reason, Now now) const {
   return WrongCredentials{std::move(reason)};
 }
 
-std::variant<const auth::Claims*, Identification> Identifier::verified(std::string_view token, Now now) {
+Result<const auth::Claims*, Identification> Identifier::verified(std::string_view token, Now now) {
   // Once a key is replaced, check its tokens again.
   const SigningKey* active = node_.store().accounts().active_key();
   if (active != nullptr && active->id != active_key_) {
@@ -75,11 +75,11 @@ std::variant<const auth::Claims*, Identification> Identifier::verified(std::stri
   }
   if (const auth::Claims* claims = cache_.find(token)) return claims;
   Result<auth::ParsedToken> parsed = auth::parse_token(token);
-  if (!parsed.ok()) return WrongCredentials{parsed.message()};
+  if (!parsed.ok()) return Identification(WrongCredentials{parsed.message()});
   const auto& one = *parsed;
   // A node without a cluster can't tell which cluster a token belongs to.
   const ClusterId& cluster = node_.raft().hard_state().cluster_id;
-  if (!cluster) return CannotVouch{};
+  if (!cluster) return Identification(CannotVouch{});
   // Sessions survive when a lost cluster is continued as a new one, so accept tokens of the former clusters
   // too.
   const std::deque<ClusterId>& former = node_.store().members().former();
@@ -91,16 +91,19 @@ std::variant<const auth::Claims*, Identification> Identifier::verified(std::stri
   if (key == nullptr) {
     // The key may be new and not replicated to this node yet. The token's revision is not verified, so don't
     // wait for it: let the client try another node.
-    if (Index{static_cast<uint64_t>(one.claims.rev)} > node_.store().applied()) return CannotVouch{};
+    if (Index{static_cast<uint64_t>(one.claims.rev)} > node_.store().applied())
+      return Identification(CannotVouch{});
     return unknown("the token is signed with a key that is not in use; log in again", now);
   }
-  if (!auth::verify_token(one, key->public_key, crypto_)) return WrongCredentials{"invalid token signature"};
+  if (!auth::verify_token(one, key->public_key, crypto_))
+    return Identification(WrongCredentials{"invalid token signature"});
   // Nodes may have signed with the former key until they learned of the new one, but not longer: a stolen key
   // that was replaced must not create valid tokens.
   const int64_t last_exp_ms =
       key->retired_wall_ms + in_ms(limits::kAccessTokenLife) + in_ms(2 * node_.raft().contact_timeout());
   if (key->retired_wall_ms != 0 && one.claims.exp * 1000 > last_exp_ms)
-    return WrongCredentials{"the token is signed with a key that has been rotated; log in again"};
+    return Identification(
+        WrongCredentials{"the token is signed with a key that has been rotated; log in again"});
   cache_.put(token, one.kid, one.claims);
   return cache_.find(token);
 }
@@ -117,9 +120,7 @@ Identification Identifier::identify(const shown::Token& token, Now now, bool sta
 }
 
 Identification Identifier::identify_user(std::string_view token, Now now) {
-  std::variant<const auth::Claims*, Identification> checked = verified(token, now);
-  if (auto* refusal = std::get_if<Identification>(&checked)) return std::move(*refusal);
-  const auth::Claims& claims = *std::get<const auth::Claims*>(checked);
+  const auth::Claims& claims = *TRY(verified(token, now));
   // Check this first: entries that this node hasn't applied yet may have corrected the cluster's time.
   const Index needs{static_cast<uint64_t>(claims.rev)};
   if (needs > node_.store().applied()) return NotYet{needs};

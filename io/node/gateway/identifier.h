@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/state/state_view.h"
 #include "io/node/gateway/caller.h"
 #include "io/node/gateway/credentials.h"
@@ -33,7 +33,7 @@ class Identifier {
   [[nodiscard]] Identification identify(const shown::RecoveryToken& recovery, Now, bool) const;
 
  private:
-  [[nodiscard]] std::variant<const auth::Claims*, Identification> verified(std::string_view token, Now now);
+  Result<const auth::Claims*, Identification> verified(std::string_view token, Now now);
   [[nodiscard]] Identification identify_user(std::string_view token, Now now);
   [[nodiscard]] Identification identify_program(std::string id, Now now, bool stale_will_do) const;
   // For a node that doesn't vouch. A leader confirms within a round trip how recent the state is.

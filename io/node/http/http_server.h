@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/node/calls/dispatcher.h"
 #include "io/node/clients/connection_table.h"
 #include "io/node/clients/turn.h"
@@ -85,7 +85,7 @@ class HttpServer final : public ClientServer {
   // room.cpp
   // Returns the maximum size of the request's body, or an answer that refuses the request before the body
   // arrives.
-  std::variant<size_t, http::Response> judge_body(ConnId conn, const http::Request& head);
+  Result<size_t, http::Response> judge_body(ConnId conn, const http::Request& head);
   std::optional<http::Response> refuse_before_body(const Conn& one, const api::Target& target,
                                                    const http::Request& head, const api::Origin& origin,
                                                    Now now);

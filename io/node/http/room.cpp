@@ -35,7 +35,7 @@ std::optional<int64_t> end_of_certificate(std::string_view text) {
 
 }  // namespace
 
-std::variant<size_t, http::Response> HttpServer::judge_body(ConnId conn, const http::Request& head) {
+Result<size_t, http::Response> HttpServer::judge_body(ConnId conn, const http::Request& head) {
   const Now now = ports_.now();
   const api::Target target = dispatcher_.target_of(head);
   const api::Origin origin{dispatcher_.new_request_id(head.header("x-request-id")),

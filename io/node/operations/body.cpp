@@ -1,7 +1,6 @@
 #include "io/node/operations/body.h"
 
 #include <algorithm>
-#include <variant>
 
 #include "io/base/json/json.h"
 #include "io/contract/codec.h"
@@ -29,14 +28,14 @@ size_t depth_of(const Object& table) {
 std::optional<Problem> read_by_table(const Call& call, const Object& table, void* body,
                                      const CheckBody& check, BodyLimits most) {
   if (!is_sent_as_json(call.request)) return not_json();
-  const std::variant<picojson::value, json::Error> parsed = json::parse(
-      json::without_mark(call.request.body), {.bytes_max = most.bytes_max,
-                                              .depth_max = std::max(kBodyDepthMin, depth_of(table)),
-                                              .members_max = most.members_max});
-  if (const auto* error = std::get_if<json::Error>(&parsed))
+  const auto parsed = json::parse(json::without_mark(call.request.body),
+                                  {.bytes_max = most.bytes_max,
+                                   .depth_max = std::max(kBodyDepthMin, depth_of(table)),
+                                   .members_max = most.members_max});
+  if (const auto* error = parsed.if_error())
     return Problem::bad_request("malformed_json",
                                 error->reason + " at byte " + std::to_string(error->offset));
-  json::Fields in(std::get<picojson::value>(parsed));
+  json::Fields in(*parsed);
   const protocol::Version needed = contract::read_fields(in, table, body);
   if (check && in.is_object()) check(in);
   if (in.finish()) return needed > call.cluster_version ? std::optional(upgrade_pending()) : std::nullopt;

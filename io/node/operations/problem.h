@@ -6,7 +6,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "core/base/result.h"
@@ -107,16 +106,9 @@ struct Problem {
       : status(status_code), code(problem_code), detail(std::move(text)) {}
 };
 
-// Like Result, but its error is already worded for an HTTP client. A handler passes that on with TRY().
+// Its error is already worded for an HTTP client. A handler passes that on with TRY().
 template <typename T>
-struct [[nodiscard]] Checked : std::variant<T, Problem> {
-  using std::variant<T, Problem>::variant;
-
-  bool ok() const { return this->index() == 0; }
-  const Problem& error() const { return std::get<1>(*this); }
-  const T& operator*() const& { return std::get<0>(*this); }
-  T&& operator*() && { return std::get<0>(std::move(*this)); }
-};
+using Checked = Result<T, Problem>;
 
 // What every answer says about its origin.
 struct Origin {

@@ -42,9 +42,8 @@ std::optional<RelyingParty> relying_party(std::string_view public_url) {
 Result<Ceremony> read_ceremony(Ceremony::Kind kind, const RelyingParty& site, std::string_view client_data,
                                std::string_view authenticator_data) {
   const bool creates = kind == Ceremony::Kind::kCreation;
-  const std::variant<picojson::value, json::Error> parsed =
-      json::parse(client_data, {.depth_max = 4, .members_max = 64});
-  const auto* client = std::get_if<picojson::value>(&parsed);
+  const auto parsed = json::parse(client_data, {.depth_max = 4, .members_max = 64});
+  const auto* client = parsed.if_ok();
   if (client == nullptr || json::text_of(*client, "type") != (creates ? "webauthn.create" : "webauthn.get"))
     return Error::invalid("the browser's client data does not match this operation");
   if (json::text_of(*client, "origin") != site.origin || json::is_true(*client, "crossOrigin"))

@@ -288,13 +288,13 @@ bool Connection::pump_body(Instant now, std::string_view& data) {
 
 bool Connection::judge_body(Instant now) {
   is_body_judged_ = true;
-  std::variant<size_t, Response> verdict = body_judge_(request_);
+  auto verdict = body_judge_(request_);
   const bool is_head = request_.method == Method::kHead;
-  if (auto* refusal = std::get_if<Response>(&verdict)) {
+  if (auto* refusal = verdict.if_error()) {
     end_with(now, std::move(*refusal), is_head);
     return false;
   }
-  const size_t bytes_max = std::get<size_t>(verdict);
+  const size_t bytes_max = *verdict;
   if (!body_.allow(bytes_max, request_.body.size())) {
     fail(now, body_.refusal(), is_head);
     return false;

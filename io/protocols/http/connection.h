@@ -11,9 +11,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/base/time.h"
 #include "io/protocols/http/answer_writer.h"
 #include "io/protocols/http/body_reader.h"
@@ -52,7 +52,7 @@ class Connection final : public Outlet {
   // Called when a request's headers have arrived but not all of its body, and before the client is told to
   // send it (Expect: 100-continue). Returns the maximum size of the body, or a response that refuses the
   // request and closes the connection.
-  using BodyJudge = std::function<std::variant<size_t, Response>(const Request& head)>;
+  using BodyJudge = std::function<Result<size_t, Response>(const Request& head)>;
   void set_body_judge(BodyJudge judge) { body_judge_ = std::move(judge); }
 
   // Bytes from the client, in pieces of any size. Bytes after the last request that will be served are

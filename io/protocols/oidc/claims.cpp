@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <variant>
 
 #include "core/base/text.h"
 #include "io/base/json/json.h"
@@ -12,10 +11,8 @@
 namespace patronus::oidc {
 
 Claims object_in(std::string_view text) {
-  std::variant<picojson::value, json::Error> parsed =
-      json::parse(json::without_mark(text), {.depth_max = 16, .takes_large_integers = true});
-  auto* value = std::get_if<picojson::value>(&parsed);
-  return value != nullptr && value->is<picojson::object>() ? std::move(*value) : Claims();
+  auto parsed = json::parse(json::without_mark(text), {.depth_max = 16, .takes_large_integers = true});
+  return parsed.ok() && parsed->is<picojson::object>() ? *std::move(parsed) : Claims();
 }
 
 const Claims& claim(const Claims& claims, const std::string& name) {

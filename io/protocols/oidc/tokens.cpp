@@ -73,42 +73,36 @@ std::optional<std::string> common_fault(const Claims& claims, const Recipient& t
 }  // namespace
 
 CheckedToken check_id_token(std::string_view token, const Recipient& to, std::string_view nonce) {
-  CheckedToken checked = signed_claims(token, to.provider);
-  const auto* claims = std::get_if<Claims>(&checked);
-  if (claims == nullptr) return checked;
-  if (auto fault = common_fault(*claims, to, std::nullopt)) return TokenFault{std::move(*fault)};
-  if (text_claim(*claims, "nonce") != nonce) return TokenFault{"has a nonce that does not match this login"};
-  if (text_claim(*claims, "sub").empty()) return TokenFault{"is missing the sub claim"};
-  return checked;
+  Claims claims = TRY(signed_claims(token, to.provider));
+  if (auto fault = common_fault(claims, to, std::nullopt)) return TokenFault{std::move(*fault)};
+  if (text_claim(claims, "nonce") != nonce) return TokenFault{"has a nonce that does not match this login"};
+  if (text_claim(claims, "sub").empty()) return TokenFault{"is missing the sub claim"};
+  return claims;
 }
 
 // Some providers name neither issuer nor audience here.
 CheckedToken check_userinfo(std::string_view body, const Recipient& to) {
   if (!trimmed(body).starts_with("ey")) return object_in(body);
-  CheckedToken checked = signed_claims(trimmed(body), to.provider);
-  const auto* claims = std::get_if<Claims>(&checked);
-  if (claims == nullptr) return checked;
-  const std::string issuer = text_claim(*claims, "iss");
-  const Texts audience = texts_in(claim(*claims, "aud"));
+  Claims claims = TRY(signed_claims(trimmed(body), to.provider));
+  const std::string issuer = text_claim(claims, "iss");
+  const Texts audience = texts_in(claim(claims, "aud"));
   if ((!issuer.empty() && issuer != to.provider.issuer) ||
       (!audience.empty() && !has_text(audience, to.client_id)))
     return TokenFault{"has the wrong issuer or audience"};
-  return checked;
+  return claims;
 }
 
 // Keycloak before version 23.0.4 and others send no exp, and Dex no typ.
 CheckedToken check_logout_token(std::string_view token, const Recipient& to) {
-  CheckedToken checked = signed_claims(token, to.provider);
-  const auto* claims = std::get_if<Claims>(&checked);
-  if (claims == nullptr) return checked;
-  if (auto fault = common_fault(*claims, to, limits::kLogoutTokenSeconds))
+  Claims claims = TRY(signed_claims(token, to.provider));
+  if (auto fault = common_fault(claims, to, limits::kLogoutTokenSeconds))
     return TokenFault{std::move(*fault)};
-  const Claims& event = claim(claim(*claims, "events"), "http://schemas.openid.net/event/backchannel-logout");
-  if (!event.is<picojson::object>() || claims->contains("nonce"))
+  const Claims& event = claim(claim(claims, "events"), "http://schemas.openid.net/event/backchannel-logout");
+  if (!event.is<picojson::object>() || claims.contains("nonce"))
     return TokenFault{"is not a valid logout event"};
-  if (text_claim(*claims, "sub").empty() && text_claim(*claims, "sid").empty())
+  if (text_claim(claims, "sub").empty() && text_claim(claims, "sid").empty())
     return TokenFault{"has neither a sub nor a sid claim"};
-  return checked;
+  return claims;
 }
 
 int64_t logout_ms_left(const Claims& claims, int64_t wall_ms) {

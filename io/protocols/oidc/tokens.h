@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/protocols/oidc/claims.h"
 #include "io/protocols/oidc/provider.h"
 
@@ -16,7 +16,7 @@ struct TokenFault {
   std::string reason;
   bool lacks_key = false;  // the provider may have a new one
 };
-using CheckedToken = std::variant<Claims, TokenFault>;
+using CheckedToken = Result<Claims, TokenFault>;
 
 struct Recipient {
   const Provider& provider;
@@ -25,12 +25,11 @@ struct Recipient {
 };
 
 // The claims have `sub`.
-[[nodiscard]] CheckedToken check_id_token(std::string_view token, const Recipient& to,
-                                          std::string_view nonce);
+CheckedToken check_id_token(std::string_view token, const Recipient& to, std::string_view nonce);
 // JSON, or a signed JWT (section 5.3.2). The claims are null if it is neither.
-[[nodiscard]] CheckedToken check_userinfo(std::string_view body, const Recipient& to);
+CheckedToken check_userinfo(std::string_view body, const Recipient& to);
 // The claims have `sub`, `sid` or both.
-[[nodiscard]] CheckedToken check_logout_token(std::string_view token, const Recipient& to);
+CheckedToken check_logout_token(std::string_view token, const Recipient& to);
 // For how long a node may still accept the logout token that has these claims.
 [[nodiscard]] int64_t logout_ms_left(const Claims& claims, int64_t wall_ms);
 

@@ -40,7 +40,7 @@ bool is_implausible(std::string_view text, size_t at) {
          (at + 4 <= text.size() && std::ranges::all_of(text.substr(at, 4), is_high));
 }
 
-std::variant<FileText, Fault> from_windows_1252(std::string_view text) {
+Result<FileText, Fault> from_windows_1252(std::string_view text) {
   Result<std::string, size_t> converted = to_utf8(text, "CP1252");
   for (size_t at = 0; at < text.size(); ++at) {
     if (static_cast<unsigned char>(text[at]) < 0x80) continue;
@@ -54,7 +54,7 @@ std::variant<FileText, Fault> from_windows_1252(std::string_view text) {
 
 }  // namespace
 
-std::variant<FileText, Fault> text_of_file(std::string_view bytes) {
+Result<FileText, Fault> text_of_file(std::string_view bytes) {
   // Excel keeps an encrypted .xlsx in the container of .xls, as a stream named EncryptedPackage in UTF-16.
   if (bytes.starts_with("\xD0\xCF\x11\xE0")) {
     return Fault{

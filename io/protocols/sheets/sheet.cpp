@@ -352,8 +352,8 @@ std::string Fault::place() const {
   return "row " + std::to_string(row) + (column.empty() ? "" : ", " + column) + ":";
 }
 
-std::variant<Sheet, Fault> read_sheet(const FileText& file, std::span<const Column> columns, size_t rows_max,
-                                      const Choices& choices) {
+Result<Sheet, Fault> read_sheet(const FileText& file, std::span<const Column> columns, size_t rows_max,
+                                const Choices& choices) {
   if (trimmed(file.text).empty()) return Fault{0, "", "no data found"};
   auto [header, records, separator] = find_header(file.text, columns, choices);
   SheetBuilder rows(header, columns, rows_max, choices);
@@ -392,8 +392,8 @@ std::variant<Sheet, Fault> read_sheet(const FileText& file, std::span<const Colu
   return std::move(rows.sheet);
 }
 
-std::variant<Sheet, Fault> read_sheet(Grid grid, std::span<const Column> columns, size_t rows_max,
-                                      const Choices& choices) {
+Result<Sheet, Fault> read_sheet(Grid grid, std::span<const Column> columns, size_t rows_max,
+                                const Choices& choices) {
   if (grid.empty()) return Fault{0, "", "no data found"};
   const Header header = find_header(grid, columns, choices);
   if (std::optional<Fault> fault = header_fault(header, columns, ""); fault && !choices.is_preview)

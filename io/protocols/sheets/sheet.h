@@ -9,8 +9,9 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
+
+#include "core/base/result.h"
 
 namespace patronus::sheets {
 
@@ -88,13 +89,13 @@ struct FileText {
   std::string text;  // UTF-8
   bool was_windows_1252 = false;
 };
-[[nodiscard]] std::variant<FileText, Fault> text_of_file(std::string_view bytes);
+Result<FileText, Fault> text_of_file(std::string_view bytes);
 
 // A file with more than `rows_max` rows below its header is refused.
-[[nodiscard]] std::variant<Sheet, Fault> read_sheet(const FileText& file, std::span<const Column> columns,
-                                                    size_t rows_max, const Choices& choices = {});
-[[nodiscard]] std::variant<Sheet, Fault> read_sheet(Grid grid, std::span<const Column> columns,
-                                                    size_t rows_max, const Choices& choices = {});
+Result<Sheet, Fault> read_sheet(const FileText& file, std::span<const Column> columns, size_t rows_max,
+                                const Choices& choices = {});
+Result<Sheet, Fault> read_sheet(Grid grid, std::span<const Column> columns, size_t rows_max,
+                                const Choices& choices = {});
 // How many of the columns the grid's header names.
 [[nodiscard]] size_t columns_in_header(const Grid& grid, std::span<const Column> columns,
                                        const Choices& choices = {});

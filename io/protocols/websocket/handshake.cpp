@@ -35,7 +35,7 @@ std::string accept_key(const std::string& key) {
 
 }  // namespace
 
-std::variant<http::Response, http::Refusal> accept(const http::Request& request) {
+Result<http::Response, http::Refusal> accept(const http::Request& request) {
   if (!lists(request, "upgrade", "websocket") || !lists(request, "connection", "upgrade"))
     return http::Refusal{426, "upgrade_required", "this path requires a WebSocket connection"};
   if (request.list("sec-websocket-version") != kVersion)

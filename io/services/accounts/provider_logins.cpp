@@ -10,7 +10,6 @@
 #include <span>
 #include <string>
 #include <utility>
-#include <variant>
 
 #include "io/base/percent.h"
 #include "io/contract/accounts/sso.h"
@@ -135,7 +134,7 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
     oidc::CheckedToken checked = oidc::check_id_token(
         oidc::text_claim(tokens_, "id_token"),
         {call.provider(), call.setup.settings.client_id, node_.cluster_stamp(now).wall_ms}, attempt_.nonce);
-    if (const auto* fault = std::get_if<oidc::TokenFault>(&checked)) {
+    if (const auto* fault = checked.if_error()) {
       if (!fault->lacks_key || !may_read_keys) return refuse("the provider's ID token " + fault->reason);
       return know_provider(
           node_, call, true, now,
@@ -144,7 +143,7 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
           },
           provider_failed);
     }
-    claims_ = std::get<oidc::Claims>(std::move(checked));
+    claims_ = *std::move(checked);
     std::optional<WebRequest> more =
         oidc::userinfo_request(call.provider(), oidc::text_claim(tokens_, "access_token"));
     if (!more || !oidc::needs_userinfo(call.setup.settings, call.provider(), claims_)) return enter(call);
@@ -168,9 +167,8 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
     }
     const oidc::CheckedToken more =
         oidc::check_userinfo(answer.body, {call.provider(), call.setup.settings.client_id});
-    if (const auto* fault = std::get_if<oidc::TokenFault>(&more))
-      return refuse("the provider's userinfo " + fault->reason);
-    if (!oidc::add_userinfo(claims_, std::get<oidc::Claims>(more)))
+    if (const auto* fault = more.if_error()) return refuse("the provider's userinfo " + fault->reason);
+    if (!oidc::add_userinfo(claims_, *more))
       return refuse("the provider's userinfo response is not valid JSON for this user");
     return enter(call);
   }

@@ -3,7 +3,6 @@
 #include <span>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "core/state/system_data.h"
@@ -93,10 +92,9 @@ Step take_logout(AccountService& node, const ProviderCall& call, const Visitor& 
                  const std::string& token, bool may_read_keys, Now now) {
   const oidc::CheckedToken checked = oidc::check_logout_token(
       token, {call.provider(), call.setup.settings.client_id, node.cluster_stamp(now).wall_ms});
-  const auto* fault = std::get_if<oidc::TokenFault>(&checked);
-  if (fault == nullptr)
-    return end_provider_sessions(
-        node, logout_of(call, token, std::get<oidc::Claims>(checked), node.cluster_stamp(now).wall_ms));
+  const auto* fault = checked.if_error();
+  if (checked.ok())
+    return end_provider_sessions(node, logout_of(call, token, *checked, node.cluster_stamp(now).wall_ms));
   // Anybody can send a token that makes this node ask the provider and write to its log.
   const Guess guess{"logout", from.client.limit_key};
   if (may_read_keys) {

@@ -4,9 +4,9 @@
 #include <functional>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/state/state_view.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/parameters.h"
@@ -25,43 +25,42 @@ inline const api::Object kMessage{"EtcdMessage", {}, nullptr, true};
 [[nodiscard]] api::AnyRoute method_at(std::string_view path, const api::Object* answer = &kMessage);
 
 // Reads a message, which is a value of JSON or the bytes of protobuf, with `read`. That takes a Message and
-// returns a result, or a variant of that and an Error.
-template <typename Result>
-[[nodiscard]] std::variant<Result, Error> understand_one(const auto& message, const auto& read) {
+// returns a T or a Result<T, Error>.
+template <typename T>
+Result<T, Error> understand_one(const auto& message, const auto& read) {
   std::string fault;
-  std::variant<Result, Error> result = read(Message(message, fault));
+  Result<T, Error> result = read(Message(message, fault));
   if (!fault.empty()) return Error{Code::kInvalidArgument, fault};
   return result;
 }
 
-// The same for each message of a request.
-template <typename Result>
-[[nodiscard]] std::variant<std::vector<Result>, Error> understand_all(const api::Call& request, Call call,
-                                                                      const auto& read) {
-  std::vector<Result> results;
+// Replaces an error by its response, which a handler passes on with TRY().
+template <typename T>
+Result<T, http::Response> or_response(Result<T, Error> result) {
+  if (!result.ok()) return error_response(result.error());
+  return *std::move(result);
+}
+
+// Reads each message of a request.
+template <typename T>
+Result<std::vector<T>, http::Response> understand_all(const api::Call& request, Call call, const auto& read) {
+  std::vector<T> results;
   if (request.rpc) {
-    std::variant<Result, Error> result = understand_one<Result>(std::string_view(request.body()), read);
-    if (const auto* error = std::get_if<Error>(&result)) return *error;
-    results.push_back(std::get<Result>(std::move(result)));
+    results.push_back(TRY(or_response(understand_one<T>(std::string_view(request.body()), read))));
     return results;
   }
-  const std::variant<std::vector<picojson::value>, Error> parsed = parse_messages(request.body(), call);
-  if (const auto* error = std::get_if<Error>(&parsed)) return *error;
-  for (const picojson::value& message : std::get<std::vector<picojson::value>>(parsed)) {
-    std::variant<Result, Error> result = understand_one<Result>(message, read);
-    if (const auto* error = std::get_if<Error>(&result)) return *error;
-    results.push_back(std::get<Result>(std::move(result)));
-  }
+  const std::vector<picojson::value> messages = TRY(or_response(parse_messages(request.body(), call)));
+  for (const picojson::value& message : messages)
+    results.push_back(TRY(or_response(understand_one<T>(message, read))));
   return results;
 }
 
 // The same for a call that has one message.
-template <typename Result>
-[[nodiscard]] std::variant<Result, Error> understand(const api::Call& request, const auto& read) {
-  if (request.rpc) return understand_one<Result>(std::string_view(request.body()), read);
-  std::variant<std::vector<Result>, Error> all = understand_all<Result>(request, Call::kSingle, read);
-  if (const auto* error = std::get_if<Error>(&all)) return *error;
-  return std::move(std::get<std::vector<Result>>(all).front());
+template <typename T>
+Result<T, http::Response> understand(const api::Call& request, const auto& read) {
+  if (request.rpc) return or_response(understand_one<T>(std::string_view(request.body()), read));
+  std::vector<T> all = TRY(understand_all<T>(request, Call::kSingle, read));
+  return std::move(all.front());
 }
 
 using PutResult = std::function<void(Out& out, const WriteResult& result)>;

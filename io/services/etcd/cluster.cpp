@@ -25,18 +25,14 @@ api::Step version(api::View&, api::Call&, Now) {
 // The password is the secret of a program's token, and so is the token that this returns.
 api::Step authenticate(api::View& node, api::Call& call, Now now) {
   using Credentials = std::pair<std::string, std::string>;
-  const std::variant<Credentials, Error> read = understand<Credentials>(call, [](const Message& in) {
+  const auto [name, secret] = TRY(understand<Credentials>(call, [](const Message& in) {
     return Credentials{in.text({1, "name"}), std::string(trimmed(in.text({2, "password"})))};
-  });
-  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  const auto& [name, secret] = std::get<Credentials>(read);
+  }));
   if (!std::holds_alternative<Caller>(node.gateway.identify(shown::Password{name, secret}, now, true))) {
     return error_response(
         error(Code::kInvalidArgument, "authentication failed, invalid user ID or password"));
   }
-  return Client(node, call).respond([&](Out& out) {
-    out.text({2, "token"}, std::get<Credentials>(read).second);
-  });
+  return Client(node, call).respond([&](Out& out) { out.text({2, "token"}, secret); });
 }
 
 // Those of the listener that the client has used. A node may have none for gRPC.
@@ -76,16 +72,14 @@ api::Step status(api::View& node, api::Call& call, Now) {
 // The only alarm is that of a full quota. It ends by itself.
 api::Step alarm(api::View& node, api::Call& call, Now) {
   enum Action : uint8_t { kGet, kActivate };
-  const std::variant<size_t, Error> action = understand<size_t>(
-      call, [](const Message& in) { return in.choice({1, "action"}, {"GET", "ACTIVATE", "DEACTIVATE"}); });
-  if (const auto* error = std::get_if<Error>(&action)) return error_response(*error);
-  if (std::get<size_t>(action) == kActivate)
+  const size_t action = TRY(understand<size_t>(
+      call, [](const Message& in) { return in.choice({1, "action"}, {"GET", "ACTIVATE", "DEACTIVATE"}); }));
+  if (action == kActivate)
     return error_response(
         error(Code::kInvalidArgument,
               "alarms cannot be activated manually; they are raised only when the quota is exhausted"));
   std::vector<uint64_t> alarmed;
-  if (std::get<size_t>(action) == kGet && node.state.rooms().ordinary < limits::kKiB)
-    alarmed = {number_of(node.self)};
+  if (action == kGet && node.state.rooms().ordinary < limits::kKiB) alarmed = {number_of(node.self)};
   return Client(node, call).respond([&](Out& out) {
     out.messages({2, "alarms"}, alarmed, [&](uint64_t member) {
       out.number({1, "memberID"}, member);

@@ -209,25 +209,22 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
 
 template <bool kIsLock>
 api::Step compete(api::View& node, api::Call& call, Now) {
-  std::variant<Place, Error> place = understand<Place>(call, [](const Message& in) {
+  Place place = TRY(understand<Place>(call, [](const Message& in) {
     return Place{.name = in.bytes(kElectionName),
                  .lease = read_lease(in, 2),
                  .value = kIsLock ? "" : in.bytes({3, "value"})};
-  });
-  if (const auto* error = std::get_if<Error>(&place)) return error_response(*error);
-  return std::make_shared<Candidate>(Client(node, call), std::get<Place>(std::move(place)), kIsLock)->begin();
+  }));
+  return std::make_shared<Candidate>(Client(node, call), std::move(place), kIsLock)->begin();
 }
 
 api::Step unlock(api::View& node, api::Call& call, Now) {
-  const std::variant<Place, Error> read =
-      understand<Place>(call, [](const Message& in) { return Place{{}, in.bytes({1, "key"})}; });
-  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  const auto& place = std::get<Place>(read);
+  const Place place =
+      TRY(understand<Place>(call, [](const Message& in) { return Place{{}, in.bytes({1, "key"})}; }));
   if (const std::optional<Error> fault = put_fault(place.put())) return error_response(*fault);
   return Client(node, call).run({{}, {}, {place.deletion()}, std::nullopt}, [](Out&, const WriteResult&) {});
 }
 
-std::variant<Place, Error> read_leader(const Message& in) {
+Result<Place, Error> read_leader(const Message& in) {
   const std::optional<Message> leader = in.message({1, "leader"});
   if (!leader) return Error{Code::kUnknown, "\"leader\" field must be provided"};
   Place place{{},
@@ -248,18 +245,14 @@ api::Step write_as_leader(const Client& client, BatchOp&& batch) {
 }
 
 api::Step proclaim(api::View& node, api::Call& call, Now) {
-  const std::variant<Place, Error> read = understand<Place>(call, read_leader);
-  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  const auto& place = std::get<Place>(read);
+  const Place place = TRY(understand<Place>(call, read_leader));
   return run_translated(Client(node, call),
                         place.only_if(CompareTarget::kCreateRevision, place.created, {place.put()}),
                         write_as_leader);
 }
 
 api::Step resign(api::View& node, api::Call& call, Now) {
-  const std::variant<Place, Error> read = understand<Place>(call, read_leader);
-  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  const auto& place = std::get<Place>(read);
+  const Place place = TRY(understand<Place>(call, read_leader));
   return run_translated(Client(node, call),
                         place.only_if(CompareTarget::kCreateRevision, place.created, {place.deletion()}),
                         [](const Client& client, BatchOp&& batch) {
@@ -348,18 +341,17 @@ api::Step observe_from(const Client& client, ConnId conn, const Queue& queue,
 
 template <bool kObserves>
 api::Step leader(api::View& node, api::Call& call, Now) {
-  const std::variant<std::string, Error> name =
-      understand<std::string>(call, [](const Message& in) { return in.bytes(kElectionName); });
-  if (const auto* error = std::get_if<Error>(&name)) return error_response(*error);
-  return read_then(Consistency::kLinearizable,
-                   [client = Client(node, call), conn = call.conn,
-                    queue = Queue(std::get<std::string>(name))](Now now) -> api::Step {
-                     const Winner winner = winner_of(KeysAt(client.store().kv(), client.ns, queue.range()));
-                     if (winner.looked > limits::kEtcdKeysMax) return error_response(too_many_candidates());
-                     if (kObserves) return observe_from(client, conn, queue, winner.key, now);
-                     if (!winner.key) return error_response({Code::kUnknown, "election: no leader"});
-                     return client.respond(leader_fields(*winner.key));
-                   });
+  const std::string name =
+      TRY(understand<std::string>(call, [](const Message& in) { return in.bytes(kElectionName); }));
+  return read_then(
+      Consistency::kLinearizable,
+      [client = Client(node, call), conn = call.conn, queue = Queue(name)](Now now) -> api::Step {
+        const Winner winner = winner_of(KeysAt(client.store().kv(), client.ns, queue.range()));
+        if (winner.looked > limits::kEtcdKeysMax) return error_response(too_many_candidates());
+        if (kObserves) return observe_from(client, conn, queue, winner.key, now);
+        if (!winner.key) return error_response({Code::kUnknown, "election: no leader"});
+        return client.respond(leader_fields(*winner.key));
+      });
 }
 
 const api::Operation kElectionOperations[] = {

@@ -45,10 +45,9 @@ api::Step respond_with_range(Reading& read) {
 }
 
 api::Step range(api::View& node, api::Call& call, Now) {
-  std::variant<RangeRequest, Error> read = understand<RangeRequest>(call, read_range);
-  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
+  RangeRequest read = TRY(understand<RangeRequest>(call, read_range));
   TxnRequest request;
-  const RangeRequest& wanted = request.ranges.emplace_back(std::get<RangeRequest>(std::move(read)));
+  const RangeRequest& wanted = request.ranges.emplace_back(std::move(read));
   if (wanted.key.empty()) return error_response(no_key());
   call.key = wanted.key;
   const Consistency consistency = wanted.is_stale ? Consistency::kStale : Consistency::kLinearizable;
@@ -56,10 +55,10 @@ api::Step range(api::View& node, api::Call& call, Now) {
       ->run(consistency, respond_with_range);
 }
 
-api::Step run_step(api::View& node, api::Call& call, std::variant<BatchStep, Error>&& read,
+api::Step run_step(api::View& node, api::Call& call, Result<BatchStep, http::Response>&& read,
                    PutResult&& fields) {
-  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  auto& step = std::get<BatchStep>(read);
+  if (!read.ok()) return read.error();
+  BatchStep& step = *read;
   call.key = step.key;
   if (!step.lease) {
     const Responder client(node, call);
@@ -104,10 +103,9 @@ size_t txn_ops_max(const StateView& store) {
 }
 
 api::Step txn(api::View& node, api::Call& call, Now) {
-  std::variant<TxnRequest, Error> read = understand<TxnRequest>(
-      call, [&](const Message& in) { return read_txn(in, txn_ops_max(node.state), node.state.meter()); });
-  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  const auto reading = std::make_shared<Reading>(Client(node, call), std::get<TxnRequest>(std::move(read)));
+  TxnRequest read = TRY(understand<TxnRequest>(
+      call, [&](const Message& in) { return read_txn(in, txn_ops_max(node.state), node.state.meter()); }));
+  const auto reading = std::make_shared<Reading>(Client(node, call), std::move(read));
   const Client& client = reading->client();
   const TxnRequest& request = reading->request();
   const std::vector<RangeRequest>& ranges = request.ranges;
@@ -138,10 +136,9 @@ api::Step compact_before(const Client& client, Index revision) {
 }
 
 api::Step compact(api::View& node, api::Call& call, Now) {
-  const std::variant<int64_t, Error> wanted =
-      understand<int64_t>(call, [](const Message& in) { return in.integer({1, "revision"}); });
-  if (const auto* error = std::get_if<Error>(&wanted)) return error_response(*error);
-  const auto revision = static_cast<uint64_t>(std::max<int64_t>(std::get<int64_t>(wanted), 0));
+  const int64_t wanted =
+      TRY(understand<int64_t>(call, [](const Message& in) { return in.integer({1, "revision"}); }));
+  const auto revision = static_cast<uint64_t>(std::max<int64_t>(wanted, 0));
   const Client client(node, call);
   return when_known(knows_revision(client, revision), [client, revision]() -> api::Step {
     if (!knows_revision(client, revision)) return error_response(future_revision());

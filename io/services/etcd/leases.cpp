@@ -51,10 +51,8 @@ api::Step grant_stored(const Client& client, LeaseId lease, int64_t seconds) {
 }
 
 api::Step grant(api::View& node, api::Call& call, Now) {
-  const std::variant<LeaseRequest, Error> read = understand<LeaseRequest>(
-      call, [](const Message& in) { return LeaseRequest{read_id(in, 2), in.integer({1, "TTL"})}; });
-  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  const auto& request = std::get<LeaseRequest>(read);
+  const LeaseRequest request = TRY(understand<LeaseRequest>(
+      call, [](const Message& in) { return LeaseRequest{read_id(in, 2), in.integer({1, "TTL"})}; }));
   if (request.ttl > kTtlSecondsOfEtcdMax)
     return error_response(error(Code::kOutOfRange, "too large lease TTL"));
   // The server chooses, and the response says what.
@@ -73,10 +71,8 @@ api::Step revoke_stored(const Client& client, LeaseId lease) {
 }
 
 api::Step revoke(api::View& node, api::Call& call, Now) {
-  const std::variant<LeaseId, Error> read =
-      understand<LeaseId>(call, [](const Message& in) { return read_id(in, 1); });
-  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  return with_stored_id(Client(node, call), std::get<LeaseId>(read), revoke_stored);
+  const LeaseId id = TRY(understand<LeaseId>(call, [](const Message& in) { return read_id(in, 1); }));
+  return with_stored_id(Client(node, call), id, revoke_stored);
 }
 
 // In etcd this is a stream. Renews the first lease that has no response yet. Without a TTL the lease has
@@ -104,20 +100,16 @@ api::Step renew_next(const Client& client, std::deque<LeaseId> leases, std::stri
 }
 
 api::Step keep_alive(api::View& node, api::Call& call, Now) {
-  const std::variant<std::vector<LeaseId>, Error> read =
-      understand_all<LeaseId>(call, Call::kStream, [](const Message& in) { return read_id(in, 1); });
-  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  const auto& leases = std::get<std::vector<LeaseId>>(read);
+  const std::vector<LeaseId> leases =
+      TRY(understand_all<LeaseId>(call, Call::kStream, [](const Message& in) { return read_id(in, 1); }));
   return renew_next(Client(node, call), {leases.begin(), leases.end()}, "");
 }
 
 api::Step time_to_live(api::View& node, api::Call& call, Now) {
-  const std::variant<LeaseRequest, Error> read = understand<LeaseRequest>(
-      call, [](const Message& in) { return LeaseRequest{read_id(in, 1), 0, in.boolean({2, "keys"})}; });
-  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
+  const LeaseRequest request = TRY(understand<LeaseRequest>(
+      call, [](const Message& in) { return LeaseRequest{read_id(in, 1), 0, in.boolean({2, "keys"})}; }));
   return read_then(
-      Consistency::kLinearizable,
-      [client = Client(node, call), request = std::get<LeaseRequest>(read)](Now now) -> api::Step {
+      Consistency::kLinearizable, [client = Client(node, call), request](Now now) -> api::Step {
         const StateView& store = client.store();
         const LeaseId id = client.numbering().stored_id(request.id);
         const std::optional<LeaseView> lease = store.leases().lease(id);

@@ -45,7 +45,7 @@ std::optional<int64_t> number_in_text(std::string_view text) {
 
 }  // namespace
 
-std::variant<std::vector<picojson::value>, Error> parse_messages(std::string_view body, Call call) {
+Result<std::vector<picojson::value>, Error> parse_messages(std::string_view body, Call call) {
   std::vector<picojson::value> messages;
   std::string_view rest = trimmed(body).empty() ? "{}" : json::without_mark(body);
   do {
@@ -54,11 +54,11 @@ std::variant<std::vector<picojson::value>, Error> parse_messages(std::string_vie
                    "a request can contain at most " + std::to_string(limits::kEtcdMessagesMax) + " messages"};
     }
     const size_t begin = body.size() - std::min(rest.size(), body.size());
-    std::variant<picojson::value, json::Error> parsed = json::take_value(rest);
-    if (const auto* error = std::get_if<json::Error>(&parsed))
+    auto parsed = json::take_value(rest);
+    if (const auto* error = parsed.if_error())
       return Error{Code::kInvalidArgument,
                    error->reason + " at byte " + std::to_string(begin + error->offset)};
-    messages.push_back(std::get<picojson::value>(std::move(parsed)));
+    messages.push_back(*std::move(parsed));
   } while (call == Call::kStream && !rest.empty());
   return messages;
 }

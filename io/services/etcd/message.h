@@ -9,9 +9,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/json/value.h"
 #include "io/protocols/grpc/protobuf.h"
 #include "io/services/etcd/errors.h"
@@ -29,8 +29,7 @@ struct Field {
 // A call that is no stream has one message of JSON, and what follows it is ignored.
 enum class Call : uint8_t { kSingle, kStream };
 // At least one: an empty body is an empty message.
-[[nodiscard]] std::variant<std::vector<picojson::value>, Error> parse_messages(std::string_view body,
-                                                                               Call call);
+Result<std::vector<picojson::value>, Error> parse_messages(std::string_view body, Call call);
 
 class Message {
  public:

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <string_view>
-#include <variant>
 
 #include "io/services/etcd/limits.h"
 
@@ -33,9 +32,9 @@ Progress RangeCursor::advance(const ItemVisitor& visit) {
 
 Progress RangeCursor::scan(const ItemVisitor& take) {
   const KeyRange part = rest_ ? KeyRange{rest_->first, rest_->second} : request_->range();
-  const std::variant<KeysAt, Error> found = view_->keys(*request_, part);
-  if (const auto* error = std::get_if<Error>(&found)) return {false, *error};
-  const auto& keys = std::get<KeysAt>(found);
+  const Result<KeysAt, Error> found = view_->keys(*request_, part);
+  if (!found.ok()) return {false, found.error()};
+  const KeysAt& keys = *found;
   const bool descends =
       request_->order == RangeRequest::Order::kDescend && request_->target == RangeRequest::Target::kKey;
   const Work enough = view_->meter().done() + limits::kEtcdRangeWork;

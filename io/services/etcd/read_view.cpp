@@ -23,7 +23,7 @@ void ReadView::keep() {
   }
 }
 
-std::variant<KeysAt, Error> ReadView::keys(const RangeRequest& request, const KeyRange& part) const {
+Result<KeysAt, Error> ReadView::keys(const RangeRequest& request, const KeyRange& part) const {
   const bool is_past = request.revision > 0;
   const Index wanted = is_past ? Index{static_cast<uint64_t>(request.revision)} : revision_;
   if (wanted > revision_) return future_revision();

@@ -7,8 +7,8 @@
 #include <optional>
 #include <set>
 #include <string_view>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/state/history/keys_at.h"
 #include "core/state/state_view.h"
 #include "io/services/etcd/errors.h"
@@ -27,7 +27,7 @@ class ReadView {
   void keep();
 
   // A part of the request's keys, at the revision that it names or else at this one.
-  [[nodiscard]] std::variant<KeysAt, Error> keys(const RangeRequest& request, const KeyRange& part) const;
+  Result<KeysAt, Error> keys(const RangeRequest& request, const KeyRange& part) const;
   // True for one of these that had expired, although no entry had removed it yet.
   [[nodiscard]] bool hides(const RangeRequest& request, const KeyView& one) const;
   // How many of them aren't hidden; nullopt if that takes a pass over them.

@@ -278,14 +278,14 @@ class ResultWriter {
 
 }  // namespace
 
-std::variant<BatchStep, Error> read_put(const Message& in) {
+Result<BatchStep, Error> read_put(const Message& in) {
   TxnReader reader;
   BatchStep step = reader.read_put(in);
   if (reader.fault) return std::move(*reader.fault);
   return step;
 }
 
-std::variant<BatchStep, Error> read_deletion(const Message& in) {
+Result<BatchStep, Error> read_deletion(const Message& in) {
   TxnReader reader;
   BatchStep step = reader.read_deletion(in);
   if (reader.fault) return std::move(*reader.fault);
@@ -303,7 +303,7 @@ WriteOp write_of(std::string_view ns, BatchStep&& step) {
   return batch;
 }
 
-std::variant<TxnRequest, Error> read_txn(const Message& in, size_t ops_max, WorkMeter& meter) {
+Result<TxnRequest, Error> read_txn(const Message& in, size_t ops_max, WorkMeter& meter) {
   TxnReader reader;
   BatchOp& batch = reader.batch;
   Txn txn = reader.read(in, ops_max, batch.compare, batch.then, *batch.otherwise);

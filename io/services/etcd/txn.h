@@ -7,9 +7,9 @@
 #include <memory>
 #include <optional>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/base/work.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/operations.h"
@@ -50,10 +50,10 @@ struct TxnRequest {
 };
 
 // Read a PutRequest and a DeleteRangeRequest.
-[[nodiscard]] std::variant<BatchStep, Error> read_put(const Message& in);
-[[nodiscard]] std::variant<BatchStep, Error> read_deletion(const Message& in);
+Result<BatchStep, Error> read_put(const Message& in);
+Result<BatchStep, Error> read_deletion(const Message& in);
 // The batch lacks its namespace. `ops_max` is counted as etcd does for --max-txn-ops.
-[[nodiscard]] std::variant<TxnRequest, Error> read_txn(const Message& in, size_t ops_max, WorkMeter& meter);
+Result<TxnRequest, Error> read_txn(const Message& in, size_t ops_max, WorkMeter& meter);
 
 // The write that does this step and nothing else: a PutOp if that can say it, since every node applies one
 // faster than a batch. Its result has no steps.

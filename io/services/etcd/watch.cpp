@@ -85,11 +85,11 @@ class WatchesOfClient final : public Stream {
   }
 
   void received(std::string_view message, Now now) override {
-    std::variant<WatchWish, Error> wish = understand_one<WatchWish>(message, read_wish);
-    if (auto* error = std::get_if<Error>(&wish)) {
+    Result<WatchWish, Error> wish = understand_one<WatchWish>(message, read_wish);
+    if (auto* error = wish.if_error()) {
       ending_ = std::move(*error);
     } else {
-      take(std::get<WatchWish>(std::move(wish)), now);
+      take(*std::move(wish), now);
     }
   }
 
@@ -302,10 +302,7 @@ api::Step watch(api::View& node, api::Call& call, Now now) {
   auto stream =
       std::make_unique<WatchesOfClient>(client, call.conn, call.rpc && !call.rpc->is_of_python, now);
   if (call.rpc) return api::BeginStream{client.response({}), std::move(stream)};
-  std::variant<std::vector<WatchWish>, Error> read =
-      understand_all<WatchWish>(call, Call::kStream, read_wish);
-  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  auto& wishes = std::get<std::vector<WatchWish>>(read);
+  std::vector<WatchWish> wishes = TRY(understand_all<WatchWish>(call, Call::kStream, read_wish));
   if (!node.gateway.watches().has_room(client.caller.user, wishes.size())) return api::too_many_watches();
   for (WatchWish& wish : wishes) {
     if (std::holds_alternative<std::monostate>(wish))

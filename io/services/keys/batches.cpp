@@ -194,12 +194,12 @@ std::optional<std::string> content_type_fault(std::string_view content_type) {
 
 Checked<BatchOp> read_batch(const std::string& ns, std::string_view body,
                             std::vector<std::string>& compares) {
-  std::variant<picojson::value, json::Error> parsed = json::parse(json::without_mark(body));
-  if (const auto* error = std::get_if<json::Error>(&parsed)) {
+  auto parsed = json::parse(json::without_mark(body));
+  if (const auto* error = parsed.if_error()) {
     return Problem::bad_request("malformed_json",
                                 error->reason + " at byte " + std::to_string(error->offset));
   }
-  json::Fields in(std::get<picojson::value>(parsed));
+  json::Fields in(*parsed);
   BatchOp op;
   op.ns = ns;
   in.optional_objects("compare", limits::kBatchOpsMax, [&](json::Fields& fields) {

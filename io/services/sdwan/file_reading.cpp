@@ -8,7 +8,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "core/base/network.h"
@@ -104,14 +103,14 @@ void skip_read_only(json::Fields& in) {
 }
 
 void read_json_file(const std::string& text, const FileForm& form, std::vector<json::FieldError>& errors) {
-  std::variant<picojson::value, json::Error> parsed = json::parse(
+  auto parsed = json::parse(
       text, {.bytes_max = text.size(), .depth_max = 6, .members_max = limits::kImportJsonMembersMax});
-  if (const auto* error = std::get_if<json::Error>(&parsed)) {
+  if (const auto* error = parsed.if_error()) {
     const auto line = std::ranges::count(std::string_view(text).substr(0, error->offset), '\n') + 1;
     errors.push_back({"line " + std::to_string(line) + ":", error->reason});
     return;
   }
-  auto& whole = std::get<picojson::value>(parsed);
+  auto& whole = *parsed;
   if (whole.is<picojson::array>()) {
     picojson::value items(picojson::object_type, false);
     items.get<picojson::object>()[std::string(form.list)].swap(whole);
@@ -187,34 +186,33 @@ void read_file(std::string_view bytes, const FileForm& form, const FileOptions& 
   sheets::Choices chosen = choices_in(options.columns, form.columns, file.errors);
   chosen.is_preview = options.is_preview;
   if (!file.errors.empty()) return;
-  std::variant<sheets::FileText, sheets::Fault> decoded;
+  Result<sheets::FileText, sheets::Fault> decoded = sheets::FileText{};
   const bool is_workbook = sheets::may_be_workbook(bytes);
   if (!is_workbook) {
     decoded = sheets::text_of_file(bytes);
-    if (const auto* fault = std::get_if<sheets::Fault>(&decoded)) return refuse(*fault);
-    const std::string_view text = trimmed(std::get<sheets::FileText>(decoded).text);
+    if (const auto* fault = decoded.if_error()) return refuse(*fault);
+    const std::string_view text = trimmed(decoded->text);
     // A title of a sheet may begin with '[' too.
     const std::string_view in_list = text.starts_with('[') ? trimmed(text.substr(1)) : text;
     if (in_list.starts_with('{') || in_list == "]") {
       if (!chosen.columns.empty()) return refuse({0, "", "is JSON, so column mappings do not apply"});
-      return read_json_file(std::get<sheets::FileText>(decoded).text, form, file.errors);
+      return read_json_file(decoded->text, form, file.errors);
     }
   }
   WorkMeter unused;
   std::span<const sheets::Column> columns = form.columns;
   const auto read_sheet = [&] {
-    return is_workbook
-               ? sheets::read_workbook(bytes, options.sheet, columns, form.rows_max,
-                                       options.meter != nullptr ? *options.meter : unused, chosen)
-               : sheets::read_sheet(std::get<sheets::FileText>(decoded), columns, form.rows_max, chosen);
+    return is_workbook ? sheets::read_workbook(bytes, options.sheet, columns, form.rows_max,
+                                               options.meter != nullptr ? *options.meter : unused, chosen)
+                       : sheets::read_sheet(*decoded, columns, form.rows_max, chosen);
   };
-  std::variant<sheets::Sheet, sheets::Fault> read = read_sheet();
-  if (const auto* first = std::get_if<sheets::Sheet>(&read); first != nullptr && form.columns_for) {
+  auto read = read_sheet();
+  if (const auto* first = read.if_ok(); first != nullptr && form.columns_for) {
     columns = form.columns_for(*first);
     if (columns.size() != form.columns.size()) read = read_sheet();
   }
-  if (const auto* fault = std::get_if<sheets::Fault>(&read)) return refuse(*fault);
-  auto& sheet = std::get<sheets::Sheet>(read);
+  if (const auto* fault = read.if_error()) return refuse(*fault);
+  auto& sheet = *read;
   file.notes = std::move(sheet.notes);
   if (!options.is_preview) {
     for (const sheets::Fault& fault : check_ignored_columns(sheet, columns)) refuse(fault);

@@ -68,15 +68,15 @@ Step use_ticket(WebService& node, const std::string& text, http::Response&& resp
 
 Step open_socket(WebService& node, const Call& call, Source source, Now now) {
   const http::Request& request = call.request;
-  std::variant<http::Response, http::Refusal> accepted = websocket::accept(request);
-  if (const auto* refusal = std::get_if<http::Refusal>(&accepted)) {
+  auto accepted = websocket::accept(request);
+  if (const auto* refusal = accepted.if_error()) {
     Problem problem = Problem::bad_request(refusal->code, refusal->detail);
     problem.status = refusal->status;
     http::Response response = problem_response(problem, call.origin);
     if (refusal->status == 426) websocket::add_offer(response);
     return response;
   }
-  auto& response = std::get<http::Response>(accepted);
+  auto& response = *accepted;
   if (const std::string* ticket = request.param("ticket"))
     return use_ticket(node, *ticket, std::move(response), std::move(source), now);
   if (!call.caller)

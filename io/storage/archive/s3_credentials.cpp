@@ -97,8 +97,8 @@ Result<> ask_nearby(ObjectRequests& requests, const char* method, const std::str
 FoundKeys keys_at(ObjectRequests& requests, const std::string& url, std::vector<std::string> headers) {
   std::string answer;
   TRY(ask_nearby(requests, "GET", url, std::move(headers), answer));
-  const std::variant<picojson::value, json::Error> parsed = json::parse(answer);
-  const auto* keys = std::get_if<picojson::value>(&parsed);
+  const auto parsed = json::parse(answer);
+  const auto* keys = parsed.if_ok();
   if (keys == nullptr || !keys->is<picojson::object>() || !keys->contains("SecretAccessKey"))
     return Error::denied(url + " returned no credentials");
   return S3Credentials{json::text_of(*keys, "AccessKeyId"), json::text_of(*keys, "SecretAccessKey"),

@@ -17,8 +17,8 @@ StateFault fault_of(const Error& error) {
           error.message};
 }
 
-std::variant<Store, StateFault> build(CheckpointStore& checkpoint_store, const CheckpointInfo& about,
-                                      const LoadProgress& progress) {
+Result<Store, StateFault> build(CheckpointStore& checkpoint_store, const CheckpointInfo& about,
+                                const LoadProgress& progress) {
   StoreLoader loader(about.end.base);
   uint64_t percent_of_runs = 0;
   const auto note = [&](uint64_t passed, uint64_t all) { percent_of_runs = 100 * passed / all; };
@@ -40,8 +40,8 @@ std::variant<Store, StateFault> build(CheckpointStore& checkpoint_store, const C
 
 std::string checkpoint_path(const std::string& directory) { return directory + "/image.mdb"; }
 
-std::variant<LoadedState, StateFault> load_state(LogDirectory& directory, size_t map_bytes,
-                                                 const LoadProgress& progress) {
+Result<LoadedState, StateFault> load_state(LogDirectory& directory, size_t map_bytes,
+                                           const LoadProgress& progress) {
   const std::string path = checkpoint_path(directory.path);
   if (const auto error = check_readable(path, map_bytes).failure()) return fault_of(*error);
   Result<CheckpointStore> opened = CheckpointStore::open(path, map_bytes);
@@ -63,13 +63,12 @@ std::variant<LoadedState, StateFault> load_state(LogDirectory& directory, size_t
   if (const auto failed = load_entries(directory, about.end.base.index).failure())
     return StateFault{StateFault::Kind::kUnreadable, BootVerdict::kFits, failed->message};
   if (!about.end.base.index) return LoadedState{std::move(checkpoint_store), Store{}};
-  std::variant<Store, StateFault> built = build(checkpoint_store, about, progress);
-  if (auto* fault = std::get_if<StateFault>(&built)) return std::move(*fault);
+  Store store = TRY(build(checkpoint_store, about, progress));
   if (about.installed) {
     if (const auto error = checkpoint_store.settle().failure()) return fault_of(*error);
   }
   checkpoint_store.release_memory();
-  return LoadedState{std::move(checkpoint_store), std::move(std::get<Store>(built))};
+  return LoadedState{std::move(checkpoint_store), std::move(store)};
 }
 
 }  // namespace patronus

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <functional>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/state/store.h"
 #include "core/wal/judgement.h"
 #include "io/storage/checkpoint/checkpoint_store.h"
@@ -37,8 +37,8 @@ using LoadProgress = std::function<void(uint64_t rows, uint64_t percent)>;
 // Opens or creates the checkpoint store of a data directory and builds the state from it; the state is empty
 // if the store is new. Checks the state's hash, and that the log continues from the checkpoint. If the store
 // was received from another node and the log ends before it, the log is restarted after the checkpoint.
-[[nodiscard]] std::variant<LoadedState, StateFault> load_state(LogDirectory& directory, size_t map_bytes,
-                                                               const LoadProgress& progress);
+Result<LoadedState, StateFault> load_state(LogDirectory& directory, size_t map_bytes,
+                                           const LoadProgress& progress);
 
 [[nodiscard]] std::string checkpoint_path(const std::string& directory);
 

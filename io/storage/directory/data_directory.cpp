@@ -69,8 +69,8 @@ Attempt attempt(const OpenData& how, LogDirectory& directory, const std::optiona
   const Arrival arrival = install_arrived(how.path, recovered.incarnation, recovered.hard.cluster_id,
                                           begins_from_it, how.map_bytes, how.progress, how.say);
   if (!arrival.error.empty()) return arrival.error + "; check the disk and its free space";
-  std::variant<LoadedState, StateFault> state = load_state(directory, how.map_bytes, how.progress);
-  if (auto* fault = std::get_if<StateFault>(&state)) {
+  auto state = load_state(directory, how.map_bytes, how.progress);
+  if (auto* fault = state.if_error()) {
     if (fault->kind == StateFault::Kind::kNewer)
       return fault->reason + "; the upgrade can no longer be rolled back, so restart with that version";
     if (fault->kind == StateFault::Kind::kUnreadable)
@@ -81,7 +81,7 @@ Attempt attempt(const OpenData& how, LogDirectory& directory, const std::optiona
     const bool damaged = fault->kind == StateFault::Kind::kDamaged;
     return Distrust{fault->reason, damaged && is_whole_without_checkpoint(recovered), cluster};
   }
-  OpenedData data{std::move(directory), std::move(std::get<LoadedState>(state)), note, {}};
+  OpenedData data{std::move(directory), std::move(*state), note, {}};
   data.state_refused = arrival.refused;
   return data;
 }

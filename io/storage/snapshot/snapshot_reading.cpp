@@ -49,12 +49,12 @@ std::optional<RestoreSource::Piece> SnapshotReading::read_piece(const ReadAt& re
 
 bool SnapshotReading::go_on(const ReadAt& read, size_t bytes_max, SnapshotAnswer& out) {
   for (size_t left = bytes_max; left > 0 && !at_end_;) {
-    std::variant<std::string, Failed> bytes = read(at_, std::min<size_t>(left, limits::kMiB));
-    if (auto* failed = std::get_if<Failed>(&bytes)) {
-      out.failure = std::move(failed->reason);
+    const Result<std::string> bytes = read(at_, std::min<size_t>(left, limits::kMiB));
+    if (!bytes.ok()) {
+      out.failure = bytes.message();
       return false;
     }
-    const std::string& more = std::get<std::string>(bytes);
+    const std::string& more = *bytes;
     at_ += more.size();
     left -= std::min(left, more.size());
     at_end_ = more.empty();

@@ -5,9 +5,9 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <variant>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "io/storage/snapshot/restore_source.h"
 #include "io/storage/snapshot/snapshot_file.h"
 
@@ -16,10 +16,7 @@ namespace patronus {
 class SnapshotReading {
  public:
   // Returns the bytes at `offset`, none at the end of the file, or why they can't be read.
-  struct Failed {
-    std::string reason;
-  };
-  using ReadAt = std::function<std::variant<std::string, Failed>(uint64_t offset, size_t bytes_max)>;
+  using ReadAt = std::function<Result<std::string>(uint64_t offset, size_t bytes_max)>;
 
   // `piece_rows_max`: maximum number of rows in a piece.
   explicit SnapshotReading(size_t piece_rows_max = limits::kStagedPieceRowsMax)

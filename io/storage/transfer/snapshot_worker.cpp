@@ -155,11 +155,9 @@ void SnapshotWorker::read_on(const Query& query, SnapshotAnswer& answer) {
   }
   // The file stays open, so it can be read to its end even if it is deleted meanwhile.
   answer.found = {{wanted.id, index_in_snapshot_id(wanted.id).value_or(Index{}), 0, {}}};
-  const auto read = [this](uint64_t offset,
-                           size_t bytes_max) -> std::variant<std::string, SnapshotReading::Failed> {
+  const auto read = [this](uint64_t offset, size_t bytes_max) -> Result<std::string> {
     std::string bytes;
-    if (const auto error = reading_file_.read_at(offset, bytes_max, bytes).failure())
-      return SnapshotReading::Failed{error->message};
+    TRY(reading_file_.read_at(offset, bytes_max, bytes));
     return bytes;
   };
   reading_.answer(wanted, read, answer);

@@ -1,7 +1,5 @@
 #include "sim/scenarios/procedures/apart.h"
 
-#include <variant>
-
 #include "io/base/json/json.h"
 #include "io/base/json/members.h"
 
@@ -23,10 +21,10 @@ HttpAnswer ApartTrials::insist(const Question& question, int status, std::string
 }
 
 picojson::value ApartTrials::read(const HttpAnswer& answer) const {
-  const std::variant<picojson::value, json::Error> parsed = json::parse(answer.body);
-  if (const auto* error = std::get_if<json::Error>(&parsed))
+  const auto parsed = json::parse(answer.body);
+  if (const auto* error = parsed.if_error())
     fail("an answer is no JSON, because " + error->reason + ": " + answer.body);
-  return std::get<picojson::value>(parsed);
+  return *parsed;
 }
 
 void ApartTrials::expect_problem(const HttpAnswer& answer, int status, std::string_view code,

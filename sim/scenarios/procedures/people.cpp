@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <variant>
 
 #include "io/base/json/json.h"
 #include "io/base/json/members.h"
@@ -43,10 +42,10 @@ std::vector<HttpAnswer> PeopleTrials::request_everywhere(const Question& questio
 }
 
 picojson::value PeopleTrials::read(const HttpAnswer& answer) const {
-  std::variant<picojson::value, json::Error> parsed = json::parse(answer.body);
-  if (const auto* error = std::get_if<json::Error>(&parsed))
+  auto parsed = json::parse(answer.body);
+  if (const auto* error = parsed.if_error())
     fail("an answer is no JSON, because " + error->reason + ": " + answer.body);
-  return std::get<picojson::value>(std::move(parsed));
+  return *std::move(parsed);
 }
 
 Visit PeopleTrials::visit(HostId node, const User& user) {

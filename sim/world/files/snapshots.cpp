@@ -113,8 +113,7 @@ void SnapshotFiles::check_parts(const Kept& one) {
 // As a restore into the running cluster does.
 void SnapshotFiles::read_through(const Kept& one, SnapshotTask task) {
   SnapshotReading from_memory;
-  const auto read = [&](uint64_t offset,
-                        size_t bytes_max) -> std::variant<std::string, SnapshotReading::Failed> {
+  const auto read = [&](uint64_t offset, size_t bytes_max) -> Result<std::string> {
     return one.bytes.substr(std::min<size_t>(offset, one.bytes.size()), bytes_max);
   };
   SnapshotQuery query;

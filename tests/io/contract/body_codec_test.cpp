@@ -37,7 +37,7 @@ struct Reading {
 };
 
 Reading read(const std::string& request) {
-  const auto parsed = std::get<picojson::value>(json::parse(request));
+  const auto parsed = *json::parse(request);
   json::Fields in(parsed);
   Reading reading;
   reading.needs = read_fields(in, table_of<Whole>(), &reading.body);

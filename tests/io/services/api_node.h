@@ -39,7 +39,7 @@ struct ApiAnswer {
   // The body as JSON; null if it is something else.
   [[nodiscard]] picojson::value json() const {
     const auto parsed = json::parse(body, {.bytes_max = 1 << 20, .depth_max = 40, .members_max = 100'000});
-    const auto* value = std::get_if<picojson::value>(&parsed);
+    const auto* value = parsed.if_ok();
     return value == nullptr ? picojson::value() : *value;
   }
   // A text in the body, such as a Problem's "code".
@@ -54,9 +54,7 @@ struct ApiAnswer {
 };
 
 // For comparisons with ApiAnswer::json(), in which the order of members doesn't count.
-inline picojson::value parsed_json(const std::string& text) {
-  return std::get<picojson::value>(json::parse(text));
-}
+inline picojson::value parsed_json(const std::string& text) { return *json::parse(text); }
 
 class ApiNode : private Dispatcher::Listener, private Gateway::Core {
  public:

@@ -142,7 +142,7 @@ TEST(Validators, KnowWhatTheClientHas) {
 int batch_status(const std::string& body) {
   std::vector<std::string> compares;
   const auto read = read_batch("app", body, compares);
-  const auto* problem = std::get_if<Problem>(&read);
+  const auto* problem = read.if_error();
   return problem == nullptr ? 0 : problem->status;
 }
 

@@ -133,7 +133,7 @@ class Contract : public ::testing::Test {
   void check_fields(const Operation& operation, const std::string& line, const std::string& body,
                     const std::string& headers) {
     const auto parsed = json::parse(body, {});
-    const auto& fields = std::get<picojson::value>(parsed).get<picojson::object>();
+    const auto& fields = parsed->get<picojson::object>();
     const auto refuses = [&](const picojson::object& wrong) {
       const ApiAnswer answer = judge(operation, api_.ask(line, picojson::value(wrong).serialize(), headers));
       EXPECT_TRUE(answer.status == 400 || answer.status == 422)

@@ -17,9 +17,9 @@ class OpenApi : public ::testing::Test {
   OpenApi()
       : parsed(json::parse(openapi_document(endpoints(), "1.2"),
                            {.bytes_max = 1 << 20, .depth_max = 40, .members_max = 30'000})) {
-    EXPECT_TRUE(std::holds_alternative<picojson::value>(parsed));
+    EXPECT_TRUE(parsed.ok());
   }
-  const picojson::value& document() const { return std::get<picojson::value>(parsed); }
+  const picojson::value& document() const { return *parsed; }
 
   decltype(json::parse(std::string_view{}, {})) parsed;
 };

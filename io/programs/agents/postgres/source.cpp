@@ -5,7 +5,6 @@
 #include <exception>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 #include "io/base/json/json.h"
 #include "io/base/json/members.h"
@@ -32,7 +31,7 @@ void take_event(const client::WatchEvent& event, const std::set<std::string>& na
                 const TakeChange& take) {
   if (event.name != "put" && event.name != "delete") return;
   const auto parsed = json::parse(event.data, {.bytes_max = limits::kCtlAnswerBytesMax});
-  const auto* item = std::get_if<picojson::value>(&parsed);
+  const auto* item = parsed.if_ok();
   if (item == nullptr) throw Failure::passing("the cluster sent a change that is not valid JSON");
   const std::string ns = text_of(*item, "namespace");
   if (namespaces.contains(ns)) take(ns, *item, event.name == "delete");

@@ -23,8 +23,8 @@ std::optional<StoredSession> load_session() {
   if (path.empty() || !is_there(path)) return std::nullopt;
   const ReadFile file = read_small_file(path);
   const auto parsed = json::parse(file.content);
-  if (!file.error.empty() || !std::holds_alternative<picojson::value>(parsed)) return std::nullopt;
-  json::Fields in(std::get<picojson::value>(parsed));
+  if (!file.error.empty() || !parsed.ok()) return std::nullopt;
+  json::Fields in(*parsed);
   StoredSession session;
   contract::read_fields(in, contract::table_of<StoredSession>(), &session);
   if (!in.finish()) return std::nullopt;

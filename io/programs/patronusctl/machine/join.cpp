@@ -7,7 +7,6 @@
 #include <charconv>
 #include <chrono>
 #include <thread>
-#include <variant>
 
 #include "io/base/json/base64.h"
 #include "io/contract/cluster/joins.h"
@@ -35,8 +34,7 @@ constexpr std::chrono::seconds kNodeUpWaitMax = std::chrono::minutes(2);
 
 // Fetches the root certificate that matches the token's pin. It then verifies everything else that the nodes
 // send.
-std::variant<std::string, Stop> fetch_root(const std::string& endpoint, const std::string& pin,
-                                           Duration timeout) {
+Result<std::string, Stop> fetch_root(const std::string& endpoint, const std::string& pin, Duration timeout) {
   Question request = to(contract::kGetAuthorities);
   request.trusts_anyone = true;
   const HttpReply reply = HttpClient("", timeout).ask("https://" + endpoint, request);
@@ -125,11 +123,11 @@ HttpReply ask_with_token(const auth::JoinToken& token, Question request, Duratio
     may_have_answered = false;
     for (const std::string& endpoint : token.endpoints) {
       const auto root = fetch_root(endpoint, token.pin, timeout);
-      if (const auto* fault = std::get_if<Stop>(&root)) {
+      if (const auto* fault = root.if_error()) {
         last = *fault;
         continue;
       }
-      or_stop(write_file(ca_file, std::get<std::string>(root), kPrivate, IfThere::kReplace));
+      or_stop(write_file(ca_file, *root, kPrivate, IfThere::kReplace));
       HttpClient client(ca_file, timeout);
       HttpReply reply = ask_until_node_is_down(client, "https://" + endpoint, request);
       if (reply.status != 0 && reply.status != 503 && reply.status != 504) return reply;

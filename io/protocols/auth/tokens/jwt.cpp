@@ -37,10 +37,10 @@ Result<picojson::value> read_part(std::string_view part, const std::string& what
   const std::optional<std::string> bytes = json::base64url_decode(part);
   if (!bytes) return Error::invalid("the token's " + what + " is not valid unpadded base64url");
   auto parsed = json::parse(*bytes, limits);
-  if (const auto* error = std::get_if<json::Error>(&parsed)) {
+  if (const auto* error = parsed.if_error()) {
     return Error::invalid("the token's " + what + " is not valid JSON: " + error->reason);
   }
-  return std::get<picojson::value>(std::move(parsed));
+  return *std::move(parsed);
 }
 
 std::optional<std::string> complaint(const json::Fields& fields, const std::string& what) {

@@ -107,9 +107,9 @@ SheetTabs fitting_tabs(Worksheets& book, const SheetTabs& tabs, std::span<const 
 
 }  // namespace
 
-std::variant<Sheet, Fault> read_workbook(std::string_view bytes, std::string_view sheet_name,
-                                         std::span<const Column> columns, size_t rows_max, WorkMeter& meter,
-                                         const Choices& choices) {
+Result<Sheet, Fault> read_workbook(std::string_view bytes, std::string_view sheet_name,
+                                   std::span<const Column> columns, size_t rows_max, WorkMeter& meter,
+                                   const Choices& choices) {
   Package package(bytes, meter);
   const std::string workbook = main_part(package);
   const Relations relations(package, workbook);
@@ -129,14 +129,14 @@ std::variant<Sheet, Fault> read_workbook(std::string_view bytes, std::string_vie
 
   Grid grid = book.read(chosen.front().part, limits::kSheetRecordsMax);
   if (package.refusal()) return Fault{0, "", *package.refusal()};
-  std::variant<Sheet, Fault> read = read_sheet(std::move(grid), columns, rows_max, choices);
+  auto read = read_sheet(std::move(grid), columns, rows_max, choices);
   if (tabs.size() == 1) return read;
   const std::string name = shown(chosen.front().name);
-  if (auto* fault = std::get_if<Fault>(&read)) {
+  if (auto* fault = read.if_error()) {
     fault->reason += " (in sheet " + name + ")";
   } else if (sheet_name.empty()) {
-    std::get<Sheet>(read).notes.push_back("the workbook has " + std::to_string(tabs.size()) +
-                                          " sheets; only " + name + " was read");
+    read->notes.push_back("the workbook has " + std::to_string(tabs.size()) + " sheets; only " + name +
+                          " was read");
   }
   return read;
 }

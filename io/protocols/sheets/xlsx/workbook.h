@@ -4,8 +4,8 @@
 #include <cstddef>
 #include <span>
 #include <string_view>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/base/work.h"
 #include "io/protocols/sheets/sheet.h"
 
@@ -16,8 +16,8 @@ namespace patronus::sheets {
 
 // Reads the sheet with this name. Without a name it reads the visible sheet whose header names the most
 // columns. A formula counts with its saved result, and a merged cell in each of its rows.
-[[nodiscard]] std::variant<Sheet, Fault> read_workbook(std::string_view bytes, std::string_view sheet_name,
-                                                       std::span<const Column> columns, size_t rows_max,
-                                                       WorkMeter& meter, const Choices& choices = {});
+Result<Sheet, Fault> read_workbook(std::string_view bytes, std::string_view sheet_name,
+                                   std::span<const Column> columns, size_t rows_max, WorkMeter& meter,
+                                   const Choices& choices = {});
 
 }  // namespace patronus::sheets

@@ -12,7 +12,6 @@
 #include <string>
 #include <system_error>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "core/base/result.h"
@@ -174,10 +173,10 @@ class CopySearch {
 
   // Restores, and keeps the result if it is the best so far.
   Tried attempt(const Shipped& place, const Ask& ask) {
-    const std::variant<std::string, RestoreFault> restored = restore(place, ask);
-    if (const auto* fault = std::get_if<RestoreFault>(&restored))
+    const auto restored = restore(place, ask);
+    if (const auto* fault = restored.if_error())
       return note(fault->is_damage ? Tried::kDamaged : Tried::kUnread, ask.generation, fault->text);
-    const auto& path = std::get<std::string>(restored);
+    const auto& path = *restored;
     if (path.empty()) return Tried::kTooLate;
     const Result<DatabaseMeta> read = checked_meta(path);
     if (!read.ok()) return note(Tried::kDamaged, ask.generation, read.message());

@@ -31,10 +31,10 @@ std::string claim_path(const ClusterId& lost, std::string_view what) {
 Result<std::optional<Claim>> read_claim(Objects& objects, const std::string& path) {
   const std::optional<std::string> text = TRY(objects.read(path, kClaimBytesMax));
   if (!text) return std::optional<Claim>();
-  const std::variant<picojson::value, json::Error> parsed = json::parse(*text, {.bytes_max = kClaimBytesMax});
+  const auto parsed = json::parse(*text, {.bytes_max = kClaimBytesMax});
   std::optional<ClusterId> cluster;
   Claim claim;
-  if (const auto* value = std::get_if<picojson::value>(&parsed)) {
+  if (const auto* value = parsed.if_ok()) {
     json::Fields in(*value);
     cluster = parse_cluster_id(in.required_string("cluster"));
     claim.node = in.required_string("node");

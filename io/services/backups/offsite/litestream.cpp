@@ -152,7 +152,7 @@ void drop_backlog(const std::string& database) {
   fs::remove_all(litestream_directory(database), error);
 }
 
-std::variant<std::string, RestoreFault> restore(const Shipped& what, const Ask& ask) {
+Result<std::string, RestoreFault> restore(const Shipped& what, const Ask& ask) {
   const std::string copy = what.scratch + "/restored.db";
   std::error_code error;
   for (const char* ending : {"", "-wal", "-shm", ".tmp", ".tmp-wal", ".tmp-shm"})

@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "core/base/result.h"
@@ -69,6 +68,6 @@ struct RestoreFault {
 };
 // Restores into the scratch directory and returns the path; empty if the target has no such copy. Replaces an
 // earlier one there.
-[[nodiscard]] std::variant<std::string, RestoreFault> restore(const Shipped& what, const Ask& ask);
+Result<std::string, RestoreFault> restore(const Shipped& what, const Ask& ask);
 
 }  // namespace patronus::backup

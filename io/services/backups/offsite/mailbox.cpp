@@ -46,8 +46,8 @@ template <typename Value>
 std::optional<Value> decode(std::string_view text) {
   const json::ParseLimits bounds{
       .bytes_max = limits::kBackupReportBytesMax, .depth_max = 8, .members_max = 1'000};
-  std::variant<picojson::value, json::Error> parsed = json::parse(text, bounds);
-  const auto* value = std::get_if<picojson::value>(&parsed);
+  auto parsed = json::parse(text, bounds);
+  const auto* value = parsed.if_ok();
   if (value == nullptr) return std::nullopt;
   json::Fields in(*value);
   Value got;

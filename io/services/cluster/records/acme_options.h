@@ -26,10 +26,9 @@ inline constexpr std::string_view kAcmeOptionsKey = "front.acme";
 void check_acme_options(json::Fields& in, contract::AcmeWanted& wanted);
 // The record with the wanted options; nullopt if it has them already. New options order a certificate at
 // once, so that wrong credentials don't stay unnoticed until the next renewal.
-[[nodiscard]] Checked<std::optional<std::string>> changed_acme_options(const StateView& state,
-                                                                       const contract::AcmeWanted& wanted,
-                                                                       bool is_other_authority,
-                                                                       auth::Crypto& crypto);
+Checked<std::optional<std::string>> changed_acme_options(const StateView& state,
+                                                         const contract::AcmeWanted& wanted,
+                                                         bool is_other_authority, auth::Crypto& crypto);
 void erase_acme_options(const StateView& state, JoinChange& change);
 // Returns false if this node can't decrypt them.
 [[nodiscard]] bool add_acme_options(const StateView& state, auth::Crypto& crypto, contract::AcmeTask& task);

@@ -118,7 +118,7 @@ void add_exports(contract::ClusterStatus& out, const StateView& store, const Sta
   const std::string end = end_of_prefix(kExportRecordPrefix);
   store.kv().for_each(kExportNamespace, {kExportRecordPrefix, end}, kExportsMax, [&](const KeyView& one) {
     const auto parsed = json::parse(one.value, {.bytes_max = 1'024});
-    const auto* value = std::get_if<picojson::value>(&parsed);
+    const auto* value = parsed.if_ok();
     if (value == nullptr || one.expires_lease_ms == 0 || !is_alphanumeric(one.key, ".-_")) return true;
     const auto record = contract::from_json<ExportRecord>(*value);
     const int64_t age_ms =

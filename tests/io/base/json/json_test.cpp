@@ -21,17 +21,15 @@
 namespace patronus::json::json_test {
 namespace {
 
-bool accepts(std::string_view text, const ParseLimits& limits = {}) {
-  return std::holds_alternative<picojson::value>(parse(text, limits));
-}
+bool accepts(std::string_view text, const ParseLimits& limits = {}) { return parse(text, limits).ok(); }
 
 picojson::value must_parse(std::string_view text) {
   auto result = parse(text);
-  if (const Error* error = std::get_if<Error>(&result)) {
+  if (const Error* error = result.if_error()) {
     ADD_FAILURE() << text << ": " << error->reason << " at " << error->offset;
     return {};
   }
-  return std::get<picojson::value>(std::move(result));
+  return *std::move(result);
 }
 
 TEST(Json, Accepts) {
@@ -156,13 +154,13 @@ TEST(Json, Refuses) {
   };
   for (const Refused& c : cases) {
     const auto result = parse(c.text);
-    const Error* const error = std::get_if<Error>(&result);
+    const Error* const error = result.if_error();
     ASSERT_NE(error, nullptr) << c.text;
     EXPECT_NE(error->reason.find(c.reason), std::string::npos) << c.text << ": " << error->reason;
     EXPECT_LE(error->offset, c.text.size()) << c.text;
   }
   const auto twin = parse("{\"a\":1,\"b\":2,\"a\":3}");
-  EXPECT_EQ(std::get<Error>(twin).offset, 13U);
+  EXPECT_EQ(twin.error().offset, 13U);
 }
 
 TEST(Json, Limits) {

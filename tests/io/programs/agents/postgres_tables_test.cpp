@@ -4,7 +4,6 @@
 
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "io/base/json/json.h"
@@ -15,7 +14,7 @@
 namespace patronus::ctl::postgres::tables_test {
 namespace {
 
-picojson::value parsed(std::string_view text) { return std::get<picojson::value>(json::parse(text)); }
+picojson::value parsed(std::string_view text) { return *json::parse(text); }
 
 TEST(ExportTables, ARowHasOnlyTheListedColumns) {
   const auto user = parsed(R"({"id": "u", "password": "$argon2id$", "groups": ["a"], "disabled": false})");

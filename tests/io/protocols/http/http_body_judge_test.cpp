@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "io/protocols/http/connection.h"
@@ -62,7 +61,7 @@ TEST(HttpBodyJudge, HeaderAndBodyTimeouts) {
 
 // Checks bodies like a server that knows one client: that client may send up to `bytes_max`, others get 401.
 void judge(Connection& c, std::vector<std::string>& judged, size_t bytes_max) {
-  c.set_body_judge([&judged, bytes_max](const Request& head) -> std::variant<size_t, Response> {
+  c.set_body_judge([&judged, bytes_max](const Request& head) -> Result<size_t, Response> {
     judged.push_back(head.target);
     if (head.header("authorization") != nullptr) return bytes_max;
     Response refusal;

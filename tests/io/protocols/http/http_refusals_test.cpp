@@ -51,8 +51,8 @@ void check(const Case& c, bool by_byte) {
   EXPECT_NE(out.find("Content-Type: application/problem+json\r\n"), std::string::npos);
   const std::string body = out.substr(out.find("\r\n\r\n") + 4);
   const auto parsed = json::parse(body);
-  ASSERT_TRUE(std::holds_alternative<picojson::value>(parsed)) << body;
-  const auto& problem = std::get<picojson::value>(parsed);
+  ASSERT_TRUE(parsed.ok()) << body;
+  const auto& problem = *parsed;
   EXPECT_EQ(problem.get("status").get<int64_t>(), c.status);
   EXPECT_EQ(problem.get("type").to_str(), "about:blank");
   EXPECT_EQ(problem.get("title").to_str(), reason_phrase(c.status));

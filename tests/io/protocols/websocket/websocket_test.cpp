@@ -4,7 +4,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "io/protocols/websocket/connection.h"
@@ -28,13 +27,13 @@ int refusal_without(size_t header, const std::string& instead = {}) {
   http::Request wrong = request();
   wrong.headers[header].value = instead;
   const auto answer = accept(wrong);
-  const auto* refusal = std::get_if<http::Refusal>(&answer);
+  const auto* refusal = answer.if_error();
   return refusal == nullptr ? 101 : refusal->status;
 }
 
 TEST(Handshake, ShowsThatTheServerUnderstands) {
   const auto answer = accept(request());
-  const auto& response = std::get<http::Response>(answer);
+  const auto& response = *answer;
   EXPECT_EQ(response.status, 101);
   EXPECT_EQ(response.headers.back().value, "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
 }

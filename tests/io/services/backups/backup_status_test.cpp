@@ -24,7 +24,7 @@ class BackupStatus : public testing::Test {
                       {"s3", "s3://x", "", std::nullopt, kNow - 1'000}};
   }
   [[nodiscard]] picojson::value status() const {
-    return std::get<picojson::value>(json::parse(contract::to_json(backup_status(view, "n1", kNow))));
+    return *json::parse(contract::to_json(backup_status(view, "n1", kNow)));
   }
   // These members of an object, separated by spaces; "-" is null.
   static std::string members(const picojson::value& object, std::initializer_list<const char*> names) {
@@ -95,14 +95,14 @@ TEST_F(BackupStatus, NamesTheFirstProblem) {
 
 TEST_F(BackupStatus, RequestsGoToAProcessThatReportsAndHaveNewNumbers) {
   const auto ask = [&](BackupTask task, const backup::Requests& last, int64_t now_ms = kNow) {
-    return std::get<backup::Requests>(ask_backup(task, view, last, Index{7}, now_ms));
+    return *ask_backup(task, view, last, Index{7}, now_ms);
   };
   report.at_ms = kNow - in_ms(limits::kBackupReportStale);
   const backup::Requests copy = ask(BackupTask::kCopy, {});
   const backup::Requests verify = ask(BackupTask::kVerify, copy);
   EXPECT_EQ(verify, (backup::Requests{copy.now, verify.verify, 7, kNow}));
   EXPECT_GT(ask(BackupTask::kVerify, verify, kNow - 900).verify, verify.verify);
-  EXPECT_EQ(std::get<Problem>(ask_backup(BackupTask::kVerify, view, {}, Index{7}, kNow + 1)).status, 503);
+  EXPECT_EQ(ask_backup(BackupTask::kVerify, view, {}, Index{7}, kNow + 1).error().status, 503);
   report.at_ms = kNow;
   EXPECT_GT(ask(BackupTask::kCopy, {}, kNow + 9).now, copy.now) << "after a restart of the node";
 }

@@ -26,7 +26,7 @@ BackupView view_of(int64_t first_covered, int64_t second_covered) {
 picojson::value status_of(const BackupView& view) {
   const http::Response response = respond_with(backup_status(view, "n1", kNow));
   EXPECT_EQ(response.status, 200);
-  return std::get<picojson::value>(json::parse(response.body));
+  return *json::parse(response.body);
 }
 
 TEST(Backups, ShowEachTarget) {
@@ -85,17 +85,17 @@ TEST(Backups, NumbersOfRequestsOnlyGrow) {
   uint64_t before = 0;
   for (const int64_t now : {kNow, kNow, kNow - 1'000}) {
     const auto asked = ask_backup(BackupTask::kCopy, view, last, Index{7}, now);
-    ASSERT_TRUE(std::holds_alternative<backup::Requests>(asked));
-    EXPECT_EQ(std::get<backup::Requests>(asked).verify, last.verify);
-    last = std::get<backup::Requests>(asked);
+    ASSERT_TRUE(asked.ok());
+    EXPECT_EQ(asked->verify, last.verify);
+    last = *asked;
     EXPECT_GT(last.now, before);
     EXPECT_EQ(last.now_revision, 7U);
     EXPECT_EQ(last.now_asked_ms, now);
     before = last.now;
   }
   const auto verify = ask_backup(BackupTask::kVerify, view, last, Index{8}, kNow);
-  EXPECT_GT(std::get<backup::Requests>(verify).verify, view.report->verify_done);
-  EXPECT_EQ(std::get<Problem>(ask_backup(BackupTask::kCopy, {}, last, Index{8}, kNow)).status, 503);
+  EXPECT_GT(verify->verify, view.report->verify_done);
+  EXPECT_EQ(ask_backup(BackupTask::kCopy, {}, last, Index{8}, kNow).error().status, 503);
 }
 
 }  // namespace

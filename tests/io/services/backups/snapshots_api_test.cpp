@@ -44,16 +44,16 @@ TEST(SnapshotParts, AreReadOrKeptAtTheirOffset) {
       {Method::kPut, nullptr, "x", 0},
       {Method::kPut, "7", largest, 7}};
   for (const auto& [method, offset, bytes, at] : cases) {
-    const auto part = std::get<SnapshotQuery>(query(method, offset, bytes));
+    const auto part = *query(method, offset, bytes);
     EXPECT_EQ(part.task, method == Method::kGet ? SnapshotTask::kPart : SnapshotTask::kKeep);
     EXPECT_EQ(part.offset, at);
     EXPECT_TRUE(part.id == kId && part.bytes == bytes);
   }
   for (const char* offset : {"", "x", "7x", "-1", " 7", "99999999999999999999"})
-    EXPECT_EQ(std::get<Problem>(query(Method::kGet, offset)).status, 400) << offset;
-  EXPECT_EQ(std::get<Problem>(query(Method::kPut, nullptr, "x", "mine")).status, 422);
-  EXPECT_EQ(std::get<Problem>(query(Method::kPut, nullptr, "")).status, 422);
-  EXPECT_EQ(std::get<Problem>(query(Method::kPut, nullptr, largest + "s")).status, 413);
+    EXPECT_EQ(query(Method::kGet, offset).error().status, 400) << offset;
+  EXPECT_EQ(query(Method::kPut, nullptr, "x", "mine").error().status, 422);
+  EXPECT_EQ(query(Method::kPut, nullptr, "").error().status, 422);
+  EXPECT_EQ(query(Method::kPut, nullptr, largest + "s").error().status, 413);
 }
 
 TEST(SnapshotParts, ResponsesSayWhatTheFileHasAndWhichPartComesNext) {

@@ -77,7 +77,7 @@ void expect_found(const NodeId& self, const OwnHealth& health, const Found& want
       "]}";
   const std::string found = contract::to_json(findings::FindingList{findings_in(
       self, contract::from_json<contract::ClusterStatus>(status), reports.valid({}), kNowSeconds * 1'000)});
-  const auto body = std::get<picojson::value>(json::parse(found));
+  const auto body = *json::parse(found);
   EXPECT_EQ(json::array_of(body, "findings").size(), wanted.size()) << found;
   for (const picojson::value& one : json::array_of(body, "findings")) {
     const auto part = wanted.find(json::text_of(one, "code") + " " + json::text_of(one, "node"));

@@ -19,15 +19,15 @@ Checked<history::Query> understand(std::vector<http::QueryParam> query) {
 }
 
 TEST(HistoryQuery, TheDefaultIsTheLastHour) {
-  const auto query = std::get<history::Query>(understand({}));
+  const auto query = *understand({});
   EXPECT_EQ(query.to, 1'700'000'001);
   EXPECT_EQ(query.to - query.from, 3'600);
   EXPECT_EQ(query.step, 15);
 }
 
 TEST(HistoryQuery, ARangeHasBothEnds) {
-  const auto query = std::get<history::Query>(
-      understand({{"from", "2023-11-01T00:00:00Z"}, {"to", "2023-11-02T00:00:00Z"}, {"points", "100"}}));
+  const auto query =
+      *understand({{"from", "2023-11-01T00:00:00Z"}, {"to", "2023-11-02T00:00:00Z"}, {"points", "100"}});
   EXPECT_EQ(query.to - query.from, 86'400);
   EXPECT_EQ(query.step, 900);
 }
@@ -42,7 +42,7 @@ TEST(HistoryQuery, WrongParametersAreRefused) {
       {{"points", ""}},
       {{"from", "2023-11-02T00:00:00Z"}, {"to", "2023-11-01T00:00:00Z"}}};
   for (const auto& wrong : all)
-    EXPECT_TRUE(std::holds_alternative<Problem>(understand(wrong))) << wrong[0].name << "=" << wrong[0].value;
+    EXPECT_FALSE(understand(wrong).ok()) << wrong[0].name << "=" << wrong[0].value;
 }
 
 TEST(Timeseries, HasTheMeanAndTheWorstOfThisNodeAndTheOthers) {

@@ -29,27 +29,25 @@ void put(ChangeLog& log, const std::string& ns, const std::string& key, uint64_t
 
 TEST(Watch, BeginsAfterTheClientsLastEvent) {
   ChangeLog log;
-  const auto seen = [&](const http::Request& asked) {
-    return std::get<WatchList>(understand_watch(asked, log, Index{9})).seen;
-  };
+  const auto seen = [&](const http::Request& asked) { return understand_watch(asked, log, Index{9})->seen; };
   EXPECT_EQ(seen(request()), Index{9});
   EXPECT_EQ(seen(request({{"from_revision", "5"}})), Index{4});
   EXPECT_EQ(seen(request({{"from_revision", "5"}}, "7")), Index{7})
       << "a browser that connects again sends both";
   for (const char* wrong : {"0", "x", "-1", ""}) {
     const auto answer = understand_watch(request({{"from_revision", wrong}}), log, Index{9});
-    ASSERT_TRUE(std::holds_alternative<Problem>(answer)) << wrong;
-    EXPECT_EQ(std::get<Problem>(answer).status, 400);
+    ASSERT_FALSE(answer.ok()) << wrong;
+    EXPECT_EQ(answer.error().status, 400);
   }
 }
 
 TEST(Watch, IsRefusedIfChangesWereCompacted) {
   ChangeLog log;
   log.forget(Index{5}, Registry());
-  EXPECT_EQ(std::get<Problem>(understand_watch(request({}, "4"), log, Index{9})).status, 410);
-  EXPECT_TRUE(std::holds_alternative<WatchList>(understand_watch(request({}, "5"), log, Index{9})));
+  EXPECT_EQ(understand_watch(request({}, "4"), log, Index{9}).error().status, 410);
+  EXPECT_TRUE(understand_watch(request({}, "5"), log, Index{9}).ok());
   const test::MutantGuard mutant("kIgnoreCompaction");
-  EXPECT_TRUE(std::holds_alternative<WatchList>(understand_watch(request({}, "4"), log, Index{9})));
+  EXPECT_TRUE(understand_watch(request({}, "4"), log, Index{9}).ok());
 }
 
 // After `patronusctl node recover` or a restore of a lost cluster, revisions are used again.
@@ -57,7 +55,7 @@ TEST(Watch, IsRefusedAfterRevisionsThatWereLost) {
   const ChangeLog log;
   const auto status = [&](const http::Request& asked) {
     const auto read = understand_watch(asked, log, Index{9});
-    return std::holds_alternative<Problem>(read) ? std::get<Problem>(read).status : 200;
+    return read.ok() ? 200 : read.error().status;
   };
   EXPECT_EQ(status(request({}, "9")), 200);
   EXPECT_EQ(status(request({}, "10")), 410);
@@ -141,8 +139,8 @@ TEST(WatchLists, SayToWhichWatchesAChangeBelongs) {
       list_request(R"({"watches":[{"namespace":"a","from_revision":1},{"namespace":"b","prefix":"x",
                    "from_revision":2},{"namespace":"b","from_revision":5}]})"),
       log, Index{9});
-  ASSERT_TRUE(std::holds_alternative<WatchList>(read)) << std::get<Problem>(read).detail;
-  auto& watched = std::get<WatchList>(read);
+  ASSERT_TRUE(read.ok()) << read.error().detail;
+  auto& watched = *read;
   EXPECT_EQ(watched.seen, Index{});
   const std::string events = next_events(watched, log, Index{9}, 10'000);
   EXPECT_NE(events.find(R"({"watches":[0],"namespace":"a","key":"x1")"), std::string::npos) << events;
@@ -157,7 +155,7 @@ TEST(WatchLists, ResumeEachWatchFromWhereItBegan) {
                                      {"namespace":"c","from_revision":8}]})");
   again.headers.push_back({"last-event-id", "5"});
   const auto read = understand_list(again, log, Index{9});
-  const auto& watched = std::get<WatchList>(read);
+  const auto& watched = *read;
   EXPECT_EQ(watched.seen, Index{5});
   EXPECT_EQ(watched.all[0].from, Index{6});
   EXPECT_EQ(watched.all[1].from, Index{6});
@@ -169,7 +167,7 @@ TEST(WatchLists, AreRefusedWhole) {
   log.forget(Index{5}, Registry());
   const auto status = [&](const std::string& body) {
     const auto read = understand_list(list_request(body), log, Index{9});
-    return std::holds_alternative<Problem>(read) ? std::get<Problem>(read).status : 200;
+    return read.ok() ? 200 : read.error().status;
   };
   EXPECT_EQ(status(R"({"watches":[{"namespace":"a"}]})"), 200);
   EXPECT_EQ(status(R"({"watches":[]})"), 422);

@@ -257,15 +257,11 @@ class LoadState : public ::testing::Test {
     recovered_.hard.term = Term{1};
     recovered_.segments = {{2, Index{}}};  // all entries were compacted
   }
-  std::variant<LoadedState, StateFault> load() {
+  Result<LoadedState, StateFault> load() {
     LogDirectory log{directory_.path(), {}, recovered_};
     return load_state(log, kMapBytes, [](uint64_t, uint64_t) {});
   }
-  std::optional<StateFault> fault() {
-    std::variant<LoadedState, StateFault> loaded = load();
-    const auto* found = std::get_if<StateFault>(&loaded);
-    return found == nullptr ? std::nullopt : std::optional(*found);
-  }
+  std::optional<StateFault> fault() { return load().failure(); }
 
   // Changes a table of the checkpoint store with LMDB itself.
   void edit(const char* name, const std::function<int(MDB_txn*, MDB_dbi)>& change) const {
@@ -287,10 +283,10 @@ class LoadState : public ::testing::Test {
 };
 
 TEST_F(LoadState, GivesTheStateThatWasWritten) {
-  std::variant<LoadedState, StateFault> loaded = load();
-  ASSERT_TRUE(std::holds_alternative<LoadedState>(loaded)) << std::get<StateFault>(loaded).reason;
-  EXPECT_EQ(std::get<LoadedState>(loaded).store.hash(), store_.hash());
-  EXPECT_EQ(std::get<LoadedState>(loaded).store.base(), store_.base());
+  auto loaded = load();
+  ASSERT_TRUE(loaded.ok()) << loaded.error().reason;
+  EXPECT_EQ(loaded->store.hash(), store_.hash());
+  EXPECT_EQ(loaded->store.base(), store_.base());
 }
 
 TEST_F(LoadState, RefusesTheCheckpointOfAnotherLog) {
@@ -413,8 +409,8 @@ TEST_F(LoadState, SurvivesGarbage) {
     file.seekp(static_cast<std::streamoff>(random.below(size - garbage.size())));
     file << garbage;
     file.close();
-    std::variant<LoadedState, StateFault> loaded = load();
-    if (const auto* state = std::get_if<LoadedState>(&loaded)) {
+    auto loaded = load();
+    if (const auto* state = loaded.if_ok()) {
       EXPECT_EQ(state->store.hash(), store_.hash());
     }
     std::filesystem::copy_file(kept, path, std::filesystem::copy_options::overwrite_existing);

@@ -103,15 +103,15 @@ TEST_F(TransferFiles, AnInstalledSnapshotIsTheNewState) {
   ASSERT_FALSE(install());
   EXPECT_TRUE(complaints_.empty());
   EXPECT_FALSE(fs::exists(taken().arrived));
-  std::variant<LoadedState, StateFault> loaded = load_state(log, kMapBytes, [](uint64_t, uint64_t) {});
-  ASSERT_TRUE(std::holds_alternative<LoadedState>(loaded)) << std::get<StateFault>(loaded).reason;
-  const Store& store = std::get<LoadedState>(loaded).store;
+  auto loaded = load_state(log, kMapBytes, [](uint64_t, uint64_t) {});
+  ASSERT_TRUE(loaded.ok()) << loaded.error().reason;
+  const Store& store = loaded->store;
   EXPECT_EQ(store.applied(), Index{500});
   EXPECT_EQ(store.hash(), state_of(500).hash());
   EXPECT_TRUE(log.recovered.entries.empty()) << "the log was left behind";
   EXPECT_EQ(log.recovered.hard, (HardState{Term{1}, "a", kCluster, 3})) << "its promises stay";
   // After that, a checkpoint store that doesn't match the log counts as damage again.
-  auto about = std::get<LoadedState>(loaded).checkpoint_store.about();
+  auto about = loaded->checkpoint_store.about();
   EXPECT_FALSE((*about)->installed);
 }
 
@@ -120,9 +120,9 @@ TEST_F(TransferFiles, ASnapshotOfManyStepsIsInstalledWhole) {
   LogDirectory log = log_with(20);
   (void)give(kEntries);
   ASSERT_FALSE(install());
-  std::variant<LoadedState, StateFault> loaded = load_state(log, kMapBytes, [](uint64_t, uint64_t) {});
-  ASSERT_TRUE(std::holds_alternative<LoadedState>(loaded)) << std::get<StateFault>(loaded).reason;
-  EXPECT_EQ(std::get<LoadedState>(loaded).store.hash(), state_of(kEntries).hash());
+  auto loaded = load_state(log, kMapBytes, [](uint64_t, uint64_t) {});
+  ASSERT_TRUE(loaded.ok()) << loaded.error().reason;
+  EXPECT_EQ(loaded->store.hash(), state_of(kEntries).hash());
 }
 
 // LMDB keeps the number of the last transaction in a lock file, which it shares with the reader. In the new
@@ -136,9 +136,9 @@ TEST_F(TransferFiles, ASnapshotIsInstalledWhileAnotherProcessReads) {
     const test::ReadingProcess reader(checkpoint_path(taker()), kMapBytes);
     (void)give(500);
     ASSERT_FALSE(install());
-    std::variant<LoadedState, StateFault> loaded = load_state(log, kMapBytes, [](uint64_t, uint64_t) {});
-    ASSERT_TRUE(std::holds_alternative<LoadedState>(loaded)) << std::get<StateFault>(loaded).reason;
-    EXPECT_EQ(std::get<LoadedState>(loaded).store.applied(), Index{500});
+    auto loaded = load_state(log, kMapBytes, [](uint64_t, uint64_t) {});
+    ASSERT_TRUE(loaded.ok()) << loaded.error().reason;
+    EXPECT_EQ(loaded->store.applied(), Index{500});
   }
 }
 
@@ -146,8 +146,8 @@ TEST_F(TransferFiles, ALogThatContinuesIsKept) {
   LogDirectory log = log_with(20);
   (void)give(15);
   ASSERT_FALSE(install());
-  std::variant<LoadedState, StateFault> loaded = load_state(log, kMapBytes, [](uint64_t, uint64_t) {});
-  ASSERT_TRUE(std::holds_alternative<LoadedState>(loaded)) << std::get<StateFault>(loaded).reason;
+  auto loaded = load_state(log, kMapBytes, [](uint64_t, uint64_t) {});
+  ASSERT_TRUE(loaded.ok()) << loaded.error().reason;
   EXPECT_EQ(log.recovered.entries.size(), 20U);
 }
 

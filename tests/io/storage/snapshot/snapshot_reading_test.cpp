@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "core/state/restore/staged_rows.h"
@@ -44,9 +43,8 @@ class SnapshotReadingTest : public testing::Test {
   }
   // The disk returns fewer bytes than were asked for.
   SnapshotAnswer ask(SnapshotTask task, bool from_start, const std::string& id = "") {
-    const auto read = [&](uint64_t offset,
-                          size_t bytes_max) -> std::variant<std::string, SnapshotReading::Failed> {
-      if (disk_fails) return SnapshotReading::Failed{"the disk fails"};
+    const auto read = [&](uint64_t offset, size_t bytes_max) -> Result<std::string> {
+      if (disk_fails) return Error::failed("the disk fails");
       return bytes.substr(std::min<size_t>(offset, bytes.size()), std::min<size_t>(bytes_max, 99));
     };
     SnapshotQuery query;

@@ -174,11 +174,11 @@ FileKeys keys_of_file(const std::string& path) {
   constexpr size_t kErrorsShown = 20;
   const std::string text = content_of(read_input(path, limits::kStateFileBytesMax));
   const auto parsed = json::parse(plain_text(text), {.bytes_max = SIZE_MAX, .members_max = SIZE_MAX});
-  if (const auto* error = std::get_if<json::Error>(&parsed))
+  if (const auto* error = parsed.if_error())
     throw Stop{kError,
                path + " is not valid JSON: " + error->reason + " at byte " + std::to_string(error->offset)};
   FileKeys keys;
-  json::Fields in(std::get<picojson::value>(parsed));
+  json::Fields in(*parsed);
   for (const char* ignored : {"namespace", "revision"}) (void)in.optional_value(ignored);
   in.required_objects("items", SIZE_MAX, [&](json::Fields& item) {
     const size_t known = in.errors().size();

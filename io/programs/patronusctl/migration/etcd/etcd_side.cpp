@@ -49,16 +49,15 @@ EtcdSide::EtcdSide(const RawConnection::Options& options, const std::string& use
   std::string request;
   grpc::append_bytes(request, 1, user);
   grpc::append_bytes(request, 2, password);
-  const std::variant<std::string, grpc::Status> answer = try_call("/etcdserverpb.Auth/Authenticate", request);
-  if (const auto* response = std::get_if<std::string>(&answer)) {
+  const auto answer = try_call("/etcdserverpb.Auth/Authenticate", request);
+  if (const auto* response = answer.if_ok()) {
     metadata_.emplace_back("token", fields_of(*response).bytes(2));
-  } else if (!std::get<grpc::Status>(answer).text.ends_with("authentication is not enabled")) {
-    refuse(std::get<grpc::Status>(answer));
+  } else if (!answer.error().text.ends_with("authentication is not enabled")) {
+    refuse(answer.error());
   }
 }
 
-std::variant<std::string, grpc::Status> EtcdSide::try_call(std::string_view method,
-                                                           const std::string& request) {
+Result<std::string, grpc::Status> EtcdSide::try_call(std::string_view method, const std::string& request) {
   const int32_t id = client_.begin(method, metadata_);
   client_.send(id, request, true);
   try {
@@ -83,9 +82,9 @@ std::variant<std::string, grpc::Status> EtcdSide::try_call(std::string_view meth
 }
 
 std::string EtcdSide::call(std::string_view method, const std::string& request) {
-  std::variant<std::string, grpc::Status> answer = try_call(method, request);
-  if (const auto* status = std::get_if<grpc::Status>(&answer)) refuse(*status);
-  return std::get<std::string>(std::move(answer));
+  auto answer = try_call(method, request);
+  if (const auto* status = answer.if_error()) refuse(*status);
+  return *std::move(answer);
 }
 
 void EtcdSide::refuse(const grpc::Status& status) const {
@@ -104,9 +103,9 @@ void EtcdSide::refuse(const grpc::Status& status) const {
 }
 
 std::optional<EtcdStatus> EtcdSide::status() {
-  const std::variant<std::string, grpc::Status> response = try_call("/etcdserverpb.Maintenance/Status", "");
-  if (!std::holds_alternative<std::string>(response)) return std::nullopt;
-  const grpc::Fields fields = fields_of(std::get<std::string>(response));
+  const auto response = try_call("/etcdserverpb.Maintenance/Status", "");
+  if (!response.ok()) return std::nullopt;
+  const grpc::Fields fields = fields_of(*response);
   EtcdStatus status{std::string(fields.bytes(2)), fields.integer(3), fields.integer(12)};
   for (const grpc::Fields::One& field : fields.all()) {
     if (field.number == 8) status.errors.emplace_back(field.bytes);
@@ -145,14 +144,13 @@ void EtcdSide::for_each_key(const std::string& prefix, Read read, const Visit& v
 }
 
 std::optional<std::vector<uint64_t>> EtcdSide::leases() {
-  const std::variant<std::string, grpc::Status> answer = try_call("/etcdserverpb.Lease/LeaseLeases", "");
-  if (const auto* status = std::get_if<grpc::Status>(&answer)) {
+  const auto answer = try_call("/etcdserverpb.Lease/LeaseLeases", "");
+  if (const auto* status = answer.if_error()) {
     if (status->code != grpc::Code::kPermissionDenied) refuse(*status);
     return std::nullopt;
   }
   std::vector<uint64_t> ids;
-  for (const grpc::Fields& lease : items_of(fields_of(std::get<std::string>(answer)), 2))
-    ids.push_back(lease.integer(1));
+  for (const grpc::Fields& lease : items_of(fields_of(*answer), 2)) ids.push_back(lease.integer(1));
   return ids;
 }
 
@@ -170,9 +168,8 @@ void EtcdSide::add_leases(std::span<const MovedLease> leases) {
     std::string grant;
     grpc::append_integer(grant, 1, static_cast<uint64_t>(lease.ttl_seconds));
     grpc::append_integer(grant, 2, lease.id);
-    const std::variant<std::string, grpc::Status> response =
-        try_call("/etcdserverpb.Lease/LeaseGrant", grant);
-    const auto* status = std::get_if<grpc::Status>(&response);
+    const auto response = try_call("/etcdserverpb.Lease/LeaseGrant", grant);
+    const auto* status = response.if_error();
     if (status == nullptr) continue;
     if (!status->text.ends_with("lease already exists")) refuse(*status);
     std::string renewal;
@@ -202,9 +199,8 @@ std::optional<WriteRefusal> EtcdSide::write(std::span<const MovedKey> keys) {
     grpc::wrap_field(request, begin, 2);  // RequestOp.request_put
     grpc::wrap_field(request, begin, 2);  // TxnRequest.success
   }
-  const std::variant<std::string, grpc::Status> response =
-      try_call(keys.size() == 1 ? "/etcdserverpb.KV/Put" : "/etcdserverpb.KV/Txn", request);
-  const auto* status = std::get_if<grpc::Status>(&response);
+  const auto response = try_call(keys.size() == 1 ? "/etcdserverpb.KV/Put" : "/etcdserverpb.KV/Txn", request);
+  const auto* status = response.if_error();
   if (status == nullptr) return std::nullopt;
   if (status->text.ends_with("requested lease not found")) return WriteRefusal{true};
   if (status->text.ends_with("request is too large") || status->text.contains("larger than max"))
@@ -221,8 +217,8 @@ void EtcdSide::remove(std::span<const std::string> keys) {
     grpc::wrap_field(request, begin, 3);  // RequestOp.request_delete_range
     grpc::wrap_field(request, begin, 2);  // TxnRequest.success
   }
-  const std::variant<std::string, grpc::Status> response = try_call("/etcdserverpb.KV/Txn", request);
-  const auto* status = std::get_if<grpc::Status>(&response);
+  const auto response = try_call("/etcdserverpb.KV/Txn", request);
+  const auto* status = response.if_error();
   if (status == nullptr) return;
   if (!status->text.ends_with(kTooManyOperations) || keys.size() == 1) refuse(*status);
   remove(keys.first(keys.size() / 2));

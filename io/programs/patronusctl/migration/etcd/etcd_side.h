@@ -7,9 +7,9 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/programs/patronusctl/client/raw_connection.h"
 #include "io/programs/patronusctl/migration/etcd/side.h"
 #include "io/protocols/grpc/client.h"
@@ -46,8 +46,7 @@ class EtcdSide final : public Side {
   void remove(std::span<const std::string> keys) override;
 
  private:
-  [[nodiscard]] std::variant<std::string, grpc::Status> try_call(std::string_view method,
-                                                                 const std::string& request);
+  Result<std::string, grpc::Status> try_call(std::string_view method, const std::string& request);
   std::string call(std::string_view method, const std::string& request);
   [[noreturn]] void refuse(const grpc::Status& status) const;
   // Keys that expire in the same second share a new lease.
