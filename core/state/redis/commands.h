@@ -24,6 +24,7 @@ inline constexpr uint8_t kBlocks = 8;
 inline constexpr uint8_t kShared = 16;       // all databases share it, so it needs the right to database 0
 inline constexpr uint8_t kRunsScripts = 32;  // in the leader's process for scripts
 inline constexpr uint8_t kNotInScripts = 64;
+inline constexpr uint8_t kReadsShared = kReads | kShared;
 
 // Positions of keys among the words, as COMMAND reports them.
 struct KeyPositions {

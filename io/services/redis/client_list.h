@@ -36,7 +36,4 @@ struct ClientFilter {
 [[nodiscard]] std::string describe_client(const Connection& one, const Address& own, Instant now,
                                           WorkMeter& meter);
 
-void list_clients(const Asked& asked);
-void kill_clients(const Asked& asked);
-
 }  // namespace patronus::redis

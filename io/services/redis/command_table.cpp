@@ -1,180 +1,144 @@
 #include "io/services/redis/command_table.h"
 
 #include <algorithm>
+#include <iterator>
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "core/base/text.h"
 #include "core/state/redis/text.h"
+#include "io/services/redis/limits.h"
+#include "io/services/redis/node_commands.h"
 
 namespace patronus::redis {
 namespace {
 
-constexpr CommandInfo about(std::string_view name, int words, std::string_view summary, uint8_t flags = 0) {
-  return {name, nullptr, words, flags, kNoKeys, summary};
+constexpr auto kInitialOf = [](const NodeCommand& command) -> int { return command.info.name[0]; };
+static_assert(std::ranges::is_sorted(kNodeCommands, {}, kInitialOf));
+
+bool is_subcommand(const NodeCommand& command) { return command.handling == Handling::kSubcommand; }
+
+std::span<const NodeCommand> subcommands_of(const NodeCommand& container) {
+  const NodeCommand* first = &container + 1;
+  return {first, std::find_if_not(first, std::end(kNodeCommands), is_subcommand)};
 }
 
-constexpr uint8_t kListens = kReads | kShared;
-constexpr NodeCommand kNodeCommands[] = {
-    {about("auth", -2, "Authenticates with the name and secret of an API token"), Handling::kGreet},
-    {about("client", -2, "Inspects and manages client connections"), Handling::kAnswer, answer_client},
-    {about("command", -1, "Returns information about commands"), Handling::kAnswer,
-     [](const Asked& asked) { answer_command(asked.words, asked.out); }},
-    {about("config", -2, "Returns settings or enables keyspace notifications"), Handling::kAnswer,
-     answer_config},
-    {about("discard", 1, "Discards a transaction"), Handling::kDiscard},
-    {about("exec", 1, "Executes all commands in a transaction"), Handling::kExec},
-    {about("hello", -1, "Selects the protocol version"), Handling::kGreet},
-    {about("info", -1, "Returns information about the node and the application"), Handling::kAnswer,
-     answer_info},
-    {about("monitor", 1, "Streams the application's commands in real time", kListens), Handling::kMonitor},
-    {about("multi", 1, "Starts a transaction"), Handling::kMulti},
-    {about("psubscribe", -2, "Subscribes to channels that match patterns", kListens), Handling::kSubscribe},
-    {about("punsubscribe", -1, "Unsubscribes from patterns"), Handling::kUnsubscribe},
-    {about("quit", -1, "Closes the connection"), Handling::kQuit},
-    {about("readonly", 1, "Has no effect, since every node serves reads"), Handling::kAnswer,
-     answer_read_mode},
-    {about("readwrite", 1, "Undoes READONLY"), Handling::kAnswer, answer_read_mode},
-    {about("reset", 1, "Resets the connection"), Handling::kReset},
-    {about("role", 1, "Reports that this node accepts writes"), Handling::kAnswer, answer_role},
-    {about("sentinel", -2, "Reports this node as the master to Sentinel clients"), Handling::kAnswerAll,
-     answer_sentinel},
-    {about("slowlog", -2, "Lists or clears the application's slow log"), Handling::kAnswer, answer_slowlog},
-    {about("ssubscribe", -2, "Subscribes to shard channels", kListens), Handling::kSubscribe},
-    {about("subscribe", -2, "Subscribes to channels", kListens), Handling::kSubscribe},
-    {about("sunsubscribe", -1, "Unsubscribes from shard channels"), Handling::kUnsubscribe},
-    {about("unsubscribe", -1, "Unsubscribes from channels"), Handling::kUnsubscribe},
-    {about("unwatch", 1, "Unwatches all watched keys"), Handling::kUnwatch},
-    {about("wait", 3, "Returns the number of other nodes that hold every acknowledged write"),
-     Handling::kAnswer, answer_wait},
-    {about("waitaof", 4, "Returns the number of nodes that have persisted every acknowledged write"),
-     Handling::kAnswer, answer_waitaof},
-    {{"watch", nullptr, -2, kReads, kAllKeys,
-      "Makes the next transaction conditional on keys remaining unchanged"},
-     Handling::kWatch},
-};
-constexpr auto kNameOf = [](const NodeCommand& command) { return command.info.name; };
-static_assert(std::ranges::is_sorted(kNodeCommands, {}, kNameOf));
+using CatalogEntries = std::vector<const CatalogEntry*>;
 
-// A command for clients, and its group.
-using Listed = std::pair<const CommandInfo*, std::string_view>;
-
-std::vector<Listed> all_commands() {
-  std::vector<Listed> all;
-  for (const NodeCommand& command : kNodeCommands) all.emplace_back(&command.info, "connection");
-  for (const Family& family : families()) {
-    for (const CommandInfo& command : family.commands) {
-      if (!command.is_internal()) all.emplace_back(&command, family.name);
-    }
+// Null for an unknown name. Without names, it returns all commands, but not their subcommands.
+CatalogEntries catalog_entries(Words names) {
+  constexpr size_t kLongerThanAnyName = 64;
+  CatalogEntries entries;
+  for (const std::string_view name : names) {
+    const auto found = command_catalog().find(ascii_lower(name.substr(0, kLongerThanAnyName)));
+    entries.push_back(found != command_catalog().end() ? &found->second : nullptr);
   }
-  std::ranges::sort(all, {}, [](const Listed& one) { return one.first->name; });
-  return all;
+  if (!names.empty()) return entries;
+  for (const auto& [name, entry] : command_catalog()) {
+    if (!name.contains('|')) entries.push_back(&entry);
+  }
+  return entries;
 }
 
-void describe(const Listed& command, ReplyWriter& out) {
+void reply_infos(const CatalogEntries& entries, ReplyWriter& out) {
   constexpr size_t kFields = 10;
-  const CommandInfo& info = *command.first;
-  out.array(kFields);
-  out.text(info.name);
-  out.number(info.words);
-  out.array(1);
-  out.simple(info.has(kWrites)        ? "write"
-             : info.has(kRunsScripts) ? "noscript"
-             : info.has(kReads)       ? "readonly"
-                                      : "fast");
-  for (const int value : {info.keys.first, info.keys.last, info.keys.step}) out.number(value);
-  for (int i = 0; i < 4; ++i) out.array(0);  // categories, hints, key specifications, subcommands
-}
-
-void document(const Listed& command, ReplyWriter& out) {
-  out.text(command.first->name);
-  out.map(2);
-  out.text("summary");
-  out.text(command.first->summary);
-  out.text("group");
-  out.text(command.second);
-}
-
-// The layout is that of Redis: a heading, and two lines for each subcommand.
-void reply_help(std::string_view command, std::span<const Subcommand> all, ReplyWriter& out) {
-  std::string name = ascii_lower(command);
-  for (char& c : name) c = static_cast<char>(c - 'a' + 'A');
-  out.array(3 + 2 * all.size());
-  out.simple(name + " <subcommand> [<arg> ...]. Subcommands are:");
-  for (const Subcommand& subcommand : all) {
-    out.simple(subcommand.usage);
-    out.simple("    " + std::string(subcommand.summary));
+  out.array(entries.size());
+  for (const CatalogEntry* entry : entries) {
+    if (entry == nullptr) {
+      out.null();
+      continue;
+    }
+    const CommandInfo& info = entry->info;
+    out.array(kFields);
+    out.text(info.name);
+    out.number(info.words);
+    out.array(entry->subcommands.empty() ? 1 : 0);
+    if (entry->subcommands.empty()) {
+      out.simple(info.has(kWrites)        ? "write"
+                 : info.has(kRunsScripts) ? "noscript"
+                 : info.has(kReads)       ? "readonly"
+                                          : "fast");
+    }
+    for (const int value : {info.keys.first, info.keys.last, info.keys.step}) out.number(value);
+    for (int i = 0; i < 3; ++i) out.array(0);  // categories, hints, key specifications
+    reply_infos(entry->subcommands, out);
   }
-  out.simple("HELP");
-  out.simple("    Print this help.");
 }
 
-// answer_command() runs these.
-constexpr Subcommand kCommandHelp[] = {
-    {"", 1, nullptr, "(no subcommand)", "Return details about all commands."},
-    {"count", 2, nullptr, "COUNT", "Return the number of commands."},
-    {"docs", -2, nullptr, "DOCS [<name> ...]",
-     "Return summaries of the given commands, or of all commands by default."},
-    {"info", -2, nullptr, "INFO [<name> ...]",
-     "Return details about the given commands, or about all commands by default."},
-    {"list", 2, nullptr, "LIST", "Return the names of all commands."},
-};
+void reply_docs(CatalogEntries entries, ReplyWriter& out) {
+  std::erase(entries, nullptr);
+  out.map(entries.size());
+  for (const CatalogEntry* entry : entries) {
+    out.text(entry->info.name);
+    out.map(entry->subcommands.empty() ? 2 : 3);
+    out.text("summary");
+    out.text(entry->info.summary);
+    out.text("group");
+    out.text(entry->group);
+    if (entry->subcommands.empty()) continue;
+    out.text("subcommands");
+    reply_docs(entry->subcommands, out);
+  }
+}
 
 }  // namespace
 
-void answer_subcommand(const Asked& asked, std::span<const Subcommand> all) {
-  const Words words = asked.words;
-  const auto refuse_count = [&] {
-    asked.out.error(wrong_word_count(ascii_lower(words[0]) + '|' + ascii_lower(words[1])));
-  };
-  if (is_word(words[1], "help"))
-    return words.size() == 2 ? reply_help(words[0], all, asked.out) : refuse_count();
-  const auto found =
-      std::ranges::find_if(all, [&](const Subcommand& each) { return is_word(words[1], each.name); });
-  if (found == all.end()) return asked.out.error(unknown_subcommand(words));
-  about(found->name, found->words, {}).takes(words.size()) ? found->answer(asked) : refuse_count();
-}
-
 const NodeCommand* find_node_command(std::string_view name) {
-  const std::string wanted = ascii_lower(name.substr(0, 16));
-  const auto* at = std::ranges::lower_bound(kNodeCommands, wanted, {}, kNameOf);
-  return at != std::end(kNodeCommands) && at->info.name == wanted ? at : nullptr;
+  const int initial = name.empty() ? 0 : name[0] | 0x20;  // in lower case
+  for (const NodeCommand& command : std::ranges::equal_range(kNodeCommands, initial, {}, kInitialOf)) {
+    if (!is_subcommand(command) && is_word(name, command.info.name)) return &command;
+  }
+  return nullptr;
 }
 
-void answer_command(Words words, ReplyWriter& out) {
-  std::vector<Listed> all = all_commands();
-  const auto asks = [&](std::string_view what) { return words.size() > 1 && is_word(words[1], what); };
-  const Words named = words.subspan(std::min<size_t>(2, words.size()));
-  if (words.size() == 1 || (asks("info") && named.empty())) {
-    out.array(all.size());
-    for (const Listed& command : all) describe(command, out);
-  } else if (asks("help") && named.empty()) {
-    reply_help(words[0], kCommandHelp, out);
-  } else if (asks("count") && named.empty()) {
-    out.number(std::ssize(all));
-  } else if (asks("list") && named.empty()) {
-    out.array(all.size());
-    for (const Listed& command : all) out.text(command.first->name);
-  } else if (asks("info")) {
-    out.array(named.size());
-    for (const std::string_view name : named) {
-      const auto found =
-          std::ranges::find_if(all, [&](const Listed& one) { return is_word(name, one.first->name); });
-      found != all.end() ? describe(*found, out) : out.null();
-    }
-  } else if (asks("docs")) {
-    std::erase_if(all, [&](const Listed& one) {
-      return !named.empty() &&
-             std::ranges::none_of(named, [&](auto name) { return is_word(name, one.first->name); });
-    });
-    out.map(all.size());
-    for (const Listed& command : all) document(command, out);
-  } else {
-    out.error(unknown_subcommand(words));
+void answer_subcommand(const Asked& asked) {
+  const NodeCommand& container = *find_node_command(asked.words[0]);
+  for (const NodeCommand& subcommand : subcommands_of(container)) {
+    if (!is_word(asked.words[1], subcommand.info.name.substr(container.info.name.size() + 1))) continue;
+    return subcommand.info.takes(asked.words.size())
+               ? subcommand.answer(asked)
+               : asked.out.error(wrong_word_count(subcommand.info.name));
   }
+  asked.out.error(unknown_subcommand(asked.words));
+}
+
+// The layout is that of Redis: a heading, and two lines for each subcommand.
+void answer_help(const Asked& asked) {
+  const NodeCommand& container = *find_node_command(asked.words[0]);
+  std::vector<std::string> lines{ascii_upper(container.info.name) +
+                                 " <subcommand> [<arg> ...]. Subcommands are:"};
+  if (container.info.takes(1))
+    lines.insert(lines.end(), {"(no subcommand)", "    " + std::string(container.info.summary) + "."});
+  for (const NodeCommand& subcommand : subcommands_of(container)) {
+    lines.push_back(ascii_upper(subcommand.info.name.substr(container.info.name.size() + 1)));
+    if (!subcommand.syntax.empty()) lines.back().append(" ").append(subcommand.syntax);
+    lines.push_back("    " + std::string(subcommand.info.summary));
+  }
+  asked.out.array(lines.size());
+  for (const std::string& line : lines) asked.out.simple(line);
+}
+
+void answer_command(const Asked& asked) {
+  asked.words.size() == 1 ? reply_infos(catalog_entries({}), asked.out) : answer_subcommand(asked);
+}
+
+void count_commands(const Asked& asked) { asked.out.number(std::ssize(catalog_entries({}))); }
+
+// COMMAND INFO and COMMAND DOCS.
+void describe_commands(const Asked& asked) {
+  const Words names = asked.words.subspan(2);
+  if (names.size() > limits::kRedisCommandNamesMax)
+    return asked.out.error("ERR at most " + std::to_string(limits::kRedisCommandNamesMax) +
+                           " names are allowed");
+  const CatalogEntries entries = catalog_entries(names);
+  is_word(asked.words[1], "docs") ? reply_docs(entries, asked.out) : reply_infos(entries, asked.out);
+}
+
+void list_command_names(const Asked& asked) {
+  asked.out.array(command_catalog().size());
+  for (const auto& [name, entry] : command_catalog()) asked.out.text(name);
 }
 
 }  // namespace patronus::redis

@@ -1,9 +1,9 @@
-// The commands that a node answers by itself, since they concern the connection or the node. Those for keys
-// are in core/state/redis.
+// The commands that a node answers by itself, since they concern the connection or the node. node_commands.h
+// lists them. Those for keys are in core/state/redis.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
-#include <span>
 #include <string_view>
 
 #include "core/state/redis/commands.h"
@@ -20,11 +20,12 @@ struct Asked {
   const ServerView& server;
   ReplyWriter& out;
 };
+using CommandHandler = void(const Asked& asked);
 
 // What the server does with a command.
 enum class Handling : uint8_t {
-  kAnswer,     // calls its function
-  kAnswerAll,  // the same, also without a login
+  kAnswer,      // calls its handler
+  kSubcommand,  // the same, through the command that contains it
   kGreet,
   kQuit,
   kReset,
@@ -39,39 +40,40 @@ enum class Handling : uint8_t {
 };
 
 struct NodeCommand {
+  constexpr NodeCommand(std::string_view name, int arity, CommandHandler* handler,
+                        std::string_view summary = {}, std::string_view help_syntax = {})
+      : info{name, nullptr, arity, 0, kNoKeys, summary},
+        handling(std::ranges::contains(name, '|') ? Handling::kSubcommand : Handling::kAnswer),
+        answer(handler),
+        syntax(help_syntax) {}
+  constexpr NodeCommand(std::string_view name, int arity, Handling special, std::string_view summary,
+                        uint8_t flags = 0, KeyPositions keys = kNoKeys)
+      : info{name, nullptr, arity, flags, keys, summary}, handling(special) {}
+
   CommandInfo info;  // without a function
-  Handling handling = Handling::kAnswer;
-  void (*answer)(const Asked& asked) = nullptr;
+  Handling handling;
+  CommandHandler* answer = nullptr;
+  std::string_view syntax;  // a subcommand's arguments, for HELP
 };
 
-// A subcommand, such as CLIENT ID.
-struct Subcommand {
-  std::string_view name;  // in lower case
-  int words;              // as CommandInfo::words
-  void (*answer)(const Asked& asked);
-  std::string_view usage;  // these two are for HELP
-  std::string_view summary;
-};
-// Runs the subcommand that the second word names. HELP lists all of them.
-void answer_subcommand(const Asked& asked, std::span<const Subcommand> all);
-
-// Null if there is no such command. `name` may be in upper or lower case.
+// Null if there is no such command; it finds no subcommands. `name` may be in upper or lower case.
 [[nodiscard]] const NodeCommand* find_node_command(std::string_view name);
 
-// session.cpp
-void answer_client(const Asked& asked);
-void answer_read_mode(const Asked& asked);
-// slow_log.cpp
-void answer_slowlog(const Asked& asked);
-// node_info.cpp
-void answer_info(const Asked& asked);
-void answer_config(const Asked& asked);
-void answer_role(const Asked& asked);
-void answer_wait(const Asked& asked);
-void answer_waitaof(const Asked& asked);
-// sentinel.cpp
-void answer_sentinel(const Asked& asked);
+// client_list.cpp
+CommandHandler kill_clients, list_clients;
 // command_table.cpp
-void answer_command(Words words, ReplyWriter& out);
+CommandHandler answer_command, answer_help, answer_subcommand, count_commands, describe_commands,
+    list_command_names;
+// node_info.cpp
+CommandHandler answer_info, answer_role, answer_wait, answer_waitaof, get_settings, refuse_setting;
+// sentinel.cpp
+CommandHandler get_master_address, get_run_id, list_masters, list_replicas, list_sentinels, show_master;
+// session.cpp
+CommandHandler answer_read_mode, describe_own_connection, get_client_id, get_client_name, set_client_library,
+    set_client_name, set_client_switch, set_replies;
+// slow_log.cpp
+CommandHandler count_slow_entries, get_slow_entries, reset_slow_entries;
+// tracking.cpp
+CommandHandler describe_tracking, get_redirect, set_caching, set_tracking;
 
 }  // namespace patronus::redis

@@ -20,6 +20,8 @@ inline constexpr size_t kRedisInputEnough = 64 * kKiB;  // then the node stops r
 inline constexpr size_t kRedisPipelineBytesMax = 64 * kMiB;
 inline constexpr size_t kRedisKeysBytesMax = 96 * kMiB;  // the reply of KEYS
 inline constexpr size_t kRedisNameBytesMax = 1'024;      // of CLIENT SETNAME
+// Of COMMAND INFO and DOCS, whose replies have about 2 KiB for the name "client".
+inline constexpr size_t kRedisCommandNamesMax = 1'024;
 
 inline constexpr size_t kRedisSubscriptionsMax = 65'536;  // of one connection
 // What one application's subscriptions at a node count: each name twice, and this.

@@ -146,50 +146,6 @@ bool wants_section(Words words, std::string_view section) {
   });
 }
 
-void get_settings(const Asked& asked) {
-  const Words words = asked.words;
-  const Memory memory(asked);
-  const std::optional<KeyView> events =
-      asked.server.gateway.store().get(kKeyEventsNamespace, asked.session.first_namespace);
-  const Duration script_time =
-      scripts::time_limit(asked.server.gateway.store().registry(), asked.session.first_namespace);
-  Fields fields{{"appendfsync", "always"},
-                {"appendonly", "yes"},
-                {"cluster-enabled", "no"},
-                {"databases", std::to_string(limits::kRedisDatabases)},
-                {"lua-time-limit", std::to_string(in_ms(script_time))},
-                {"maxclients", std::to_string(clients_max(asked))},
-                {"maxmemory", std::to_string(memory.most)},
-                {"maxmemory-policy", memory.policy},
-                {"notify-keyspace-events", std::string(events ? events->value : "")},
-                {"port", std::to_string(asked.server.address.port)},
-                {"proto-max-bulk-len", std::to_string(limits::kRedisValueBytesMax)},
-                {"save", ""},
-                {"slowlog-log-slower-than", std::to_string(limits::kSlowTime.count())},
-                {"slowlog-max-len", std::to_string(limits::kSlowShown)},
-                {"timeout", "0"}};
-  std::erase_if(fields, [&](const auto& field) {
-    return std::ranges::none_of(
-        words.subspan(2), [&](auto pattern) { return glob_matches(ascii_lower(pattern), field.first); });
-  });
-  reply_fields(fields, asked.out);
-}
-
-// To set notify-keyspace-events is a write, and doesn't come here.
-void refuse_setting(const Asked& asked) {
-  asked.out.error("ERR Unknown option or number of arguments for CONFIG SET - '" +
-                  std::string(asked.words[2].substr(0, 128)) +
-                  "'; only notify-keyspace-events can be set. For memory and eviction settings, use "
-                  "patronusctl app set or namespace set");
-}
-
-constexpr Subcommand kConfigCommands[] = {
-    {"get", -3, get_settings, "GET <pattern> [<pattern> ...]",
-     "Return the settings that match the patterns."},
-    {"set", -4, refuse_setting, "SET notify-keyspace-events <classes>",
-     "Enable or disable keyspace notifications. Use patronusctl for all other settings."},
-};
-
 // Each confirmed write is on the disks of at least so many other nodes.
 int64_t confirming_nodes(const Asked& asked) {
   return static_cast<int64_t>(voters_of(asked.server.gateway.store()) / 2);
@@ -283,7 +239,42 @@ void answer_info(const Asked& asked) {
   reply_sections(asked, sections);
 }
 
-void answer_config(const Asked& asked) { answer_subcommand(asked, kConfigCommands); }
+void get_settings(const Asked& asked) {
+  const Words words = asked.words;
+  const Memory memory(asked);
+  const std::optional<KeyView> events =
+      asked.server.gateway.store().get(kKeyEventsNamespace, asked.session.first_namespace);
+  const Duration script_time =
+      scripts::time_limit(asked.server.gateway.store().registry(), asked.session.first_namespace);
+  Fields fields{{"appendfsync", "always"},
+                {"appendonly", "yes"},
+                {"cluster-enabled", "no"},
+                {"databases", std::to_string(limits::kRedisDatabases)},
+                {"lua-time-limit", std::to_string(in_ms(script_time))},
+                {"maxclients", std::to_string(clients_max(asked))},
+                {"maxmemory", std::to_string(memory.most)},
+                {"maxmemory-policy", memory.policy},
+                {"notify-keyspace-events", std::string(events ? events->value : "")},
+                {"port", std::to_string(asked.server.address.port)},
+                {"proto-max-bulk-len", std::to_string(limits::kRedisValueBytesMax)},
+                {"save", ""},
+                {"slowlog-log-slower-than", std::to_string(limits::kSlowTime.count())},
+                {"slowlog-max-len", std::to_string(limits::kSlowShown)},
+                {"timeout", "0"}};
+  std::erase_if(fields, [&](const auto& field) {
+    return std::ranges::none_of(
+        words.subspan(2), [&](auto pattern) { return glob_matches(ascii_lower(pattern), field.first); });
+  });
+  reply_fields(fields, asked.out);
+}
+
+// To set notify-keyspace-events is a write, and doesn't come here.
+void refuse_setting(const Asked& asked) {
+  asked.out.error("ERR Unknown option or number of arguments for CONFIG SET - '" +
+                  std::string(asked.words[2].substr(0, 128)) +
+                  "'; only notify-keyspace-events can be set. For memory and eviction settings, use "
+                  "patronusctl app set or namespace set");
+}
 
 void answer_role(const Asked& asked) {
   asked.out.array(3);

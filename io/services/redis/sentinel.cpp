@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/state/redis/text.h"
+#include "io/services/redis/command_table.h"
 #include "io/services/redis/limits.h"
 #include "io/services/redis/node_info.h"
 
@@ -70,6 +71,8 @@ void describe_master(const Asked& asked, const Master& master, std::string_view 
                asked.out);
 }
 
+}  // namespace
+
 void list_masters(const Asked& asked) {
   const std::optional<Master> master = master_for(asked);
   if (!master) return asked.out.array(0);
@@ -82,7 +85,7 @@ void show_master(const Asked& asked) {
   master ? describe_master(asked, *master, asked.words[2]) : asked.out.error(kNoLeader);
 }
 
-void tell_master_address(const Asked& asked) {
+void get_master_address(const Asked& asked) {
   if (asked.words[2].size() <= limits::kRedisNameBytesMax) asked.session.master = asked.words[2];
   const std::optional<Master> master = master_for(asked);
   if (!master) return asked.out.null_array();
@@ -103,25 +106,9 @@ void list_sentinels(const Asked& asked) {
 
 void list_replicas(const Asked& asked) { asked.out.array(0); }
 
-void tell_own_id(const Asked& asked) {
+void get_run_id(const Asked& asked) {
   asked.out.text(run_id(asked.server.gateway, asked.server.gateway.self()));
 }
-
-constexpr Subcommand kSentinelSubcommands[] = {
-    {"get-master-addr-by-name", 3, tell_master_address, "GET-MASTER-ADDR-BY-NAME <name>",
-     "Return the host and port of the node that clients should use."},
-    {"master", 3, show_master, "MASTER <name>", "Show the state of the node that clients should use."},
-    {"masters", 2, list_masters, "MASTERS", "List that node under the master names mymaster and patronus."},
-    {"myid", 2, tell_own_id, "MYID", "Return the run ID of this node."},
-    {"replicas", 3, list_replicas, "REPLICAS <name>",
-     "Return an empty list, since every node accepts writes."},
-    {"sentinels", 3, list_sentinels, "SENTINELS <name>", "List the other nodes that act as Sentinels."},
-    {"slaves", 3, list_replicas, "SLAVES <name>", "Alias for REPLICAS."},
-};
-
-}  // namespace
-
-void answer_sentinel(const Asked& asked) { answer_subcommand(asked, kSentinelSubcommands); }
 
 bool is_sentinel_channel(std::string_view name) {
   const size_t sign = name.starts_with("[-+]") ? 4 : name.starts_with('+') || name.starts_with('-') ? 1 : 0;

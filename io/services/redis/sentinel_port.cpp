@@ -61,17 +61,17 @@ void answer_sentinel_role(const Asked& asked) {
 void answer_sentinel_client(const Asked& asked) {
   constexpr auto kOffered = std::to_array<std::string_view>({"getname", "help", "id", "setinfo", "setname"});
   if (std::ranges::any_of(kOffered, [&](std::string_view name) { return is_word(asked.words[1], name); }))
-    return answer_client(asked);
+    return answer_subcommand(asked);
   asked.out.error(
       "ERR unknown subcommand: the Sentinel port supports only CLIENT GETNAME, ID, SETINFO and SETNAME");
 }
 
 // These differ from the commands of the Redis port.
 constexpr NodeCommand kSentinelCommands[] = {
-    {{"client", nullptr, -2, 0, kNoKeys, {}}, Handling::kAnswer, answer_sentinel_client},
-    {{"info", nullptr, -1, 0, kNoKeys, {}}, Handling::kAnswer, answer_sentinel_info},
-    {{"ping", nullptr, -1, 0, kNoKeys, {}}, Handling::kAnswer, answer_ping},
-    {{"role", nullptr, 1, 0, kNoKeys, {}}, Handling::kAnswer, answer_sentinel_role},
+    {"client", -2, answer_sentinel_client},
+    {"info", -1, answer_sentinel_info},
+    {"ping", -1, answer_ping},
+    {"role", 1, answer_sentinel_role},
 };
 constexpr auto kSharedCommands = std::to_array<std::string_view>(
     {"auth", "hello", "psubscribe", "punsubscribe", "quit", "reset", "sentinel", "subscribe", "unsubscribe"});

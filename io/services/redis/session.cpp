@@ -20,17 +20,37 @@ bool is_client_name(std::string_view name) {
 constexpr std::string_view kBadClientName =
     "ERR Client names cannot contain spaces, newlines or special characters.";
 
-void set_name(const Asked& asked) {
+std::optional<std::string> read_hello_options(const std::vector<std::string>& words, Greeting& greeting) {
+  for (size_t i = 2; i < words.size(); ++i) {
+    const size_t more = words.size() - 1 - i;
+    if (is_word(words[i], "auth") && more >= 2) {
+      greeting.credentials = {words[i + 1], words[i + 2]};
+      i += 2;
+    } else if (is_word(words[i], "setname") && more >= 1) {
+      greeting.client_name = words[++i];
+      if (!is_client_name(words[i])) return std::string(kBadClientName);
+    } else {
+      return "ERR Syntax error in HELLO option '" + words[i] + "'";
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+void get_client_id(const Asked& asked) { asked.out.number(static_cast<int64_t>(asked.session.id)); }
+
+void set_client_name(const Asked& asked) {
   if (!is_client_name(asked.words[2])) return asked.out.error(kBadClientName);
   asked.session.name = asked.words[2];
   asked.out.ok();
 }
 
-void tell_name(const Asked& asked) {
+void get_client_name(const Asked& asked) {
   asked.session.name.empty() ? asked.out.null() : asked.out.text(asked.session.name);
 }
 
-void set_library(const Asked& asked) {
+void set_client_library(const Asked& asked) {
   const std::string attribute(asked.words[2].substr(0, limits::kRedisLibraryBytesMax));
   const bool is_name = is_word(attribute, "lib-name");
   if (!is_name && !is_word(attribute, "lib-ver"))
@@ -45,7 +65,7 @@ void set_library(const Asked& asked) {
 }
 
 // CLIENT NO-TOUCH, and CLIENT NO-EVICT, which has no effect.
-void set_switch(const Asked& asked) {
+void set_client_switch(const Asked& asked) {
   const bool is_on = is_word(asked.words[2], "on");
   if (!is_on && !is_word(asked.words[2], "off")) return asked.out.error(kSyntaxError);
   if (is_word(asked.words[1], "no-touch")) asked.session.is_no_touch = is_on;
@@ -70,50 +90,6 @@ void set_replies(const Asked& asked) {
   }
   asked.out.ok();
 }
-
-std::optional<std::string> read_hello_options(const std::vector<std::string>& words, Greeting& greeting) {
-  for (size_t i = 2; i < words.size(); ++i) {
-    const size_t more = words.size() - 1 - i;
-    if (is_word(words[i], "auth") && more >= 2) {
-      greeting.credentials = {words[i + 1], words[i + 2]};
-      i += 2;
-    } else if (is_word(words[i], "setname") && more >= 1) {
-      greeting.client_name = words[++i];
-      if (!is_client_name(words[i])) return std::string(kBadClientName);
-    } else {
-      return "ERR Syntax error in HELLO option '" + words[i] + "'";
-    }
-  }
-  return std::nullopt;
-}
-
-constexpr Subcommand kClientCommands[] = {
-    {"caching", 3, set_caching, "CACHING (YES|NO)", "Enable or disable tracking for the next command."},
-    {"getname", 2, tell_name, "GETNAME", "Return the name of this connection."},
-    {"getredir", 2, tell_redirect, "GETREDIR",
-     "Return the ID of the connection that receives invalidation messages."},
-    {"id", 2, [](const Asked& asked) { asked.out.number(static_cast<int64_t>(asked.session.id)); }, "ID",
-     "Return the ID of this connection, which is unique across the cluster."},
-    {"info", 2, describe_own_connection, "INFO", "Return information about this connection."},
-    {"kill", -3, kill_clients, "KILL <ip:port> | <filter> <value> [<filter> <value> ...]",
-     "Close the application's connections. Filters: ID, ADDR, LADDR, TYPE, USER, MAXAGE, SKIPME."},
-    {"list", -2, list_clients, "LIST [TYPE <type> | ID <id> [<id> ...]]",
-     "List the application's connections on all nodes."},
-    {"no-evict", 3, set_switch, "NO-EVICT (ON|OFF)", "Accepted, but has no effect."},
-    {"no-touch", 3, set_switch, "NO-TOUCH (ON|OFF)", "Set the T flag. Reads never affect eviction."},
-    {"reply", 3, set_replies, "REPLY (ON|OFF|SKIP)", "Control whether replies are sent to this connection."},
-    {"setinfo", 4, set_library, "SETINFO (LIB-NAME|LIB-VER) <value>",
-     "Set the name or version of the client library."},
-    {"setname", 3, set_name, "SETNAME <name>", "Set the name of this connection."},
-    {"tracking", -3, set_tracking,
-     "TRACKING (ON|OFF) [REDIRECT <id>] [BCAST] [PREFIX <prefix> ...] [OPTIN] [OPTOUT] [NOLOOP]",
-     "Receive invalidation messages for the keys that this client caches."},
-    {"trackinginfo", 2, describe_tracking, "TRACKINGINFO", "Return the tracking options of this connection."},
-};
-
-}  // namespace
-
-void answer_client(const Asked& asked) { answer_subcommand(asked, kClientCommands); }
 
 void answer_read_mode(const Asked& asked) {
   asked.session.is_read_only = is_word(asked.words[0], "readonly");

@@ -46,6 +46,8 @@ void reply_entry(const activity::SlowEntry& entry, const Asked& asked) {
   out.text(entry.client_name);
 }
 
+}  // namespace
+
 void get_slow_entries(const Asked& asked) {
   if (asked.words.size() > 3) return asked.out.error(wrong_word_count("slowlog|get"));
   const std::optional<int64_t> wanted =
@@ -68,16 +70,5 @@ void reset_slow_entries(const Asked& asked) {
   if (refuse_unless_writer(asked, "slowlog|reset")) return;
   if (asked.server.ask_nodes({activity::Topic::kResetSlow}) != nullptr) asked.out.ok();
 }
-
-constexpr Subcommand kSlowLogCommands[] = {
-    {"get", -2, get_slow_entries, "GET [<count>]",
-     "Return the application's most recent slow commands from all nodes (default: 10; -1 returns all)."},
-    {"len", 2, count_slow_entries, "LEN", "Return the number of entries."},
-    {"reset", 2, reset_slow_entries, "RESET", "Clear the slow log."},
-};
-
-}  // namespace
-
-void answer_slowlog(const Asked& asked) { answer_subcommand(asked, kSlowLogCommands); }
 
 }  // namespace patronus::redis

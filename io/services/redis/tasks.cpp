@@ -18,7 +18,7 @@ bool is_for_sentinel(const Task& task, const Connection& one, Words words) {
   if (task.is(Handling::kSubscribe)) return std::ranges::all_of(words.subspan(1), is_sentinel_channel);
   if (task.info->name == "client")
     return !is_word(words[1], "list") && !is_word(words[1], "info") && !is_word(words[1], "kill");
-  return task.is(Handling::kAnswerAll) || (!one.subscriptions.empty() && task.suits_subscriber());
+  return task.info->name == "sentinel" || (!one.subscriptions.empty() && task.suits_subscriber());
 }
 
 std::string too_large() {

@@ -9,6 +9,7 @@
 #include "core/base/number_text.h"
 #include "core/state/redis/text.h"
 #include "io/node/activity/report.h"
+#include "io/services/redis/command_table.h"
 #include "io/services/redis/limits.h"
 #include "io/services/redis/session.h"
 #include "io/services/redis/tracker.h"
@@ -181,6 +182,6 @@ void describe_tracking(const Asked& asked) {
   }
 }
 
-void tell_redirect(const Asked& asked) { asked.out.number(asked.session.tracking.shown_redirect()); }
+void get_redirect(const Asked& asked) { asked.out.number(asked.session.tracking.shown_redirect()); }
 
 }  // namespace patronus::redis

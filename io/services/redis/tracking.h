@@ -7,8 +7,6 @@
 #include <set>
 #include <string>
 
-#include "io/services/redis/command_table.h"
-
 namespace patronus::redis {
 
 // The options of CLIENT TRACKING ON.
@@ -41,11 +39,5 @@ struct Tracking {
   // As CLIENT GETREDIR returns it.
   [[nodiscard]] int64_t shown_redirect() const { return is_on() ? static_cast<int64_t>(mode.redirect) : -1; }
 };
-
-// The subcommands of CLIENT.
-void set_tracking(const Asked& asked);
-void set_caching(const Asked& asked);
-void tell_redirect(const Asked& asked);
-void describe_tracking(const Asked& asked);
 
 }  // namespace patronus::redis

@@ -105,8 +105,7 @@ def _tables(root: Path) -> Iterator[str]:
     """A running node shows some metrics only when they apply, so these come from the tables in the sources."""
     for subject, name, pattern in (("metric", "io/node/metrics/metrics.cpp", r'\(\s*all,\s*"(\w+)"'),
                                    ("metric", "io/services/sdwan/network_metrics.cpp", r'(?:number|total|seen)\("(\w+)",'),
-                                   ("redis", "io/services/redis/command_table.cpp", r'\{"([a-z]+)", k'),
-                                   ("redis", "io/services/redis/command_table.cpp", r'(?:about\(|\{\{)"([a-z]+)",'),
+                                   ("redis", "io/services/redis/node_commands.h", r'\{"([a-z]+)", -?\d'),
                                    *(("redis", file, r'\{"([a-z_|]+)",\s+(?:\w+,|\[\])')
                                      for file in sorted((root / "core/state/redis").rglob("*.cpp"))),
                                    ("grpc", "io/services/etcd/rpc/methods.cpp", r'\{"(/[\w./]+)", "/'),

@@ -96,7 +96,6 @@ void set_key_events(Call& c) {
   c.out.ok();
 }
 
-constexpr uint8_t kReadsShared = kReads | kShared;
 constexpr CommandInfo kChannelCommands[] = {
     {"publish", publish, 3, kWrites | kShared, kNoKeys, "Sends a message to the subscribers on all nodes",
      kSince2},

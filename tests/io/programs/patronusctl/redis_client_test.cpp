@@ -70,13 +70,21 @@ std::string findings_in(const std::string& statistics) {
 }
 
 TEST(RedisClient, StatisticsShowTheCommandsThatPatronusLacks) {
-  for (const char* name :
-       {"get", "xgroup", "xgroup|create", "client|setname", "multi", "bgsave", "acl|whoami"})
+  for (const char* name : {"get", "xgroup", "xgroup|create", "client|setname", "multi", "bgsave",
+                           "acl|whoami", "command", "command|docs", "config|get", "config|resetstat"})
     EXPECT_EQ(findings_in("cmdstat_" + std::string(name) + ":calls=3,usec=1\r\n"), "ok ") << name;
   EXPECT_EQ(findings_in("cmdstat_geoadd:calls=0,usec=0,rejected_calls=1\r\n"), "ok ");
   EXPECT_EQ(findings_in("cmdstat_JSON.SET:calls=2\r\ncmdstat_georadius_ro:calls=1\r\ncmdstat_fcall:calls=1"),
             "commands functions geo ");
-  EXPECT_EQ(findings_in("cmdstat_client|pause:calls=1\r\n"), "commands ");
+  for (const char* name : {"client|pause", "command|getkeys", "script|debug"})
+    EXPECT_EQ(findings_in("cmdstat_" + std::string(name) + ":calls=1\r\n"), "commands ") << name;
+}
+
+TEST(RedisClient, ConfigSetIsAWarningSinceNodesAcceptOnlyOneSetting) {
+  CheckReport report;
+  check_command_usage("cmdstat_config|set:calls=2\r\n", report);
+  EXPECT_EQ(report.findings.at(0).code, "config_set");
+  EXPECT_EQ(report.findings.at(0).level, CheckFinding::Level::kWarning);
 }
 
 }  // namespace

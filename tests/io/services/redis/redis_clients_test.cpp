@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/random.h"
+#include "io/services/redis/limits.h"
 #include "tests/io/services/redis/redis_fixture.h"
 
 namespace patronus::redis::redis_clients_test {
@@ -46,17 +47,42 @@ TEST_F(RedisClients, SetUpTheirConnection) {
 
 TEST_F(RedisClients, AskAboutTheServer) {
   const int64_t ms = (*node_).cluster_stamp(node_.now()).wall_ms;
-  const std::string list = say("COMMAND LIST");
-  const std::string count = list.substr(1, list.find('\n'));  // with its line end
+  const std::string infos = say("COMMAND INFO");
+  const std::string count = infos.substr(1, infos.find('\n'));  // with its line end
   expect_replies(
       {{"TIME", "*2\r\n" + text(std::to_string(ms / 1'000)) + text(std::to_string(ms % 1'000 * 1'000))},
        {"INFO persistence",
         text("# Persistence\r\nrdb_bgsave_in_progress:0\r\naof_rewrite_in_progress:0\r\nloading:0\r\n")},
        {"COMMAND COUNT", ":" + count},
-       {"COMMAND LIST", "*" + count + text("append")},
        {"COMMAND", "*" + count + "*10\r\n" + text("append") + number(3)},
        {"COMMAND INFO nothing get", "*2\r\n" + kNil + "*10\r\n" + text("get") + ":2\r\n*1\r\n+readonly\r\n"},
        {"COMMAND DOCS get", "*2\r\n" + text("get") + "*4\r\n" + text("summary")}});
+}
+
+TEST_F(RedisClients, FindSubcommandsInsideTheirContainer) {
+  const std::string no_keys = ":0\r\n:0\r\n:0\r\n*0\r\n*0\r\n*0\r\n";
+  const std::string create = "*10\r\n" + text("xgroup|create") + ":-5\r\n*1\r\n+write\r\n:2\r\n:2\r\n:1\r\n";
+  expect_replies({{"COMMAND INFO xgroup",
+                   "*1\r\n*10\r\n" + text("xgroup") + ":-2\r\n*0\r\n" + no_keys + "*6\r\n" + create},
+                  {"COMMAND INFO XGROUP|CREATE", "*1\r\n" + create},
+                  {"COMMAND INFO client|id", "*1\r\n*10\r\n" + text("client|id") + ":2\r\n"},
+                  {"COMMAND INFO command|getkeys @reply", "*2\r\n" + kNil + kNil},
+                  {"COMMAND DOCS nothing config", "*2\r\n" + text("config") + "*6\r\n"},
+                  {"COMMAND GETKEYS get k", "-ERR unknown subcommand 'GETKEYS'"},
+                  {"CLIENT ID 1", "-ERR wrong number of arguments for 'client|id' command"},
+                  {"client|id x", "-ERR unknown command 'client|id'"}});
+  EXPECT_TRUE(say("COMMAND DOCS config").contains(text("subcommands") + "*6\r\n" + text("config|get")));
+  const std::string list = say("COMMAND LIST");
+  for (const char* name : {"get", "xgroup", "xgroup|create", "client", "client|id"})
+    EXPECT_TRUE(list.contains(text(name))) << name;
+}
+
+TEST_F(RedisClients, AskAboutALimitedNumberOfCommands) {
+  std::string names;
+  for (size_t i = 0; i < limits::kRedisCommandNamesMax; ++i) names += " get";
+  expect_replies({{"COMMAND INFO" + names, "*1024\r\n"},
+                  {"COMMAND INFO get" + names, "-ERR at most 1024 "},
+                  {"COMMAND DOCS get" + names, "-ERR at most 1024 "}});
 }
 
 TEST_F(RedisClients, GetTheTypesOfResp3AfterHello) {

@@ -2,13 +2,13 @@
 // table of commands only says which commands exist.
 #include <gtest/gtest.h>
 
-#include <cctype>
 #include <map>
 #include <set>
-#include <sstream>
 #include <string>
 #include <vector>
 
+#include "core/base/text.h"
+#include "io/services/redis/node_commands.h"
 #include "io/services/redis/server.h"
 #include "sim/model/permissions.h"
 #include "tests/io/services/callers.h"
@@ -21,16 +21,11 @@ using sim::model::Rank;
 using sim::model::Rights;
 using test::TestCaller;
 
-// In upper case.
+// In upper case. The model has one right for all subcommands of a command that the node answers itself.
 std::set<std::string> commands() {
-  std::string reply;
-  ReplyWriter out(reply, 2);
-  answer_command(std::vector<std::string_view>{"command", "list"}, out);
-  for (char& c : reply) c = static_cast<char>(std::toupper(c));
   std::set<std::string> all;
-  std::istringstream in(reply);
-  for (std::string word; in >> word;) {
-    if (std::isalpha(word.front()) != 0) all.insert(word);
+  for (const auto& [name, entry] : command_catalog()) {
+    if (entry.info.run != nullptr || find_node_command(name) != nullptr) all.insert(ascii_upper(name));
   }
   all.erase("CONFIG");
   all.insert({"CONFIG|GET", "CONFIG|SET"});
