@@ -197,10 +197,8 @@ std::string unknown_command(Words words, protocol::Version version) {
 }
 
 std::string unknown_subcommand(Words words) {
-  std::string name = ascii_lower(words[0]);
-  for (char& c : name) c = static_cast<char>(c - 'a' + 'A');  // only names of commands come here
-  return "ERR unknown subcommand '" + std::string(words[1].substr(0, kShownBytesMax)) + "'. Try " + name +
-         " HELP.";
+  return "ERR unknown subcommand '" + std::string(words[1].substr(0, kShownBytesMax)) + "'. Try " +
+         ascii_upper(words[0]) + " HELP.";
 }
 
 std::string wrong_word_count(std::string_view name) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <string_view>
-#include <utility>
 
 #include "core/base/number_text.h"
 #include "core/base/text.h"
@@ -18,26 +17,24 @@ int64_t age_in_seconds(const Connection& client, Instant now) {
   return in_ms(now - client.client.accepted_at) / 1'000;
 }
 
-// Returns an error if Redis has no such type.
-std::optional<std::string> read_client_type(std::string_view word, ClientFilter& filter) {
+Result<> read_client_type(std::string_view word, ClientFilter& filter) {
   filter.type = ascii_lower(word);
   for (const std::string_view known : {"normal", "pubsub", "master", "replica", "slave"}) {
-    if (filter.type == known) return std::nullopt;
+    if (filter.type == known) return {};
   }
-  return "ERR Unknown client type '" + std::string(word.substr(0, 128)) + "'";
+  return Error::invalid("ERR Unknown client type '" + std::string(word.substr(0, 128)) + "'");
 }
 
-std::optional<std::string> read_kill_option(std::string_view name, std::string_view value,
-                                            ClientFilter& filter) {
+Result<> read_kill_option(std::string_view name, std::string_view value, ClientFilter& filter) {
   if (is_word(name, "type")) return read_client_type(value, filter);
   if (is_word(name, "id")) {
     const int64_t id = exact_number(value).value_or(0);
-    if (id <= 0) return "ERR client-id should be greater than 0";
+    if (id <= 0) return Error::invalid("ERR client-id should be greater than 0");
     filter.ids = {static_cast<uint64_t>(id)};
   } else if (is_word(name, "maxage")) {
     const std::optional<int64_t> age_s = exact_number(value);
-    if (!age_s) return "ERR maxage is not an integer or out of range";
-    if (*age_s <= 0) return "ERR maxage should be greater than 0";
+    if (!age_s) return Error::invalid("ERR maxage is not an integer or out of range");
+    if (*age_s <= 0) return Error::invalid("ERR maxage should be greater than 0");
     filter.least_age_s = *age_s;
   } else if (is_word(name, "addr")) {
     filter.address = value;
@@ -48,18 +45,18 @@ std::optional<std::string> read_kill_option(std::string_view name, std::string_v
   } else if (is_word(name, "skipme") && (is_word(value, "yes") || is_word(value, "no"))) {
     filter.skips_caller = is_word(value, "yes");
   } else {
-    return std::string(kSyntaxError);
+    return Error::invalid(std::string(kSyntaxError));
   }
-  return std::nullopt;
+  return {};
 }
 
 // Null if the command has its reply, or must wait.
 const activity::Gathered* ask_with_filter(const Asked& asked, activity::Topic topic,
-                                          const std::variant<ClientFilter, std::string>& filter) {
+                                          const Result<ClientFilter>& filter) {
   const Words words = asked.words.subspan(2);
   const auto is_long = [](std::string_view word) { return word.size() > activity::Query::kArgumentBytesMax; };
-  if (const auto* error = std::get_if<std::string>(&filter)) {
-    asked.out.error(*error);
+  if (!filter.ok()) {
+    asked.out.error(filter.message());
   } else if (words.size() > activity::Query::kArgumentsMax || std::ranges::any_of(words, is_long)) {
     asked.out.error("ERR a filter can have at most " + std::to_string(activity::Query::kArgumentsMax) +
                     " arguments of up to " + std::to_string(activity::Query::kArgumentBytesMax) +
@@ -82,28 +79,28 @@ bool ClientFilter::selects(const Connection& one, const Address& own, uint64_t c
          (!skips_caller || one.session.id != caller_id);
 }
 
-std::variant<ClientFilter, std::string> read_list_filter(Words words) {
+Result<ClientFilter> read_list_filter(Words words) {
   ClientFilter filter;
   if (words.size() == 2 && is_word(words[0], "type")) {
-    if (auto error = read_client_type(words[1], filter)) return *std::move(error);
+    TRY(read_client_type(words[1], filter));
   } else if (words.size() >= 2 && is_word(words[0], "id")) {
     for (const std::string_view word : words.subspan(1)) {
       const std::optional<int64_t> id = exact_number(word);
-      if (!id) return "ERR Invalid client ID";
+      if (!id) return Error::invalid("ERR Invalid client ID");
       filter.ids.insert(static_cast<uint64_t>(*id));
     }
   } else if (!words.empty()) {
-    return std::string(kSyntaxError);
+    return Error::invalid(std::string(kSyntaxError));
   }
   return filter;
 }
 
-std::variant<ClientFilter, std::string> read_kill_filter(Words words) {
+Result<ClientFilter> read_kill_filter(Words words) {
   if (words.size() == 1) return ClientFilter{.address = std::string(words[0])};
-  if (words.size() % 2 != 0) return std::string(kSyntaxError);
+  if (words.size() % 2 != 0) return Error::invalid(std::string(kSyntaxError));
   ClientFilter filter{.skips_caller = true};
   for (size_t i = 0; i < words.size(); i += 2) {
-    if (auto error = read_kill_option(words[i], words[i + 1], filter)) return *std::move(error);
+    TRY(read_kill_option(words[i], words[i + 1], filter));
   }
   return filter;
 }
@@ -155,7 +152,7 @@ void list_clients(const Asked& asked) {
 
 void kill_clients(const Asked& asked) {
   if (refuse_unless_writer(asked, "client|kill")) return;
-  std::variant<ClientFilter, std::string> filter = read_kill_filter(asked.words.subspan(2));
+  const Result<ClientFilter> filter = read_kill_filter(asked.words.subspan(2));
   const activity::Gathered* all = ask_with_filter(asked, activity::Topic::kRedisKill, filter);
   if (all == nullptr) return;
   const uint64_t killed = all->sum(&activity::RedisReport::killed);

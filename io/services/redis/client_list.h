@@ -6,8 +6,8 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/services/redis/command_table.h"
 #include "io/services/redis/connection.h"
 
@@ -29,8 +29,8 @@ struct ClientFilter {
 };
 
 // These read what follows CLIENT LIST or CLIENT KILL, or return an error for the client.
-[[nodiscard]] std::variant<ClientFilter, std::string> read_list_filter(Words words);
-[[nodiscard]] std::variant<ClientFilter, std::string> read_kill_filter(Words words);
+[[nodiscard]] Result<ClientFilter> read_list_filter(Words words);
+[[nodiscard]] Result<ClientFilter> read_kill_filter(Words words);
 
 // A line of CLIENT LIST.
 [[nodiscard]] std::string describe_client(const Connection& one, const Address& own, Instant now,

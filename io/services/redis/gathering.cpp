@@ -3,7 +3,6 @@
 #include <set>
 #include <string>
 #include <utility>
-#include <variant>
 
 #include "io/services/redis/client_list.h"
 #include "io/services/redis/server.h"
@@ -50,7 +49,7 @@ void Server::report_part(const activity::Query& query, const NodeId& asker, cons
   if (query.topic >= Topic::kRedisRedirect) return tracker_.answer(query, report, now);
   const std::vector<std::string_view> words = views_of(query.arguments);
   const auto read = query.topic == Topic::kRedisKill ? read_kill_filter(words) : read_list_filter(words);
-  const auto* filter = std::get_if<ClientFilter>(&read);
+  const auto* filter = read.if_ok();
   if (ledger == nullptr || filter == nullptr) return;
   gateway_.meter().add(ledger->clients().size() * limits::kLookedKeyWork);
   std::set<std::string_view> tracked;

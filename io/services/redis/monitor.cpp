@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/services/redis/limits.h"
 
 namespace patronus::redis {
@@ -19,14 +20,13 @@ constexpr activity::ArgumentLimits kMonitorArguments{128, limits::kKiB, 8 * limi
 void append_quoted(std::string& line, std::string_view word) {
   constexpr std::string_view kEscaped = "\\\"\n\r\t\a\b";
   constexpr std::string_view kLetters = "\\\"nrtab";
-  constexpr std::string_view kDigits = "0123456789abcdef";
   line += " \"";
   for (const char c : word) {
     const auto byte = static_cast<unsigned char>(c);
     if (const size_t at = kEscaped.find(c); at != std::string_view::npos) {
       line += {'\\', kLetters[at]};
     } else if (byte < ' ' || byte > '~') {
-      line += {'\\', 'x', kDigits[byte / 16], kDigits[byte % 16]};
+      line.append("\\x").append(hex_encoded({&c, 1}));
     } else {
       line += c;
     }

@@ -1,7 +1,6 @@
 #include "io/services/redis/session.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "core/base/number_text.h"
 #include "core/state/redis/text.h"
@@ -20,7 +19,7 @@ bool is_client_name(std::string_view name) {
 constexpr std::string_view kBadClientName =
     "ERR Client names cannot contain spaces, newlines or special characters.";
 
-std::optional<std::string> read_hello_options(const std::vector<std::string>& words, Greeting& greeting) {
+Result<> read_hello_options(const std::vector<std::string>& words, Greeting& greeting) {
   for (size_t i = 2; i < words.size(); ++i) {
     const size_t more = words.size() - 1 - i;
     if (is_word(words[i], "auth") && more >= 2) {
@@ -28,12 +27,12 @@ std::optional<std::string> read_hello_options(const std::vector<std::string>& wo
       i += 2;
     } else if (is_word(words[i], "setname") && more >= 1) {
       greeting.client_name = words[++i];
-      if (!is_client_name(words[i])) return std::string(kBadClientName);
+      if (!is_client_name(words[i])) return Error::invalid(std::string(kBadClientName));
     } else {
-      return "ERR Syntax error in HELLO option '" + words[i] + "'";
+      return Error::invalid("ERR Syntax error in HELLO option '" + words[i] + "'");
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace
@@ -132,19 +131,19 @@ bool refuse_unless_writer(const Asked& asked, std::string_view command) {
   return refusal.has_value();
 }
 
-std::variant<Greeting, std::string> read_greeting(bool is_auth, const std::vector<std::string>& words) {
+Result<Greeting> read_greeting(bool is_auth, const std::vector<std::string>& words) {
   Greeting greeting;
   if (is_auth) {
-    if (words.size() > 3) return std::string(kSyntaxError);
+    if (words.size() > 3) return Error::invalid(std::string(kSyntaxError));
     greeting.credentials = {words.size() == 3 ? words[1] : "default", words.back()};
     return greeting;
   }
   if (words.size() == 1) return greeting;
   const std::optional<int64_t> version = exact_number(words[1]);
-  if (!version) return "ERR Protocol version is not an integer or out of range";
-  if (*version < 2 || *version > 3) return "NOPROTO unsupported protocol version";
+  if (!version) return Error::invalid("ERR Protocol version is not an integer or out of range");
+  if (*version < 2 || *version > 3) return Error::invalid("NOPROTO unsupported protocol version");
   greeting.protocol = static_cast<int>(*version);
-  if (auto error = read_hello_options(words, greeting)) return std::move(*error);
+  TRY(read_hello_options(words, greeting));
   return greeting;
 }
 

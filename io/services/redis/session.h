@@ -6,10 +6,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "core/base/protocol.h"
+#include "core/base/result.h"
 #include "io/base/values/address.h"
 #include "io/node/activity/query.h"
 #include "io/node/gateway/caller.h"
@@ -75,8 +75,7 @@ struct Greeting {
   std::optional<std::string> client_name;
 };
 // Returns an error if the words have no meaning.
-[[nodiscard]] std::variant<Greeting, std::string> read_greeting(bool is_auth,
-                                                                const std::vector<std::string>& words);
+[[nodiscard]] Result<Greeting> read_greeting(bool is_auth, const std::vector<std::string>& words);
 
 inline constexpr std::string_view kWrongPassword =
     "WRONGPASS invalid username-password pair or user is disabled.";

@@ -281,9 +281,9 @@ bool Server::greet(Conn& one, const Task& task, bool caught_up, Now now) {
     return true;
   };
   const bool is_auth = task.info->name == "auth";
-  std::variant<Greeting, std::string> read = read_greeting(is_auth, task.words);
-  if (const auto* error = std::get_if<std::string>(&read)) return refuse(*error);
-  const auto& greeting = std::get<Greeting>(read);
+  const Result<Greeting> parsed = read_greeting(is_auth, task.words);
+  if (!parsed.ok()) return refuse(parsed.message());
+  const Greeting& greeting = *parsed;
   if (greeting.credentials) {
     const auto& [name, secret] = *greeting.credentials;
     // A token from a file often has a line end.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/result.h"
+#include "core/base/text.h"
 #include "core/state/accounts/api_token.h"
 #include "core/state/kv/collections/long_string.h"
 #include "core/state/kv/key_ops.h"
@@ -84,22 +85,22 @@ class ClusterSide : public Side {
 
   Result<std::vector<int64_t>> databases() override {
     std::vector<int64_t> found;
-    std::string closed;
+    std::vector<std::string> closed;
     std::string count;
     append_command(count, {"DBSIZE"});
     for (int64_t database = 0; database < limits::kRedisDatabases; ++database) {
       if (!select(database).ok()) continue;
       const HttpReply reply = post(count, false);
       if (reply.status == 403 && (database > 0 || !is_source_)) {
-        if (closed_.insert(database).second) closed += (closed.empty() ? "" : ", ") + ns_;
+        if (closed_.insert(database).second) closed.push_back(ns_);
       } else if (replies_in(reply).front().number > 0) {
         found.push_back(database);
       }
     }
     if (!closed.empty() && is_source_)
-      throw Stop{kNotAllowed,
-                 "the export could be incomplete, because you may not read these namespaces: " + closed +
-                     "; to export a single database, specify it in the URL, such as /0"};
+      throw Stop{kNotAllowed, "the export could be incomplete, because you may not read these namespaces: " +
+                                  join(closed) +
+                                  "; to export a single database, specify it in the URL, such as /0"};
     return found;
   }
 
