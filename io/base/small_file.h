@@ -3,14 +3,18 @@
 
 #include <cstddef>
 #include <string>
-#include <variant>
+
+#include "core/base/result.h"
 
 namespace patronus {
 
-// The content, or errno: EFBIG for more than `bytes_max` bytes, EISDIR for a directory, EINVAL for anything
-// else that isn't a regular file. Never blocks, even if the path is a pipe.
-[[nodiscard]] std::variant<std::string, int> read_small_file(const std::string& path, size_t bytes_max);
+// The message is the system's text for the errno, such as "Is a directory".
+[[nodiscard]] Error errno_error(int code);
+
+// Fails with an errno_error(): EFBIG for more than `bytes_max` bytes, EISDIR for a directory, EINVAL for
+// anything else that isn't a regular file. Never blocks, even if the path is a pipe.
+Result<std::string> read_small_file(const std::string& path, size_t bytes_max);
 // The same for a file that a person may have saved: returns its plain_text().
-[[nodiscard]] std::variant<std::string, int> read_text_file(const std::string& path, size_t bytes_max);
+Result<std::string> read_text_file(const std::string& path, size_t bytes_max);
 
 }  // namespace patronus

@@ -1,7 +1,6 @@
 // Reads configured values from the environment and from a file.
 #include <algorithm>
 #include <iterator>
-#include <variant>
 
 #include "io/base/small_file.h"
 #include "io/base/text.h"
@@ -39,9 +38,8 @@ std::optional<std::string_view> setting_in_file(std::string_view name) {
 // read.
 std::optional<std::string> value_in(const std::string& path, Sources& sources) {
   sources.paths.push_back(parse_path(path).path);
-  std::variant<std::string, int> read = read_text_file(parse_path(path).path, kFileBytesMax);
-  auto* content = std::get_if<std::string>(&read);
-  if (content == nullptr) return std::nullopt;
+  Result<std::string> content = read_text_file(parse_path(path).path, kFileBytesMax);
+  if (!content.ok()) return std::nullopt;
   while (content->ends_with('\n') || content->ends_with('\r')) content->pop_back();
   return std::move(*content);
 }
@@ -111,9 +109,8 @@ void read_environment(const char* const* environment, Sources& sources, std::vec
 }
 
 void read_config_file(const std::string& path, Sources& sources, std::vector<std::string>& errors) {
-  const std::variant<std::string, int> read = read_text_file(parse_path(path).path, kFileBytesMax);
-  const auto* content = std::get_if<std::string>(&read);
-  if (content == nullptr) {
+  const Result<std::string> content = read_text_file(parse_path(path).path, kFileBytesMax);
+  if (!content.ok()) {
     errors.push_back("--config '" + path +
                      "' can't be read; expected a readable file of at most 64 KiB, such as the one created "
                      "by patronusctl setup");

@@ -82,9 +82,8 @@ Directory::~Directory() {
 std::string Directory::secret_file() const { return path_ + "/" + kSecretName; }
 
 std::string Directory::stored_token() const {
-  const std::variant<std::string, int> read = read_small_file(path_ + "/" + kTokenName, kTokenBytesMax);
-  const auto* text = std::get_if<std::string>(&read);
-  return text == nullptr ? "" : text->substr(0, text->find_first_of("\r\n"));
+  const std::string text = read_small_file(path_ + "/" + kTokenName, kTokenBytesMax).value_or("");
+  return text.substr(0, text.find_first_of("\r\n"));
 }
 
 Result<> Directory::store_token(const std::string& token) const {

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <sstream>
 #include <utility>
-#include <variant>
 
 #include "core/base/limits.h"
 #include "core/base/number_text.h"
@@ -18,9 +17,7 @@ namespace {
 
 // Empty if the file can't be read.
 std::string kernel_file(const std::string& path) {
-  std::variant<std::string, int> read = read_small_file(path, 16 * limits::kKiB);
-  auto* content = std::get_if<std::string>(&read);
-  return content == nullptr ? std::string() : std::move(*content);
+  return read_small_file(path, 16 * limits::kKiB).value_or("");
 }
 
 }  // namespace
@@ -63,11 +60,10 @@ uint64_t anonymous_memory(pid_t process) {
 uint64_t free_memory() {
   // A line such as "MemAvailable:   23456 kB".
   const auto kibibytes = [](const char* path, std::string_view name) -> std::optional<uint64_t> {
-    const std::variant<std::string, int> text = read_text_file(path, limits::kMiB);
-    const auto* lines = std::get_if<std::string>(&text);
-    const size_t at = lines != nullptr ? lines->find(name) : std::string::npos;
+    const std::string lines = read_text_file(path, limits::kMiB).value_or("");
+    const size_t at = lines.find(name);
     uint64_t number = 0;
-    if (at == std::string::npos || !(std::istringstream(lines->substr(at + name.size())) >> number))
+    if (at == std::string::npos || !(std::istringstream(lines.substr(at + name.size())) >> number))
       return std::nullopt;
     return number * limits::kKiB;
   };

@@ -2,7 +2,6 @@
 
 #include <optional>
 #include <utility>
-#include <variant>
 
 #include "io/base/limits.h"
 #include "io/base/small_file.h"
@@ -50,9 +49,9 @@ NoteFile::NoteFile(uv_loop_t* loop, std::string directory, const Kind& kind)
 }
 
 std::string NoteFile::read() const {
-  std::variant<std::string, int> text = read_small_file(
-      writing_->directory + "/" + std::string(writing_->kind.name), limits::kNoteFileBytesMax);
-  return std::holds_alternative<std::string>(text) ? std::get<std::string>(std::move(text)) : "";
+  return read_small_file(writing_->directory + "/" + std::string(writing_->kind.name),
+                         limits::kNoteFileBytesMax)
+      .value_or("");
 }
 
 void NoteFile::write(std::string text) {

@@ -66,8 +66,7 @@ Result<api::NodeAuthority> load_authority(const Config& config) {
   const tls::NamedFile file{config.node_authority->variable, config.node_authority->path};
   const tls::NamedFile trusted{config.peer_tls->authority.variable, config.peer_tls->authority.path};
   const auto roots = TRY(tls::read_authorities(trusted));
-  std::string pem;
-  if (std::string error = tls::read_file(file, kRemedy, pem); !error.empty()) return Error::invalid(error);
+  std::string pem = TRY(tls::read_file(file, kRemedy));
   auto loaded = node_authority_in(pem, roots, trusted.text());
   OPENSSL_cleanse(pem.data(), pem.size());
   if (!loaded.ok()) return Error::invalid(file.text() + " " + loaded.message() + kRemedy);

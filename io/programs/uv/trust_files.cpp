@@ -13,10 +13,7 @@
 
 namespace patronus::uv {
 
-std::string pem_in(const std::string& path) {
-  std::string pem;
-  return tls::read_file({"", path}, "", pem).empty() ? pem : "";
-}
+std::string pem_in(const std::string& path) { return tls::read_file({"", path}, "").value_or(""); }
 
 Result<> rewrite_file(const std::string& path, std::string_view content) {
   std::error_code error;

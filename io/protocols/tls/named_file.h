@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/result.h"
+
 namespace patronus::tls {
 
 // A file and the variable that names it, for error messages.
@@ -15,8 +17,8 @@ struct NamedFile {
   std::string text() const { return variable + "='" + path + "'"; }
 };
 
-// Reads the file into `content`, at most kTlsFileBytesMax bytes. Never blocks, even if the path is a pipe.
-// Returns "" on success, else one line with the variable, the path and `remedy`.
-[[nodiscard]] std::string read_file(const NamedFile& file, std::string_view remedy, std::string& content);
+// Reads at most kTlsFileBytesMax bytes. Never blocks, even if the path is a pipe. The error has the variable,
+// the path and `remedy`.
+Result<std::string> read_file(const NamedFile& file, std::string_view remedy);
 
 }  // namespace patronus::tls

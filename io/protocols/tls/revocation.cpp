@@ -33,15 +33,17 @@ bool has_critical_extension(const X509_CRL* list) {
   return false;
 }
 
-// Why the list can't be used; empty if it can.
-std::string check(const X509_CRL* list) {
-  if (X509_CRL_get0_nextUpdate(list) == nullptr) return "contains a CRL without a next update time";
-  if (has_critical_extension(list)) return "contains a CRL with an unsupported critical extension";
+Result<> check(const X509_CRL* list) {
+  if (X509_CRL_get0_nextUpdate(list) == nullptr)
+    return Error::invalid("contains a CRL without a next update time");
+  if (has_critical_extension(list))
+    return Error::invalid("contains a CRL with an unsupported critical extension");
   const int entries = sk_X509_REVOKED_num(entries_of(list));
   if (entries > 0 && static_cast<size_t>(entries) > limits::kTlsRevokedMax) {
-    return "contains a CRL with more than " + std::to_string(limits::kTlsRevokedMax) + " certificates";
+    return Error::invalid("contains a CRL with more than " + std::to_string(limits::kTlsRevokedMax) +
+                          " certificates");
   }
-  return "";
+  return {};
 }
 
 bool is_same_authority(const X509_CRL* one, const X509_CRL* other) {
@@ -72,7 +74,7 @@ Result<std::vector<Crl>> parse_lists(std::string_view pem) {
   while (in) {
     Crl one(PEM_read_bio_X509_CRL(in.get(), nullptr, refuse_passphrase, nullptr));
     if (!one) break;
-    if (std::string fault = check(one.get()); !fault.empty()) return Error::invalid(fault);
+    TRY(check(one.get()));
     lists.push_back(std::move(one));
   }
   const unsigned long last = ERR_peek_last_error();

@@ -16,9 +16,7 @@ RevocationWatch::RevocationWatch(RevocationFiles files)
     : files_(std::move(files)), changes_({files_.lists.path, files_.authority.path}) {}
 
 Result<std::shared_ptr<const RevocationLists>> RevocationWatch::read() const {
-  std::string pem;
-  if (std::string error = read_file(files_.lists, kListRemedy, pem); !error.empty())
-    return Error::invalid(error);
+  const std::string pem = TRY(read_file(files_.lists, kListRemedy));
   auto lists = parse_lists(pem);
   if (!lists.ok()) return Error::invalid(files_.lists.text() + " " + lists.message() + kListRemedy);
   const auto authorities = TRY(read_authorities(files_.authority));

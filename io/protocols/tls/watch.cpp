@@ -5,17 +5,17 @@
 namespace patronus::tls {
 namespace {
 
-// Why the certificate isn't valid now; empty if it is.
-std::string check_dates(const CredentialFiles& files, const X509* certificate, int64_t now) {
+Result<> check_dates(const CredentialFiles& files, const X509* certificate, int64_t now) {
   if (not_after(certificate) <= now) {
-    return files.certificate.text() + " expired on " + rfc3339_seconds(not_after(certificate)) +
-           "; issue a new one with patronusctl tls renew --dir DIR --node ID";
+    return Error::invalid(files.certificate.text() + " expired on " +
+                          rfc3339_seconds(not_after(certificate)) +
+                          "; issue a new one with patronusctl tls renew --dir DIR --node ID");
   }
   if (not_before(certificate) > now) {
-    return files.certificate.text() + " is not valid before " + rfc3339_seconds(not_before(certificate)) +
-           "; check the system clocks";
+    return Error::invalid(files.certificate.text() + " is not valid before " +
+                          rfc3339_seconds(not_before(certificate)) + "; check the system clocks");
   }
-  return "";
+  return {};
 }
 
 }  // namespace
@@ -27,10 +27,7 @@ CertificateWatch::CertificateWatch(Role role, CredentialFiles files)
 
 Result<std::shared_ptr<const Context>> CertificateWatch::read(std::optional<int64_t> now) const {
   const auto good = TRY(read_credentials(files_));
-  if (now) {
-    if (std::string error = check_dates(files_, good.chain.front().get(), *now); !error.empty())
-      return Error::invalid(error);
-  }
+  if (now) TRY(check_dates(files_, good.chain.front().get(), *now));
   return Context::make(role_, good).prefixed(files_.certificate.text() + " ");
 }
 

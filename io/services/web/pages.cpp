@@ -2,10 +2,8 @@
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
 #include <filesystem>
 #include <utility>
-#include <variant>
 
 #include "io/base/small_file.h"
 #include "io/protocols/http/syntax.h"
@@ -120,16 +118,14 @@ std::optional<http::Response> Pages::asset(const http::Request& request) const {
 std::optional<http::Response> Pages::from_disk(const std::string& name) const {
   const std::filesystem::path path(name);
   if (path != path.filename() || name == "." || name == "..") return std::nullopt;
-  std::variant<std::string, int> read = ENOENT;
   for (const char* folder : kSourceFolders) {
-    if (std::holds_alternative<int>(read))
-      read = read_small_file(std::filesystem::path(directory_) / folder / path, kPageBytesMax);
+    auto content = read_small_file(std::filesystem::path(directory_) / folder / path, kPageBytesMax);
+    if (!content.ok()) continue;
+    http::Response response = response_of(name, "no-store");
+    response.body = *std::move(content);
+    return response;
   }
-  auto* content = std::get_if<std::string>(&read);
-  if (content == nullptr) return std::nullopt;
-  http::Response response = response_of(name, "no-store");
-  response.body = std::move(*content);
-  return response;
+  return std::nullopt;
 }
 
 }  // namespace patronus::web

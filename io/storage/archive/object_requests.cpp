@@ -90,8 +90,7 @@ curl::Tls authorities_in_environment() {
   std::istringstream directories(from_environment("SSL_CERT_DIR", "SSL_CERT_DIR"));
   std::string all;
   const auto add = [&all](const std::string& path) {
-    const std::variant<std::string, int> text = read_text_file(path, limits::kMiB);
-    if (const auto* pem = std::get_if<std::string>(&text)) all.append(*pem).append("\n");
+    if (const auto pem = read_text_file(path, limits::kMiB); pem.ok()) all.append(*pem).append("\n");
   };
   for (std::string directory; std::getline(directories, directory, ':');) {
     std::error_code error;

@@ -20,8 +20,7 @@ using FoundKeys = Result<S3Credentials>;
 using Profile = std::map<std::string, std::string>;
 
 std::string file_text(const std::string& path) {
-  const std::variant<std::string, int> text = read_text_file(path, limits::kMiB);
-  return std::holds_alternative<std::string>(text) ? std::string(trimmed(std::get<std::string>(text))) : "";
+  return std::string(trimmed(read_text_file(path, limits::kMiB).value_or("")));
 }
 
 void read_section(const std::string& path, const std::string& section, Profile& profile) {

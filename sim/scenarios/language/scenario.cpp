@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <set>
-#include <system_error>
 #include <utility>
 
 #include "io/base/small_file.h"
@@ -96,13 +95,12 @@ Scenario parse_scenario(const std::string& path, std::string_view bytes) {
 }
 
 Scenario load_scenario(const std::string& path) {
-  const std::variant<std::string, int> read = read_small_file(path, kFileBytesMax);
-  if (const auto* bytes = std::get_if<std::string>(&read)) return parse_scenario(path, *bytes);
-  const int error = std::get<int>(read);
-  if (error == EFBIG)
+  const Result<std::string> read = read_small_file(path, kFileBytesMax);
+  if (read.ok()) return parse_scenario(path, *read);
+  if (read.error() == errno_error(EFBIG))
     throw BadFile(path + ": a scenario has at most " + std::to_string(kFileBytesMax) + " bytes");
   throw BadFile(path + ": can't be read: " +
-                (error == EINVAL ? "it is not a regular file" : std::generic_category().message(error)));
+                (read.error() == errno_error(EINVAL) ? "it is not a regular file" : read.message()));
 }
 
 }  // namespace patronus::sim::language

@@ -7,7 +7,6 @@
 #include <filesystem>
 #include <fstream>
 #include <string>
-#include <variant>
 
 namespace patronus::small_file_test {
 namespace {
@@ -26,16 +25,17 @@ class SmallFile : public ::testing::Test {
 TEST_F(SmallFile, IsReadUpToTheLimit) {
   const std::string path = directory_ + "/file";
   std::ofstream(path, std::ios::binary) << std::string(20'000, '\0');
-  EXPECT_EQ(std::get<std::string>(read_small_file(path, 20'000)), std::string(20'000, '\0'));
-  EXPECT_EQ(std::get<int>(read_small_file(path, 19'999)), EFBIG);
+  EXPECT_EQ(*read_small_file(path, 20'000), std::string(20'000, '\0'));
+  EXPECT_EQ(read_small_file(path, 19'999).failure(), errno_error(EFBIG));
 }
 
 TEST_F(SmallFile, IsARegularFile) {
-  EXPECT_EQ(std::get<int>(read_small_file(directory_ + "/none", 1)), ENOENT);
-  EXPECT_EQ(std::get<int>(read_small_file(directory_, 1)), EISDIR);
+  EXPECT_EQ(read_small_file(directory_ + "/none", 1).failure(), errno_error(ENOENT));
+  EXPECT_TRUE(read_small_file(directory_ + "/none", 1).is(ErrorKind::kNotFound));
+  EXPECT_EQ(read_small_file(directory_, 1).failure(), errno_error(EISDIR));
   const std::string pipe = directory_ + "/pipe";
   ASSERT_EQ(::mkfifo(pipe.c_str(), 0600), 0);
-  EXPECT_EQ(std::get<int>(read_small_file(pipe, 1)), EINVAL);
+  EXPECT_EQ(read_small_file(pipe, 1).failure(), errno_error(EINVAL));
 }
 
 }  // namespace

@@ -83,8 +83,8 @@ void AcmeOrder::look_at_lego() {
     return;
   if (code == 0) {
     result_ = contract::AcmeResult{.order = task_->order,
-                                   .chain = content_of(read_small_file(run_.result_files + ".crt")),
-                                   .key = content_of(read_small_file(run_.result_files + ".key")),
+                                   .chain = or_stop(read_text(run_.result_files + ".crt")),
+                                   .key = or_stop(read_text(run_.result_files + ".key")),
                                    .error = error_for_nodes(first_failure_)};
     return;
   }

@@ -168,7 +168,7 @@ class Agent {
     probes_.fill(*report.probes);
     // A worker keeps its certificates.
     if (const std::string key = haproxy->worker + " " + known_.host; !shown_ || key != shown_for_) {
-      shown_ = certificate_shown(https_listener(read_small_file(kHaproxyDefaults).content), known_.host);
+      shown_ = certificate_shown(https_listener(read_text(kHaproxyDefaults).value_or("")), known_.host);
       shown_for_ = key;
     }
     if (shown_) {

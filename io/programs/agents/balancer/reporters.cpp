@@ -40,7 +40,7 @@ void Reporters::report(const std::vector<std::string>& addresses, const contract
     report_ = report;
   }
   // A node that has been revoked loses its connection too.
-  std::string trusted = read_small_file(kAuthoritiesFile).content + read_small_file(kRevocationsFile).content;
+  std::string trusted = read_text(kAuthoritiesFile).value_or("") + read_text(kRevocationsFile).value_or("");
   const bool trusts_others = trusted != trusted_;
   trusted_ = std::move(trusted);
   std::erase_if(lines_, [&](const auto& entry) {

@@ -16,6 +16,7 @@
 #include "io/programs/patronusctl/backups/restore_pipeline.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/scratch.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/commands.h"
@@ -91,7 +92,7 @@ int make_kit(const Connection& connection, const KitGiven& given) {
   KitSources sources{given.authority, given.secret_file, {}};
   std::string passphrase;
   // mktemp leaves an empty file.
-  if (is_there(given.file) && !read_input(given.file, 0).error.empty()) {
+  if (is_there(given.file) && !read_input(given.file, 0).ok()) {
     sources.earlier = read_kit(given.file, &passphrase);
     check_earlier_kit(cluster, given, needs, sources.earlier);
   }

@@ -35,7 +35,7 @@ std::string ask_for_passphrase(const std::string& prompt, const std::string& alt
 }  // namespace
 
 recovery::Kit read_kit(const std::string& path, std::string* passphrase) {
-  const std::string text = content_of(read_input(path, recovery::kKitBytesMax), "", kUsage);
+  const std::string text = or_stop(read_input(path, recovery::kKitBytesMax), "", kUsage);
   std::string typed;
   Result<recovery::Kit> kit =
       recovery::parse_kit(text, [&] { return typed = ask_for_passphrase("passphrase for " + path); });

@@ -15,6 +15,7 @@
 #include "io/programs/patronusctl/backups/restore_command.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/scratch.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/cluster_secret.h"
 #include "io/programs/patronusctl/certificates/node_files.h"
@@ -45,7 +46,7 @@ std::vector<KitFile> gather_authority(const Cluster& cluster, const contract::Ki
   if (!sources.authority.empty() && (root_of(named).empty() || (!root.empty() && root_of(named) != root)))
     throw Stop{kUsage, "--authority '" + sources.authority + "' is not this cluster's CA directory"};
   if (root.empty()) root = root_of(named);
-  if (root.empty()) root = root_of({{kCertificateFile, read_small_file(cluster.ca()).content}});
+  if (root.empty()) root = root_of({{kCertificateFile, read_text(cluster.ca()).value_or("")}});
   std::vector<KitFile> all;
   for (const std::vector<KitFile>& files :
        {named, authority_files_in(default_authority()), sources.earlier.authority, of_node}) {
@@ -70,7 +71,7 @@ recovery::Secrets gather_secrets(const Cluster& cluster, const contract::KitStat
   };
   for (const std::string& directory : {sources.authority, default_authority()}) {
     for (const std::string& secret :
-         parse_cluster_secrets(read_small_file(below(directory, kSecretFile)).content)) {
+         parse_cluster_secrets(read_text(below(directory, kSecretFile)).value_or(""))) {
       const std::string name = recovery::fingerprint_of(secret);
       if (std::ranges::contains(needs.secrets, name) || std::ranges::contains(needs.new_secrets, name))
         add(secret);
@@ -109,7 +110,7 @@ recovery::Secrets gather_secrets(const Cluster& cluster, const contract::KitStat
 
 // The service of the package gives these to the node. Variables that are set already stay.
 void load_backup_settings() {
-  std::istringstream lines(read_small_file(NodePlace().configuration + "/backup.conf").content);
+  std::istringstream lines(read_text(NodePlace().configuration + "/backup.conf").value_or(""));
   for (std::string line; std::getline(lines, line);) {
     const size_t equals = line.find('=');
     if (equals == std::string::npos || trimmed(line).starts_with('#')) continue;
@@ -239,8 +240,8 @@ std::vector<KitFile> authority_files_in(const std::string& directory) {
   std::vector<KitFile> files;
   if (directory.empty()) return files;
   for (const char* name : {kCertificateFile, kListFile, kListUrlFile, kNodeAuthorityFile, kKeyFile}) {
-    ReadFile file = read_small_file(below(directory, name));
-    if (file.error.empty()) files.push_back({name, std::move(file.content)});
+    Result<std::string> file = read_text(below(directory, name));
+    if (file.ok()) files.push_back({name, *std::move(file)});
   }
   return files;
 }

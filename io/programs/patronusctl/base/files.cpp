@@ -11,11 +11,9 @@
 #include <memory>
 #include <system_error>
 #include <utility>
-#include <variant>
 
 #include "io/base/limits.h"
 #include "io/base/small_file.h"
-#include "io/programs/patronusctl/base/stop.h"
 
 namespace patronus::ctl {
 namespace {
@@ -71,34 +69,27 @@ Result<> write_file(const std::string& path, std::string_view content, mode_t mo
   return {};
 }
 
-std::string content_of(ReadFile file, const std::string& remedy, int code) {
-  if (!file.error.empty()) throw Stop{code, file.error + remedy};
-  return std::move(file.content);
+Result<std::string> read_text(const std::string& path) {
+  Result<std::string> read = read_text_file(path, limits::kTlsFileBytesMax);
+  if (read.failure() == errno_error(EFBIG))
+    return Error::invalid("'" + path + "' is too large to be a key or certificate");
+  if (read.is(ErrorKind::kInvalid)) return Error::invalid("'" + path + "' is not a regular file");
+  return std::move(read).prefixed("cannot read '" + path + "': ");
 }
 
-ReadFile read_small_file(const std::string& path) {
-  std::variant<std::string, int> read = read_text_file(path, limits::kTlsFileBytesMax);
-  if (auto* content = std::get_if<std::string>(&read)) return {std::move(*content), ""};
-  const int error = std::get<int>(read);
-  if (error == EISDIR || error == EINVAL) return {"", "'" + path + "' is not a regular file"};
-  if (error == EFBIG) return {"", "'" + path + "' is too large to be a key or certificate"};
-  return {"", "cannot read '" + path + "': " + std::generic_category().message(error)};
-}
-
-ReadFile read_input(const std::string& path, size_t bytes_max) {
+Result<std::string> read_input(const std::string& path, size_t bytes_max) {
   const std::string name = path == "-" ? "standard input" : "'" + path + "'";
   const std::unique_ptr<FILE, int (*)(FILE*)> opened(path == "-" ? nullptr : std::fopen(path.c_str(), "rbe"),
                                                      std::fclose);
   FILE* const in = path == "-" ? stdin : opened.get();
-  ReadFile file;
+  std::string content;
   std::array<char, 65536> part{};
-  while (in != nullptr && std::feof(in) == 0 && std::ferror(in) == 0 && file.content.size() <= bytes_max)
-    file.content.append(part.data(), std::fread(part.data(), 1, part.size(), in));
-  if (in == nullptr || std::ferror(in) != 0)
-    return {"", "cannot read " + name + ": " + std::generic_category().message(errno)};
-  if (file.content.size() > bytes_max)
-    return {"", name + " is larger than " + std::to_string(bytes_max) + " bytes"};
-  return file;
+  while (in != nullptr && std::feof(in) == 0 && std::ferror(in) == 0 && content.size() <= bytes_max)
+    content.append(part.data(), std::fread(part.data(), 1, part.size(), in));
+  if (in == nullptr || std::ferror(in) != 0) return errno_error(errno).prefixed("cannot read " + name + ": ");
+  if (content.size() > bytes_max)
+    return Error::invalid(name + " is larger than " + std::to_string(bytes_max) + " bytes");
+  return content;
 }
 
 Result<> make_directory(const std::string& path, mode_t mode) {

@@ -7,7 +7,6 @@
 #include <string_view>
 
 #include "core/base/result.h"
-#include "io/programs/patronusctl/base/exit_codes.h"
 
 namespace patronus::ctl {
 
@@ -18,17 +17,11 @@ enum class IfThere { kRefuse, kReplace };
 
 // An existing file is an error or is replaced atomically, as `if_there` says.
 Result<> write_file(const std::string& path, std::string_view content, mode_t mode, IfThere if_there);
-struct ReadFile {
-  std::string content;
-  std::string error;  // empty on success
-};
-// Throws Stop with the error and the remedy if it wasn't read.
-[[nodiscard]] std::string content_of(ReadFile file, const std::string& remedy = "", int code = kError);
 // Reads a text of at most kTlsFileBytesMax bytes, as plain_text() returns it.
-[[nodiscard]] ReadFile read_small_file(const std::string& path);
+Result<std::string> read_text(const std::string& path);
 
 // Reads a file, or for "-" standard input, unchanged. More than `bytes_max` bytes are an error.
-[[nodiscard]] ReadFile read_input(const std::string& path, size_t bytes_max);
+Result<std::string> read_input(const std::string& path, size_t bytes_max);
 
 // Creates the directory if it doesn't exist, by default with access for its owner only.
 Result<> make_directory(const std::string& path, mode_t mode = 0700);

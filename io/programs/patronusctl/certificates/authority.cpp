@@ -61,7 +61,7 @@ std::string list_url_of(const IssueOptions& options) {
   std::string url = options.list_url;
   const std::string path = below(options.directory, kListUrlFile);
   if (url.empty() && is_there(path)) {
-    url = content_of(read_small_file(path));
+    url = or_stop(read_text(path));
     while (!url.empty() && (url.back() == '\n' || url.back() == '\r' || url.back() == ' ')) url.pop_back();
     if (url.empty() || (url != kNoListUrl && !tls::is_crl_url(url))) {
       throw Stop{kError, "'" + path + "' does not contain a valid URL; set it to a URL such as " +
@@ -145,9 +145,9 @@ void publish(const ProvisionOptions& options, MadeFiles& made) {
   or_stop(make_directory(options.out));
   for (const auto& [name, mode] : {std::pair(kCertificateFile, kPublic), std::pair(kListFile, kPublic),
                                    std::pair(kSecretFile, kPrivate)}) {
-    const std::string content = content_of(read_small_file(below(options.directory, name)));
+    const std::string content = or_stop(read_text(below(options.directory, name)));
     const std::string path = below(options.out, name);
-    if (is_there(path) && read_small_file(path).content == content) continue;
+    if (is_there(path) && read_text(path).value_or("") == content) continue;
     or_stop(write_file(path, content, mode, IfThere::kReplace));
     made.emplace_back(path, "copied from " + options.directory);
   }
@@ -156,8 +156,7 @@ void publish(const ProvisionOptions& options, MadeFiles& made) {
 // Whether the certificate exists and doesn't expire soon.
 bool lasts(const std::string& path) {
   if (!is_there(path)) return false;
-  const ReadFile file = read_small_file(path);
-  const auto parsed = tls::parse_certificates(file.content);
+  const auto parsed = tls::parse_certificates(read_text(path).value_or(""));
   const auto* certificates = parsed.if_ok();
   return certificates != nullptr && tls::not_after(certificates->front().get()) - now() > kRenewDays * kDay;
 }
@@ -330,7 +329,7 @@ int renew_certificate(IssueOptions options, Printer printer) {
   check(options);
   const std::string path = certificate_path(options);
   const std::string pem =
-      content_of(read_small_file(path), "; create it with patronusctl tls issue --dir DIR --node ID first");
+      or_stop(read_text(path).suffixed("; create it with patronusctl tls issue --dir DIR --node ID first"));
   const tls::CertificateInfo before = tls::describe(certificate_in(pem, path).get());
   if (before.node != options.node) {
     throw Stop{kError, "'" + path + "' is " +

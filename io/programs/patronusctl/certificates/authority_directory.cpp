@@ -34,9 +34,9 @@ void report(const Rows& files, Printer printer) {
 }
 
 tls::Authority open_authority(const std::string& directory) {
-  std::string key = content_of(read_small_file(below(directory, kKeyFile)),
-                               "; create a CA with patronusctl tls init --dir " + directory);
-  const std::string certificate = content_of(read_small_file(below(directory, kCertificateFile)));
+  std::string key = or_stop(read_text(below(directory, kKeyFile))
+                                .suffixed("; create a CA with patronusctl tls init --dir " + directory));
+  const std::string certificate = or_stop(read_text(below(directory, kCertificateFile)));
   auto authority = tls::parse_authority(key, certificate);
   OPENSSL_cleanse(key.data(), key.size());
   return or_stop(std::move(authority), "cannot load the CA in '" + directory + "': ");
@@ -45,7 +45,7 @@ tls::Authority open_authority(const std::string& directory) {
 std::optional<tls::Authority> open_node_authority(const std::string& directory) {
   const std::string path = below(directory, kNodeAuthorityFile);
   if (!is_there(path)) return std::nullopt;
-  std::string file = content_of(read_small_file(path));
+  std::string file = or_stop(read_text(path));
   auto authority = tls::parse_authority(file, file);
   OPENSSL_cleanse(file.data(), file.size());
   return or_stop(std::move(authority), "cannot load '" + path + "': ");

@@ -33,7 +33,7 @@ std::vector<std::string> read_cluster_secrets(const std::string& named) {
   const bool is_given = !named.empty() || std::getenv("PATRONUS_CLUSTER_SECRET") != nullptr;
   const std::string file = !is_given && (set != nullptr || is_there(of_node)) ? of_node : named;
   if (!file.empty()) {
-    text = content_of(read_small_file(file), "", kUsage);
+    text = or_stop(read_text(file), "", kUsage);
   } else if (const char* value = std::getenv("PATRONUS_CLUSTER_SECRET")) {
     text = value;
   } else {

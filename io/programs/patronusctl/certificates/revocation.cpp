@@ -29,7 +29,7 @@ tls::RevocationInfo current_list(const tls::Authority& authority, const std::str
     none.number = 0;
     return none;
   }
-  const auto lists = or_stop(tls::parse_lists(content_of(read_small_file(path))), "'" + path + "' ");
+  const auto lists = or_stop(tls::parse_lists(or_stop(read_text(path))), "'" + path + "' ");
   const X509_CRL* list = lists.front().get();
   // Otherwise this would sign entries that were added to the file by others.
   if (!tls::is_list_of(authority.certificate.get(), list)) {
@@ -61,7 +61,7 @@ bool signed_by(const tls::Authority& authority, X509* certificate) {
 }
 
 Target target_in(const std::string& path, const Authorities& authorities) {
-  const tls::Certificate read = certificate_in(content_of(read_small_file(path)), path);
+  const tls::Certificate read = certificate_in(or_stop(read_text(path)), path);
   X509* certificate = read.get();
   if (!signed_by(authorities.root, certificate) &&
       !(authorities.for_nodes && signed_by(*authorities.for_nodes, certificate))) {

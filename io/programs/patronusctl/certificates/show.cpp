@@ -50,29 +50,28 @@ Remaining remaining(int64_t begins, int64_t ends, int64_t now) {
   return result;
 }
 
-// Adds the certificates and lists in the file. Returns the error, or an empty text.
-std::string look_at(const std::string& path, int64_t now, Shown& shown) {
-  const ReadFile file = read_small_file(path);
-  if (!file.error.empty()) return file.error;
-  const bool has_list = file.content.find("-----BEGIN X509 CRL-----") != std::string::npos;
+// Adds the certificates and lists in the file.
+Result<> look_at(const std::string& path, int64_t now, Shown& shown) {
+  const std::string pem = TRY(read_text(path));
+  const bool has_list = pem.find("-----BEGIN X509 CRL-----") != std::string::npos;
   if (has_list) {
-    const auto lists = tls::parse_lists(file.content);
-    if (!lists.ok()) return "'" + path + "' " + lists.message();
+    const auto lists = tls::parse_lists(pem);
+    if (!lists.ok()) return lists.error().prefixed("'" + path + "' ");
     for (const tls::Crl& one : *lists) {
       tls::RevocationInfo info = tls::describe(one.get());
       const Remaining left = remaining(info.this_update, info.next_update, now);
       shown.lists.push_back({path, std::move(info), left});
     }
-    if (file.content.find("-----BEGIN CERTIFICATE-----") == std::string::npos) return "";
+    if (pem.find("-----BEGIN CERTIFICATE-----") == std::string::npos) return {};
   }
-  const auto certificates = tls::parse_certificates(file.content);
-  if (!certificates.ok()) return "'" + path + "' " + certificates.message();
+  const auto certificates = tls::parse_certificates(pem);
+  if (!certificates.ok()) return certificates.error().prefixed("'" + path + "' ");
   for (const tls::Certificate& one : *certificates) {
     tls::CertificateInfo info = tls::describe(one.get());
     const Remaining left = remaining(info.not_before, info.not_after, now);
     shown.certificates.push_back({path, std::move(info), left});
   }
-  return "";
+  return {};
 }
 
 // Marks certificates that are revoked by one of the lists shown with them.
@@ -193,9 +192,9 @@ int show_certificates(const std::vector<std::string>& paths, Printer printer) {
   int code = kOk;
   const int64_t at = now();
   for (const std::string& path : paths) {
-    const std::string fault = look_at(path, at, shown);
-    if (fault.empty()) continue;
-    print_error(fault);
+    const Result<> looked = look_at(path, at, shown);
+    if (looked.ok()) continue;
+    print_error(looked.message());
     code = kError;
   }
   mark_revoked(shown);

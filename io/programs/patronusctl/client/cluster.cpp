@@ -43,7 +43,7 @@ constexpr const char* kMembersFile = "/members.json";
 std::vector<std::string> known_members(const std::vector<std::string>& endpoints, const std::string& ca) {
   const std::string directory = state_directory();
   if (directory.empty()) return {};
-  const auto known = contract::from_json<KnownMembers>(read_small_file(directory + kMembersFile).content);
+  const auto known = contract::from_json<KnownMembers>(read_text(directory + kMembersFile).value_or(""));
   return known.endpoints == endpoints && known.ca == ca ? known.members : std::vector<std::string>();
 }
 

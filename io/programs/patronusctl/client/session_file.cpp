@@ -21,9 +21,8 @@ std::string session_path() {
 std::optional<StoredSession> load_session() {
   const std::string path = session_path();
   if (path.empty() || !is_there(path)) return std::nullopt;
-  const ReadFile file = read_small_file(path);
-  const auto parsed = json::parse(file.content);
-  if (!file.error.empty() || !parsed.ok()) return std::nullopt;
+  const auto parsed = json::parse(read_text(path).value_or(""));
+  if (!parsed.ok()) return std::nullopt;
   json::Fields in(*parsed);
   StoredSession session;
   contract::read_fields(in, contract::table_of<StoredSession>(), &session);

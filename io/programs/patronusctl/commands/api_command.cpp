@@ -36,18 +36,17 @@ int ask(Cluster& cluster, const ApiGiven& given) {
   question.path = given.path;
   if (!given.body.empty()) question.body = given.body;
   if (given.body.starts_with('@')) {
-    ReadFile file = read_input(given.body.substr(1), limits::kHttpFileBytesMax);
+    Result<std::string> file = read_input(given.body.substr(1), limits::kHttpFileBytesMax);
     // JSON never begins with @, but other bodies may.
-    if (file.error.empty()) {
+    if (file.ok()) {
       // Only JSON that a byte order mark or UTF-16 would spoil is converted.
-      std::string text = plain_text(file.content);
-      const bool converts =
-          http::is_json(given.content_type) && !is_json_text(file.content) && is_json_text(text);
-      question.body = std::move(converts ? text : file.content);
+      std::string text = plain_text(*file);
+      const bool converts = http::is_json(given.content_type) && !is_json_text(*file) && is_json_text(text);
+      question.body = std::move(converts ? text : *file);
     } else if (http::is_json(given.content_type) || is_there(given.body.substr(1))) {
-      throw Stop{kError, file.error};
+      throw Stop{kError, file.message()};
     } else {
-      print_warning(file.error + "; sending the argument as literal text");
+      print_warning(file.message() + "; sending the argument as literal text");
     }
   }
   question.content_type = given.content_type;

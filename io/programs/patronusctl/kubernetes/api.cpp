@@ -26,7 +26,7 @@ constexpr int kApiAttempts = 30;
 constexpr int kForbiddenAttempts = 5;
 
 std::string account_file(const char* name) {
-  return std::string(trimmed(content_of(read_small_file(std::string(kAccountDirectory) + name))));
+  return std::string(trimmed(or_stop(read_text(std::string(kAccountDirectory) + name))));
 }
 
 std::string variable_or_empty(const char* name) {

@@ -51,14 +51,14 @@ SecretFiles files_at(const std::string& directory) {
   SecretFiles files;
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(directory, error)) {
-    if (entry.is_regular_file()) files[entry.path().filename()] = content_of(read_small_file(entry.path()));
+    if (entry.is_regular_file()) files[entry.path().filename()] = or_stop(read_text(entry.path()));
   }
   return files;
 }
 
 SecretFiles packed_files(const std::string& directory, const std::vector<std::string>& names) {
   SecretFiles files;
-  for (const std::string& name : names) files[name] = content_of(read_small_file(below(directory, name)));
+  for (const std::string& name : names) files[name] = or_stop(read_text(below(directory, name)));
   return files;
 }
 

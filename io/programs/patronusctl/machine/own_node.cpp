@@ -39,7 +39,7 @@ OwnNode::OwnNode(const std::string& config_file, Duration timeout)
     : config_(read_node(config_file)), client_(client_of_own_node(config_, timeout)) {
   if (!config_.https_tls) return;
   const std::string& path = config_.https_tls->certificate.path;
-  pin_ = key_pin_of(certificate_in(content_of(read_small_file(path)), path).get());
+  pin_ = key_pin_of(certificate_in(or_stop(read_text(path)), path).get());
 }
 
 HttpReply OwnNode::ask(const std::string& address, Question question) {

@@ -13,6 +13,7 @@
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/programs/patronusctl/certificates/validity.h"
@@ -92,7 +93,7 @@ int renew_node(const Connection& connection, const RenewOptions& options) {
   const Config config = read_node(options.config_file);
   const std::string& path = config.peer_tls->certificate.path;
   const std::string& key_path = config.peer_tls->key.path;
-  const tls::Certificate own = certificate_in(content_of(read_small_file(path)), path);
+  const tls::Certificate own = certificate_in(or_stop(read_text(path)), path);
   const tls::CertificateInfo before = tls::describe(own.get());
   if (!options.always && before.not_after - now() > kRenewNodeDays * kDay) {
     report({{path, "valid until " + rfc3339_seconds(before.not_after) + "; not yet due for renewal"}},
@@ -113,7 +114,7 @@ int renew_node(const Connection& connection, const RenewOptions& options) {
   if (moved) print_warning(moved->text + "; " + moved->remedy);
   if (reply.status != 200) return explain(reply);
   const Answer<contract::JoinAnswer> answer(reply);
-  const std::string former = content_of(read_small_file(key_path));
+  const std::string former = or_stop(read_text(key_path));
   // First write both keys, then the certificate, then only the new key. So key and certificate match whenever
   // the node starts, also after a power failure.
   for (const auto& [where, content, mode] :

@@ -18,6 +18,7 @@
 #include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/sdwan/commands/tables.h"
@@ -95,9 +96,7 @@ std::string authorities_for_agents(const Cluster& cluster, const SiteInviteGiven
   const std::string file = given.trust.empty() ? cluster.ca() : given.trust;
   if (file.empty() || given.trust == "system") return {};
   const std::string remedy = "; specify the cluster's CA with --trust FILE, or use --trust system";
-  const ReadFile read = read_small_file(file);
-  if (!read.error.empty()) throw Stop{kUsage, read.error + remedy};
-  const auto parsed = tls::parse_certificates(read.content);
+  const auto parsed = tls::parse_certificates(or_stop(read_text(file).suffixed(remedy), "", kUsage));
   const auto* certificates = parsed.if_ok();
   if (certificates == nullptr || certificates->empty())
     throw Stop{kUsage, file + " contains no certificates" + remedy};

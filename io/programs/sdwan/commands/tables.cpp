@@ -16,6 +16,7 @@
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/consequences.h"
 #include "io/protocols/sheets/cells.h"
 
@@ -114,7 +115,7 @@ int import_table(Cluster& cluster, const TableFileGiven& given) {
       .query("columns", columns)
       .query("default_port", given.default_port)
       .query("add", given.adds_lines ? "1" : "");
-  request.body = content_of(read_input(given.file, limits::kHttpFileBytesMax));
+  request.body = or_stop(read_input(given.file, limits::kHttpFileBytesMax));
   request.content_type = "application/octet-stream";
   if (!given.dry_run && !cluster.yes()) {
     auto trial = request;

@@ -166,10 +166,9 @@ int run_probe_responder(const ProbeResponder& given, Printer printer) {
     throw Stop{kUsage, "invalid --site '" + given.site + "': expected a site ID; see patronusctl site list"};
   const std::optional<LineFaults> faults = line_faults(given);
   if (!faults) return kUsage;
-  ReadFile file = read_small_file(given.key_file);
-  if (!file.error.empty()) throw Stop{kError, "--key-file " + file.error};
-  std::optional<std::string> key = sdwan::read_probe_key(file.content, given.site);
-  auth::wipe(file.content);
+  std::string text = or_stop(read_text(given.key_file), "--key-file ");
+  std::optional<std::string> key = sdwan::read_probe_key(text, given.site);
+  auth::wipe(text);
   if (!key)
     throw Stop{kError, "--key-file " + given.key_file + " does not contain the key for site " + given.site +
                            "; get it with patronusctl site probe-key " + given.site};

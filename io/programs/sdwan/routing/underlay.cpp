@@ -13,7 +13,7 @@ namespace {
 std::vector<Network> name_servers() {
   std::vector<Network> servers;
   for (const char* file : {"/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"}) {
-    std::istringstream lines(read_small_file(file).content);
+    std::istringstream lines(read_text(file).value_or(""));
     for (std::string line; std::getline(lines, line);) {
       const std::vector<std::string> items = list_items(line);
       if (items.size() < 2 || items[0] != "nameserver") continue;

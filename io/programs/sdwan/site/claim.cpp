@@ -83,8 +83,7 @@ HttpReply send_claim(const auth::SiteInvitationText& invitation, const contract:
 
 auth::SiteInvitationText read_invitation(const std::string& typed) {
   const bool is_file = typed == "-" || is_there(typed);
-  const std::string text =
-      is_file ? plain_text(content_of(read_input(typed, kInvitationFileBytesMax))) : typed;
+  const std::string text = is_file ? plain_text(or_stop(read_input(typed, kInvitationFileBytesMax))) : typed;
   auto whole = auth::parse_site_invitation(without_stray_spaces(text));
   // The text may be all that site invite has printed.
   for (const std::string& word : list_items(text)) {

@@ -22,7 +22,7 @@ constexpr size_t kAgentFileBytesMax = 256 * limits::kMiB;
 
 template <typename Content>
 Content content_or_defaults(const std::string& file) {
-  return contract::from_json<Content>(std::string_view(read_input(file, kAgentFileBytesMax).content));
+  return contract::from_json<Content>(std::string_view(read_input(file, kAgentFileBytesMax).value_or("")));
 }
 
 }  // namespace
@@ -45,7 +45,7 @@ contract::PlanChanges Directory::plan() const {
 
 std::optional<Enrolment> read_enrolment(const std::string& file) {
   if (::access(file.c_str(), F_OK) != 0 && errno == ENOENT) return std::nullopt;
-  const std::string text = content_of(read_small_file(file), ::geteuid() == 0 ? "" : "; run this as root");
+  const std::string text = or_stop(read_text(file).suffixed(::geteuid() == 0 ? "" : "; run this as root"));
   auto self = contract::from_json<Enrolment>(std::string_view(text));
   if (self.credential.empty() || self.endpoints.empty())
     throw Stop{kError, "'" + file + "' is corrupt; delete it and rejoin with a new invitation"};

@@ -76,7 +76,7 @@ void create_tunnel_key(const std::string& file) {
 }
 
 std::string public_tunnel_key(const std::string& file) {
-  const std::string secret = json::base64_decode(trimmed(read_small_file(file).content)).value_or("");
+  const std::string secret = json::base64_decode(trimmed(read_text(file).value_or(""))).value_or("");
   const std::unique_ptr<EVP_PKEY, void (*)(EVP_PKEY*)> pair(
       EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, nullptr,
                                    reinterpret_cast<const unsigned char*>(secret.data()), secret.size()),

@@ -28,7 +28,7 @@ RuntimeDirectoryPreserve=yes
 KillMode=process
 )";
 
-bool is_unit_copied() { return read_small_file(kCopiedUnit).content.starts_with(kCopyHeading); }
+bool is_unit_copied() { return read_text(kCopiedUnit).value_or("").starts_with(kCopyHeading); }
 
 }  // namespace
 
@@ -43,8 +43,8 @@ void install_service(bool has_tunnels) {
   std::error_code ignored;
   const std::filesystem::path program = std::filesystem::read_symlink("/proc/self/exe", ignored);
   std::string unit =
-      read_small_file(program.parent_path().parent_path() / "lib/systemd/system/patronus-site.service")
-          .content;
+      read_text(program.parent_path().parent_path() / "lib/systemd/system/patronus-site.service")
+          .value_or("");
   const size_t from = unit.find("\nExecStart=");
   // The service has a /tmp of its own.
   const bool is_lasting =

@@ -60,8 +60,7 @@ Enrolment enrolment_for(const Connection& connection, const JoinGiven& given,
   const Directory& directory = given.directory;
   std::optional<Enrolment> self = read_enrolment(directory.enrolment_file());
   const bool has_endpoints = was_typed(connection, "--endpoint");
-  const std::string authorities =
-      was_typed(connection, "--ca") ? content_of(read_small_file(connection.ca)) : "";
+  const std::string authorities = was_typed(connection, "--ca") ? or_stop(read_text(connection.ca)) : "";
   const RunState state = directory.state();
   const bool is_revoked = self && state.is_revoked && state.join == self->join;
   if (invitation && (!self || is_revoked || self->invitation != hash_of(*invitation))) {

@@ -6,7 +6,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <system_error>
 #include <variant>
 #include <vector>
 
@@ -16,6 +15,7 @@
 #include "io/contract/settings/cluster_config.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/password_prompt.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/consequences.h"
 #include "io/programs/patronusctl/client/verbs.h"
@@ -127,12 +127,10 @@ void take_sso_option(SsoChange& change, const SsoOption& option, const SsoGiven:
     change.max_age_seconds = seconds;
     return;
   }
-  const std::variant<std::string, int> content =
-      option.names_file() ? read_text_file(*value.text, limits::kProviderAuthoritiesBytesMax) : *value.text;
-  if (const int* error = std::get_if<int>(&content))
-    throw Stop{kUsage,
-               std::string(option.flag) + " " + *value.text + ": " + std::generic_category().message(*error)};
-  change.*std::get<SsoTextMember>(option.member) = std::get<std::string>(content);
+  change.*std::get<SsoTextMember>(option.member) =
+      option.names_file() ? or_stop(read_text_file(*value.text, limits::kProviderAuthoritiesBytesMax),
+                                    std::string(option.flag) + " " + *value.text + ": ", kUsage)
+                          : *value.text;
 }
 
 // A new client has a new secret.

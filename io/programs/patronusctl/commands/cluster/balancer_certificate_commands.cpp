@@ -16,6 +16,7 @@
 #include "io/contract/cluster/balancers.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/protocols/tls/certificate.h"
 #include "io/protocols/tls/served.h"
@@ -137,8 +138,8 @@ int await_shared_certificate(Cluster& cluster, Answer<BalancerList> list, Durati
 
 int set_shared_certificate(Cluster& cluster, const ChainGiven& given) {
   const Duration patience = certificate_patience(given.wait);
-  std::string chain = content_of(read_small_file(given.chain));
-  std::string key = content_of(read_small_file(given.key));
+  std::string chain = or_stop(read_text(given.chain));
+  std::string key = or_stop(read_text(given.key));
   const auto has_key = [](const std::string& pem) { return pem.contains("PRIVATE KEY-----"); };
   if (has_key(chain) && !has_key(key)) std::swap(chain, key);
   const tls::Served served = or_stop(tls::check_served(chain, key, wall_now_ms() / 1000));
@@ -172,8 +173,7 @@ void agree_to_acme_terms(const Cluster& cluster, contract::AcmeWanted& wanted) {
 // secret.
 std::vector<std::string> read_dns_settings(const std::string& file) {
   std::vector<std::string> settings;
-  std::istringstream lines(
-      plain_text(content_of(read_input(file, limits::kAccountBodyBytesMax), "", kUsage)));
+  std::istringstream lines(plain_text(or_stop(read_input(file, limits::kAccountBodyBytesMax), "", kUsage)));
   size_t number = 0;
   for (std::string text; std::getline(lines, text);) {
     ++number;
@@ -199,14 +199,14 @@ int use_acme(Cluster& cluster, const AcmeGiven& given) {
   const Duration patience = certificate_patience(given.wait);
   contract::AcmeWanted wanted = given.wanted;
   if (!given.ca_file.empty()) {
-    wanted.ca = content_of(read_small_file(given.ca_file));
+    wanted.ca = or_stop(read_text(given.ca_file));
     or_stop(tls::parse_certificates(*wanted.ca), "--acme-ca '" + given.ca_file + "' ");
   }
   if (given.uses_http) wanted.dns_provider = "";
   if (!given.dns_file.empty()) wanted.dns_settings = read_dns_settings(given.dns_file);
   if (!given.eab_key_file.empty())
     wanted.eab_key =
-        trimmed(plain_text(content_of(read_input(given.eab_key_file, limits::kAcmeUrlBytesMax), "", kUsage)));
+        trimmed(plain_text(or_stop(read_input(given.eab_key_file, limits::kAcmeUrlBytesMax), "", kUsage)));
   const auto present = call(cluster, to(contract::kListBalancers));
   if (!present->acme && wanted.email.empty())
     throw Stop{kUsage, "ACME is not configured yet, so --email ADDRESS is required"};

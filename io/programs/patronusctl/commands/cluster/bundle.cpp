@@ -19,6 +19,7 @@
 #include "io/contract/settings/cluster_config.h"
 #include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/calls.h"
 
 namespace patronus::ctl {
@@ -81,7 +82,7 @@ void write_bundle(const std::string& path, Cluster& cluster, const std::vector<f
       .field("version", kProgramVersion);
   out.field("kernel", std::string(system.release)).field("architecture", std::string(system.machine));
   out.field("cpus", std::thread::hardware_concurrency())
-      .field("system", read_small_file("/etc/os-release").content)
+      .field("system", read_text("/etc/os-release").value_or(""))
       .end();
   out.key("doctor").raw(contract::to_json(findings::FindingList{found})).begin_array("nodes");
   for (const findings::Examined& node : examined) add_bundled_node(out, cluster, node);

@@ -14,6 +14,7 @@
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/password_prompt.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/verbs.h"
 
@@ -40,7 +41,7 @@ std::string notify_kind_name(contract::NotifyKind kind) {
 // Without the line end that an editor or echo adds.
 std::string notify_file_text(const std::string& path) {
   std::string text =
-      plain_text(content_of(read_input(path, 2 * contract::kNotifyAuthorityBytesMax), "", kUsage));
+      plain_text(or_stop(read_input(path, 2 * contract::kNotifyAuthorityBytesMax), "", kUsage));
   while (text.ends_with('\n')) text.pop_back();
   if (text.empty()) throw Stop{kUsage, (path == "-" ? "standard input" : path) + " is empty"};
   return text;

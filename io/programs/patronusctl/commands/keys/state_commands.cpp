@@ -18,6 +18,7 @@
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/cluster.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/commands/keys/key_pages.h"
@@ -126,7 +127,7 @@ int get_key(Cluster& cluster, const KeyGiven& g) {
 
 // Reads the value from the command line, a file, or standard input ("-").
 std::string read_value(const KeyGiven& g) {
-  return g.file.empty() ? *g.value : content_of(read_input(g.file, limits::kHttpBodyBytesMax));
+  return g.file.empty() ? *g.value : or_stop(read_input(g.file, limits::kHttpBodyBytesMax));
 }
 
 int put_key(Cluster& cluster, const KeyGiven& g) {

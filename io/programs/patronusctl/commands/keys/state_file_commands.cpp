@@ -27,6 +27,7 @@
 #include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/commands/keys/key_pages.h"
 #include "io/protocols/http/media_type.h"
@@ -172,7 +173,7 @@ std::pair<std::string, FileKey> read_file_key(json::Fields& in) {
 
 FileKeys keys_of_file(const std::string& path) {
   constexpr size_t kErrorsShown = 20;
-  const std::string text = content_of(read_input(path, limits::kStateFileBytesMax));
+  const std::string text = or_stop(read_input(path, limits::kStateFileBytesMax));
   const auto parsed = json::parse(plain_text(text), {.bytes_max = SIZE_MAX, .members_max = SIZE_MAX});
   if (const auto* error = parsed.if_error())
     throw Stop{kError,

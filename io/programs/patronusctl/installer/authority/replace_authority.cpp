@@ -10,6 +10,7 @@
 
 #include "io/contract/cluster/authority_change.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/client/calls.h"
@@ -79,10 +80,10 @@ class Replacement {
       or_stop(remove_file(below(next_, kSecretFile)));
       print_error("created a new CA in '" + next_ + "'");
     }
-    wanted_.authorities = content_of(read_small_file(below(next_, kCertificateFile)));
+    wanted_.authorities = or_stop(read_text(below(next_, kCertificateFile)));
     wanted_.node_authority =
-        content_of(read_small_file(below(next_, kNodeAuthorityFile)),
-                   "; it must contain the certificate and key of a CA that signs for the nodes");
+        or_stop(read_text(below(next_, kNodeAuthorityFile))
+                    .suffixed("; it must contain the certificate and key of a CA that signs for the nodes"));
     wanted_.revocations = uv::pem_in(below(next_, kListFile));
     const std::string old = uv::pem_in(below(options_.directory, kCertificateFile));
     wanted_.retired = tls::with_authorities(old.empty() ? uv::pem_in(own_authorities()) : old);

@@ -13,7 +13,7 @@ namespace patronus::ctl::balancer {
 
 std::optional<Enrolment> stored_enrolment(const char* path) {
   if (!is_there(path)) return std::nullopt;
-  auto self = contract::from_json<Enrolment>(std::string_view(content_of(read_small_file(path))));
+  auto self = contract::from_json<Enrolment>(std::string_view(or_stop(read_text(path))));
   if (self.credential.empty() || self.key.empty()) {
     throw Stop{kError,
                "'" + std::string(path) + "' is corrupt; delete it and run patronusctl balancer setup"};
@@ -23,7 +23,7 @@ std::optional<Enrolment> stored_enrolment(const char* path) {
 
 contract::BalancerConfiguration stored_configuration() {
   return contract::from_json<contract::BalancerConfiguration>(
-      std::string_view(read_small_file(kClusterFile).content));
+      std::string_view(read_text(kClusterFile).value_or("")));
 }
 
 Question signed_by(const Enrolment& self, Question question) {

@@ -32,8 +32,8 @@ Site site_of(const Enrolment& self) {
           .present = text_of(kNodesFile),
           .interfaces = self.name.empty() ? std::vector<Interface>() : interfaces_here(),
           .is_free = dev::is_free,
-          .packaged_rules = hash64(read_small_file(shared_file(kPackagedConfiguration)).content +
-                                   read_small_file(shared_file(kPackagedScript)).content)};
+          .packaged_rules = hash64(read_text(shared_file(kPackagedConfiguration)).value_or("") +
+                                   read_text(shared_file(kPackagedScript)).value_or(""))};
 }
 
 // Without what changes all the time or has a file of its own.

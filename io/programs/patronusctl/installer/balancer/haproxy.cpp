@@ -99,14 +99,12 @@ File connected_to(const Address& address) {
 
 }  // namespace
 
-std::string text_of(const std::string& path) {
-  return is_there(path) ? content_of(read_small_file(path)) : "";
-}
+std::string text_of(const std::string& path) { return is_there(path) ? or_stop(read_text(path)) : ""; }
 
 Rows write_changed(const std::vector<Content>& all) {
   Rows written;
   for (const Content& one : all) {
-    if (read_small_file(one.path).content == one.text) continue;
+    if (read_text(one.path).value_or("") == one.text) continue;
     or_stop(write_file(kHaproxyReloadDue, "", kPublic, IfThere::kReplace));
     store(one);
     written.emplace_back(one.path, one.text.empty() ? "deleted" : one.about);
@@ -118,7 +116,7 @@ Rows write_checked(const std::vector<Content>& all) {
   const bool was_due = is_there(kHaproxyReloadDue);
   std::vector<Content> former;
   for (const Content& one : all) {
-    std::string text = read_small_file(one.path).content;
+    std::string text = read_text(one.path).value_or("");
     if (text != one.text) former.insert(former.begin(), {one.path, std::move(text), one.mode});
   }
   if (former.empty()) return {};

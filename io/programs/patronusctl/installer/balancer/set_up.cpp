@@ -194,7 +194,7 @@ void check_front(const Front& front) {
 }
 
 std::string root_in(const std::string& path) {
-  const auto all = tls::parse_certificates(read_small_file(path).content);
+  const auto all = tls::parse_certificates(read_text(path).value_or(""));
   return all.ok() ? pin_for(all->front().get()) : "";
 }
 

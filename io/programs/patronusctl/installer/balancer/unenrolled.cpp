@@ -5,6 +5,7 @@
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/installer/balancer/enrolment.h"
@@ -41,7 +42,7 @@ Followed follow_response(const contract::JoinAnswer& response, const std::string
 
 // Asks the nodes that HAProxy knows.
 HttpReply ask_known_nodes(const contract::JoinRequest& body, Duration timeout) {
-  const Nodes nodes{addresses_in(read_small_file(kNodesFile).content), timeout};
+  const Nodes nodes{addresses_in(read_text(kNodesFile).value_or("")), timeout};
   return nodes.ask(to(contract::kJoinCluster).with(body));
 }
 
@@ -76,7 +77,7 @@ int set_up_unenrolled(const Connection& connection, const auth::JoinToken& token
 }
 
 int renew_unenrolled(const Connection& connection, bool always) {
-  const std::string pem = content_of(read_small_file(kOwnPem), "; run patronusctl balancer setup first");
+  const std::string pem = or_stop(read_text(kOwnPem).suffixed("; run patronusctl balancer setup first"));
   const tls::Certificate certificate = certificate_in(pem, kOwnPem);
   const X509* present = certificate.get();
   const auto key = or_stop(tls::parse_private_key_of(present, pem), "'" + std::string(kOwnPem) + "' ");

@@ -6,6 +6,7 @@
 #include "io/programs/patronusctl/backups/kit_file.h"
 #include "io/programs/patronusctl/backups/kit_sources.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/validity.h"
@@ -25,8 +26,8 @@ TlsPaths files_of_node(const OwnNode& node) { return node.config().peer_tls.valu
 tls::PrivateKey key_of_node(const OwnNode& node) {
   const TlsPaths files = files_of_node(node);
   const tls::Certificate present =
-      certificate_in(content_of(read_small_file(files.certificate.path)), files.certificate.path);
-  return or_stop(tls::parse_private_key_of(present.get(), content_of(read_small_file(files.key.path))),
+      certificate_in(or_stop(read_text(files.certificate.path)), files.certificate.path);
+  return or_stop(tls::parse_private_key_of(present.get(), or_stop(read_text(files.key.path))),
                  "'" + files.key.path + "' ");
 }
 
@@ -74,7 +75,7 @@ std::string certificate_from_authority(OwnNode& node, const std::string& directo
   const recovery::Kit files =
       kit.empty() ? recovery::Kit{.authority = authority_files_in(directory)} : read_kit(kit);
   const std::string own_root =
-      root_of({{kCertificateFile, content_of(read_small_file(files_of_node(node).authority.path))}});
+      root_of({{kCertificateFile, or_stop(read_text(files_of_node(node).authority.path))}});
   const bool has_key = !files.file(kKeyFile).empty() || !files.file(kNodeAuthorityFile).empty();
   if (has_key && root_of(files.authority) == own_root) return sign_for_node(node, files, names);
   if (std::ranges::find_first_of(files.secrets, node.config().cluster_secrets) == files.secrets.end())

@@ -23,6 +23,7 @@
 #include "io/programs/patronusctl/base/network.h"
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/installer/balancer/enrolment.h"
@@ -129,7 +130,7 @@ MovePlan plan_move(const Config& config, const ReconfigureWish& wish, const std:
   MovePlan plan{.api = {host, before.port}, .names = {host}, .configuration = {}};
   const std::string path = config.peer_tls.value_or(TlsPaths{}).certificate.path;
   const std::vector<std::string> present =
-      tls::describe(certificate_in(content_of(read_small_file(path)), path).get()).names;
+      tls::describe(certificate_in(or_stop(read_text(path)), path).get()).names;
   std::vector<std::string> others = wish.names.empty() ? present : wish.names;
   if (wish.names.empty()) std::erase(others, before.host);
   for (const std::string& name : with_local_names(others)) {
@@ -158,7 +159,7 @@ MovePlan plan_move(const Config& config, const ReconfigureWish& wish, const std:
     if (listener.host == "0.0.0.0" && host.contains(':'))
       settings.emplace_back(variable, Address{"::", listener.port}.text());
   }
-  const std::string text = content_of(read_small_file(wish.place.config_file()));
+  const std::string text = or_stop(read_text(wish.place.config_file()));
   plan.configuration = with_settings(text, settings);
   plan.needs_settings = plan.configuration != text;
   return plan;

@@ -27,6 +27,7 @@
 #include "io/programs/patronusctl/base/network.h"
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/node_files.h"
@@ -240,10 +241,10 @@ NodeFiles found_cluster(const SetupGiven& given) {
   provide_authority(given.authority, "--authority");
   const tls::Authority authority = open_authority(given.authority);
   NodeFiles files;
-  files.authorities = content_of(read_small_file(below(given.authority, kCertificateFile)));
-  files.revocations = content_of(read_small_file(below(given.authority, kListFile)));
-  files.node_authority = content_of(read_small_file(below(given.authority, kNodeAuthorityFile)));
-  files.cluster_secret = content_of(read_small_file(below(given.authority, kSecretFile)));
+  files.authorities = or_stop(read_text(below(given.authority, kCertificateFile)));
+  files.revocations = or_stop(read_text(below(given.authority, kListFile)));
+  files.node_authority = or_stop(read_text(below(given.authority, kNodeAuthorityFile)));
+  files.cluster_secret = or_stop(read_text(below(given.authority, kSecretFile)));
   while (files.cluster_secret.ends_with('\n')) files.cluster_secret.pop_back();
   auto issued =
       or_stop(tls::issue(authority, first_request(given)), "OpenSSL failed to issue a certificate: ");
@@ -275,8 +276,7 @@ Rows set_up_first(const SetupGiven& given) {
 tls::KeyAndRequest own_request(const NodePlace& place) {
   const std::string key = place.tls("joining.key");
   const std::string request = place.tls("joining.csr");
-  if (is_there(key) && is_there(request))
-    return {content_of(read_small_file(key)), content_of(read_small_file(request))};
+  if (is_there(key) && is_there(request)) return {or_stop(read_text(key)), or_stop(read_text(request))};
   auto fresh = or_stop(tls::make_signing_request(), "OpenSSL failed to generate a key: ");
   or_stop(make_tls_directory(place));
   or_stop(write_file(key, fresh.key, kPrivate, IfThere::kReplace));
