@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <optional>
 #include <utility>
 
 #include "core/base/limits.h"
@@ -107,13 +108,13 @@ struct Unusable {
   std::string reason;
   bool is_old = false;  // older than the checkpoint store, but not damaged
 };
-// Monostate on success, else the reason why the snapshot is unusable, or a disk error as text.
-using Installed = std::variant<std::monostate, Unusable, std::string>;
+// Nullopt if the snapshot was installed. The error is a disk's.
+using Installed = Result<std::optional<Unusable>>;
 
 // A full disk doesn't stop the node: it continues with the data that it has.
 Installed of_the_disk(const Error& error) {
   if (error.kind == ErrorKind::kNoRoom) return Unusable{error.message};
-  return error.message;
+  return error;
 }
 
 Result<> check_fit(const CheckpointEnd& end, const ClusterId& cluster, Index checkpoint_store) {
@@ -136,14 +137,14 @@ Installed install(File& file, const std::string& path, Incarnation incarnation, 
     return installation.row(end, key, value);
   });
   decoding = &decoder;
-  if (const auto error = read_snapshot(file, decoder, done).failure()) return error->message;
+  TRY(read_snapshot(file, decoder, done));
   if (done.ok()) done = installation.finish(incarnation, *decoder.end());
   if (!installation.stored().ok()) return of_the_disk(installation.stored().error());
   if (!done.ok()) {
     const bool is_old = decoder.end() && decoder.end()->base.index <= checkpoint_index;
     return Unusable{done.message(), is_old};
   }
-  return std::monostate{};
+  return std::nullopt;
 }
 
 // The index of the checkpoint store; 0 if there is none, or if it can't be read. The snapshot then replaces a
@@ -209,45 +210,41 @@ Result<> write_state(const std::string& path, const CheckpointEnd& end,
   return output.take(bytes, true);
 }
 
-Arrival install_arrived(const std::string& directory, Incarnation incarnation, const ClusterId& cluster,
-                        bool must, size_t map_bytes, const LoadProgress& progress,
-                        const std::function<void(const std::string&)>& complain) {
+Result<bool> install_arrived(const std::string& directory, Incarnation incarnation, const ClusterId& cluster,
+                             bool must, size_t map_bytes, const LoadProgress& progress,
+                             const std::function<void(const std::string&)>& complain) {
   const TransferPaths paths = transfer_paths(directory);
   const std::string fresh = directory + "/image.new";
   for (const std::string& leftover :
-       {paths.made, paths.made + ".new", paths.incoming, fresh, fresh + "-lock"}) {
-    if (const auto error = remove_file(leftover).failure()) return {error->message, false};
-  }
-  if (::access(paths.arrived.c_str(), F_OK) != 0) return {};
-  Result<File> opened = File::open(paths.arrived, O_RDWR);
-  if (!opened.ok()) return {opened.message(), false};
+       {paths.made, paths.made + ".new", paths.incoming, fresh, fresh + "-lock"})
+    TRY(remove_file(leftover));
+  if (::access(paths.arrived.c_str(), F_OK) != 0) return false;
+  File file = TRY(File::open(paths.arrived, O_RDWR));
   const std::string checkpoint_store = checkpoint_path(directory);
-  const Installed installed = install(*opened, fresh, incarnation, cluster,
-                                      index_of_checkpoint(checkpoint_store, map_bytes), map_bytes, progress);
-  if (const auto* error = std::get_if<std::string>(&installed)) return {*error, false};
-  const auto* unusable = std::get_if<Unusable>(&installed);
-  Result<> done;
-  if (unusable != nullptr && must) {
+  const Index present = index_of_checkpoint(checkpoint_store, map_bytes);
+  const std::optional<Unusable> unusable =
+      TRY(install(file, fresh, incarnation, cluster, present, map_bytes, progress));
+  if (unusable && must) {
     (void)remove_file(fresh);
     (void)remove_file(fresh + "-lock");
-    return {"can't restore the snapshot: " + unusable->reason, false};
+    return Error::failed("can't restore the snapshot: " + unusable->reason);
   }
-  if (unusable != nullptr) {
+  if (unusable) {
     complain("discarding the fetched snapshot: " + unusable->reason);
-    done = remove_file(fresh);
+    TRY(remove_file(fresh));
   } else {
-    done = rename_file(fresh, checkpoint_store);
+    TRY(rename_file(fresh, checkpoint_store));
     // If another process still reads the old file, LMDB would take from its lock which transaction is the
     // last.
-    if (done.ok()) done = remove_file(checkpoint_store + "-lock");
+    TRY(remove_file(checkpoint_store + "-lock"));
   }
-  if (done.ok()) done = remove_file(fresh + "-lock");
-  if (done.ok()) done = sync_directory(directory);
-  if (done.ok()) done = remove_file(paths.arrived);
+  TRY(remove_file(fresh + "-lock"));
+  TRY(sync_directory(directory));
+  TRY(remove_file(paths.arrived));
   // A crash must not bring back a file that is cut short.
-  if (done.ok()) done = sync_directory(directory);
-  if (done.ok()) opened->close_in_steps();
-  return {done.message(), unusable != nullptr && !unusable->is_old};
+  TRY(sync_directory(directory));
+  file.close_in_steps();
+  return unusable && !unusable->is_old;
 }
 
 }  // namespace patronus

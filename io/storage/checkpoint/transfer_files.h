@@ -36,15 +36,12 @@ Result<> write_state(const std::string& path, const CheckpointEnd& end,
 // complete snapshot has arrived, checks all of it and replaces the checkpoint store atomically. A snapshot
 // that is damaged, from another cluster, not newer than the checkpoint store, or too large for the disk is
 // deleted, and `complain` gets the reason.
-struct Arrival {
-  std::string error;     // a disk error, as one line for the operator; empty if the node can start
-  bool refused = false;  // the snapshot was unusable; fetching it again at once wouldn't help
-};
+// Returns true if it was unusable, so that fetching it again at once wouldn't help. The error is a disk's, as
+// one line for the operator.
 // `must`: the node has no other data to start from. Then an unusable snapshot is an error, and the file
 // stays.
-[[nodiscard]] Arrival install_arrived(const std::string& directory, Incarnation incarnation,
-                                      const ClusterId& cluster, bool must, size_t map_bytes,
-                                      const LoadProgress& progress,
-                                      const std::function<void(const std::string&)>& complain);
+Result<bool> install_arrived(const std::string& directory, Incarnation incarnation, const ClusterId& cluster,
+                             bool must, size_t map_bytes, const LoadProgress& progress,
+                             const std::function<void(const std::string&)>& complain);
 
 }  // namespace patronus

@@ -115,33 +115,33 @@ Result<DatabaseLock> DatabaseLock::take(const std::string& path) {
   return Error::invalid(named + *fault);
 }
 
-DatabaseQuarantine quarantine_database(const std::string& path) {
+Result<std::string> quarantine_database(const std::string& path) {
   const fs::path directory = directory_of(path);
   const std::string name = fs::path(path).filename().string();
   std::error_code error;
-  if (!fs::exists(directory, error)) return {};
+  if (!fs::exists(directory, error)) return "";
   std::set<size_t> numbers = quarantine_numbers(directory, name, error);
-  if (error) return {"", "can't list " + directory.string() + ": " + error.message()};
+  if (error) return Error::failed("can't list " + directory.string() + ": " + error.message());
   const size_t number = numbers.empty() ? 1 : *numbers.rbegin() + 1;
-  const std::string aside = name + std::string(kDamaged) + std::to_string(number);
+  std::string aside = name + std::string(kDamaged) + std::to_string(number);
   const std::vector<fs::path> from = parts_of(directory, name);
   const std::vector<fs::path> to = parts_of(directory, aside);
   bool any = false;
   for (size_t i = 0; i < from.size(); ++i) {
     if (fs::symlink_status(from[i], error).type() == fs::file_type::not_found) continue;
     fs::rename(from[i], to[i], error);
-    if (error) return {"", "can't quarantine " + from[i].string() + ": " + error.message()};
+    if (error) return Error::failed("can't quarantine " + from[i].string() + ": " + error.message());
     any = true;
   }
-  if (!any) return {};
+  if (!any) return "";
   numbers.insert(number);
   while (numbers.size() > limits::kQuarantinedMax) {
     const std::string oldest = name + std::string(kDamaged) + std::to_string(*numbers.begin());
     for (const fs::path& part : parts_of(directory, oldest)) fs::remove_all(part, error);
     numbers.erase(numbers.begin());
   }
-  if (const auto failed = sync_directory(directory.string()).failure()) return {"", failed->message};
-  return {aside, ""};
+  TRY(sync_directory(directory.string()));
+  return aside;
 }
 
 }  // namespace patronus

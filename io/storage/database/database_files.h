@@ -28,13 +28,10 @@ class DatabaseLock {
 // a database, and a WAL, when the node's has been deleted.
 [[nodiscard]] bool holds_nothing(const std::string& path);
 
-struct DatabaseQuarantine {
-  std::string name;     // its new name; empty if there was no file
-  std::string failure;  // why it could not be quarantined
-};
 // Renames the database's files, so that a new database and a new generation of Litestream can start. Close
 // the database first. Keeps the latest limits::kQuarantinedMax and deletes older ones. A crash at any point
-// never leaves a WAL beside a database that it doesn't belong to.
-[[nodiscard]] DatabaseQuarantine quarantine_database(const std::string& path);
+// never leaves a WAL beside a database that it doesn't belong to. Returns the new name, which is empty if
+// there was no file.
+Result<std::string> quarantine_database(const std::string& path);
 
 }  // namespace patronus

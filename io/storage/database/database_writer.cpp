@@ -116,14 +116,12 @@ void DatabaseWriter::give_up(const Error& error) {
   retry_at_ = Clock::now() + options_.retry;
   answer(DatabaseReport{state, opening_, error.message});
   if (error.kind != ErrorKind::kCorrupt || !volume_.is_mounted()) return;
-  const DatabaseQuarantine aside = quarantine_database(options_.path);
-  if (!aside.failure.empty())
-    return answer(DatabaseReport{state, opening_, error.message + "; " + aside.failure});
+  const Result<std::string> aside = quarantine_database(options_.path);
+  if (!aside.ok()) return answer(DatabaseReport{state, opening_, error.message + "; " + aside.message()});
   worker_.locked([](Shared& shared) { ++shared.figures.rebuilt; });
-  answer(
-      Quarantine{error.message + "; " +
-                 (aside.name.empty() ? "no files were left to quarantine" : "quarantined as " + aside.name) +
-                 "; rebuilding it from the replicated state"});
+  answer(Quarantine{error.message + "; " +
+                    (aside->empty() ? "no files were left to quarantine" : "quarantined as " + *aside) +
+                    "; rebuilding it from the replicated state"});
   const Clock::time_point now = Clock::now();
   const bool is_soon =
       last_quarantine_ != Clock::time_point{} && now - last_quarantine_ < limits::kDatabasePauseMin + pause_;

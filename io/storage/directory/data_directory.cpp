@@ -66,9 +66,9 @@ Attempt attempt(const OpenData& how, LogDirectory& directory, const std::optiona
            "others";
   if (recovered.verdict == wal::Verdict::kTorn) how.say(recovered.reason);
   const bool begins_from_it = founds && recovered.hard.cluster_id != *founds;
-  const Arrival arrival = install_arrived(how.path, recovered.incarnation, recovered.hard.cluster_id,
-                                          begins_from_it, how.map_bytes, how.progress, how.say);
-  if (!arrival.error.empty()) return arrival.error + "; check the disk and its free space";
+  const Result<bool> refused = install_arrived(how.path, recovered.incarnation, recovered.hard.cluster_id,
+                                               begins_from_it, how.map_bytes, how.progress, how.say);
+  if (!refused.ok()) return refused.message() + "; check the disk and its free space";
   auto state = load_state(directory, how.map_bytes, how.progress);
   if (auto* fault = state.if_error()) {
     if (fault->kind == StateFault::Kind::kNewer)
@@ -82,7 +82,7 @@ Attempt attempt(const OpenData& how, LogDirectory& directory, const std::optiona
     return Distrust{fault->reason, damaged && is_whole_without_checkpoint(recovered), cluster};
   }
   OpenedData data{std::move(directory), std::move(*state), note, {}};
-  data.state_refused = arrival.refused;
+  data.state_refused = *refused;
   return data;
 }
 
@@ -137,10 +137,10 @@ Result<OpenedData> open_data(const OpenData& how) {
       return no_trust(how.path, distrust.reason,
                       "no other node has this data; check the disk and restore the directory from a backup");
     if (left == 0) return no_trust(how.path, distrust.reason, "check the disk");
-    const QuarantineResult aside =
+    const Result<std::string> aside =
         distrust.checkpoint_alone ? quarantine_checkpoints(how.path) : quarantine(how.path, distrust.cluster);
-    if (!aside.failure.empty()) return no_trust(how.path, distrust.reason, aside.failure);
-    how.say(distrust.reason + "; quarantined as " + aside.name + "; " +
+    if (!aside.ok()) return no_trust(how.path, distrust.reason, aside.message());
+    how.say(distrust.reason + "; quarantined as " + *aside + "; " +
             (distrust.checkpoint_alone ? "rebuilding the state from the log, which is intact"
                                        : "this node will start empty and resync from the other nodes"));
   }

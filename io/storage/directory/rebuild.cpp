@@ -48,15 +48,15 @@ Result<> write_note(const std::string& directory, const Note& note) {
 }
 
 // The next free name, or an error if there are too many quarantined copies.
-QuarantineResult next_quarantine(const std::string& directory) {
+Result<std::string> next_quarantine(const std::string& directory) {
   for (size_t number = 1; number <= limits::kQuarantinedMax; ++number) {
     const std::string name = "aside-" + std::to_string(number);
     std::error_code error;
-    if (!fs::exists(fs::path(directory) / name, error)) return {name, {}};
+    if (!fs::exists(fs::path(directory) / name, error)) return name;
   }
-  return {{},
-          "the data has already been quarantined " + std::to_string(limits::kQuarantinedMax) + " times, in " +
-              directory + "/aside-1 and so on; check the disk, then remove those directories"};
+  return Error::failed("the data has already been quarantined " + std::to_string(limits::kQuarantinedMax) +
+                       " times, in " + directory +
+                       "/aside-1 and so on; check the disk, then remove those directories");
 }
 
 Result<std::optional<Note>> read_note(const std::string& directory) {
@@ -73,9 +73,8 @@ Result<std::optional<Note>> read_note(const std::string& directory) {
   if (whole) return std::optional<Note>(note);
   // The note is damaged. It was written because the directory couldn't be trusted, so quarantine what is
   // left.
-  const QuarantineResult fresh = next_quarantine(directory);
-  if (!fresh.failure.empty()) return Error::failed(fresh.failure);
-  return std::optional<Note>(Note{true, {}, fresh.name});
+  std::string fresh = TRY(next_quarantine(directory));
+  return std::optional<Note>(Note{true, {}, std::move(fresh)});
 }
 
 // Whether a node created this file. Others stay where they are.
@@ -119,30 +118,27 @@ Result<> write_rebuild_note(const std::string& directory, const RebuildNote& not
   return write_note(directory, {false, note.cluster, ""});
 }
 
-QuarantineResult quarantine(const std::string& directory, const ClusterId& cluster,
-                            const std::function<void()>& refill) {
-  QuarantineResult result = next_quarantine(directory);
-  if (!result.failure.empty()) return result;
+Result<std::string> quarantine(const std::string& directory, const ClusterId& cluster,
+                               const std::function<void()>& refill) {
+  std::string aside = TRY(next_quarantine(directory));
   std::error_code error;
   fs::create_directories(directory, error);
-  Result<> done = write_note(directory, {true, cluster, result.name});
-  if (done.ok()) done = move_all(directory, result.name);
-  if (done.ok() && refill) refill();
-  if (done.ok()) done = write_note(directory, {false, cluster, result.name});
-  result.failure = done.message();
-  return result;
+  TRY(write_note(directory, {true, cluster, aside}));
+  TRY(move_all(directory, aside));
+  if (refill) refill();
+  TRY(write_note(directory, {false, cluster, aside}));
+  return aside;
 }
 
-QuarantineResult quarantine_checkpoints(const std::string& directory) {
-  QuarantineResult result = next_quarantine(directory);
-  if (!result.failure.empty()) return result;
+Result<std::string> quarantine_checkpoints(const std::string& directory) {
+  std::string aside = TRY(next_quarantine(directory));
   std::error_code error;
-  const fs::path to = fs::path(directory) / result.name;
+  const fs::path to = fs::path(directory) / aside;
   fs::create_directory(to, error);
   if (!error) fs::rename(checkpoint_path(directory), to / "image.mdb", error);
-  if (error) result.failure = text_of("quarantine", checkpoint_path(directory), error);
-  if (result.failure.empty()) result.failure = sync_directory(directory).message();
-  return result;
+  if (error) return Error::failed(text_of("quarantine", checkpoint_path(directory), error));
+  TRY(sync_directory(directory));
+  return aside;
 }
 
 Result<> remove_rebuild_note(const std::string& directory) {

@@ -23,18 +23,13 @@ Result<std::optional<RebuildNote>> read_rebuild_note(const std::string& director
 // Writes the note in an empty directory: the node waits for its data from that cluster, and joins no other.
 Result<> write_rebuild_note(const std::string& directory, const RebuildNote& note);
 
-// The directory with the quarantined files, relative to the data directory, or the error.
-struct QuarantineResult {
-  std::string name;
-  std::string failure;
-};
 // Quarantines all of the node's files and writes the note. After a power failure the next start completes
 // this. Fails if there are limits::kQuarantinedMax quarantined copies already. `refill` may write new files;
-// they count only if it returns.
-[[nodiscard]] QuarantineResult quarantine(const std::string& directory, const ClusterId& cluster,
-                                          const std::function<void()>& refill = nullptr);
+// they count only if it returns. Returns the directory with the quarantined files, relative to `directory`.
+Result<std::string> quarantine(const std::string& directory, const ClusterId& cluster,
+                               const std::function<void()>& refill = nullptr);
 // Quarantines the checkpoint store only. Use it if the log contains everything.
-[[nodiscard]] QuarantineResult quarantine_checkpoints(const std::string& directory);
+Result<std::string> quarantine_checkpoints(const std::string& directory);
 
 // Call this once the node has joined its cluster.
 Result<> remove_rebuild_note(const std::string& directory);

@@ -144,11 +144,11 @@ void Files::refuse(const Disk& disk, const ClusterId& cluster) {
 
 void Files::set_aside(const ClusterId& cluster) {
   if (directories_aside() == limits::kQuarantinedMax) {
-    demand_same(!quarantine(directory_, cluster).failure.empty(), "too many are set aside");
+    demand_same(!quarantine(directory_, cluster).ok(), "too many are set aside");
     empty_aside();
   }
-  const QuarantineResult result = quarantine(directory_, cluster);
-  if (!result.failure.empty()) throw Violation("files", result.failure);
+  if (const auto failed = quarantine(directory_, cluster).failure())
+    throw Violation("files", failed->message);
   demand_same(log_.segments().empty() && !fs::exists(checkpoint_path(directory_)), "what is left of it");
   const Result<std::optional<RebuildNote>> note = read_rebuild_note(directory_);
   const auto* found = note.if_ok();

@@ -44,18 +44,18 @@ Result<NextHop> next_hop_of(const Network& network, const PathInUse& path,
 
 std::string KernelTable::in_own_table() const { return " table " + std::to_string(options_.table_number); }
 
-std::string KernelTable::read_family(bool is_v6) {
+Result<> KernelTable::read_family(bool is_v6) {
   const ProgramResult routes = ip_.list("route show" + in_own_table(), is_v6);
-  if (!routes.error.empty()) return failure_of(routes);
+  if (!routes.error.empty()) return Error::failed(failure_of(routes));
   const ProgramResult rules = ip_.list(std::string(kListRules) + in_own_table(), is_v6);
-  if (!rules.error.empty()) return failure_of(rules);
+  if (!rules.error.empty()) return Error::failed(failure_of(rules));
 
   std::erase_if(present_, [&](const auto& route) { return route.first.is_v6 == is_v6; });
   for (const ListedRoute& route : routes_in(routes.output, is_v6)) {
     if (route.metric == kOwnMetric) present_.emplace(route.network, route.hop);
   }
   rules_[is_v6] = rules_in(rules.output);
-  return "";
+  return {};
 }
 
 std::map<size_t, std::string> KernelTable::run_commands(const std::vector<std::string>& commands, bool is_v6,
@@ -110,7 +110,7 @@ void KernelTable::remove_others(const RouteBatch& batch, BatchResult& result) {
   }
 }
 
-std::string KernelTable::set_rule(bool is_v6, BatchResult& result) {
+Result<> KernelTable::set_rule(bool is_v6, BatchResult& result) {
   // IPv4 networks come first.
   const bool is_needed =
       !present_.empty() && (is_v6 ? present_.rbegin()->first.is_v6 : !present_.begin()->first.is_v6);
@@ -127,16 +127,16 @@ std::string KernelTable::set_rule(bool is_v6, BatchResult& result) {
     if (!is_wanted(other)) commands.push_back(other.deletion());
   }
   const auto errors = run_commands(commands, is_v6, result);
-  if (!errors.empty()) return "can't change the routing rule: " + errors.begin()->second;
+  if (!errors.empty()) return Error::failed("can't change the routing rule: " + errors.begin()->second);
   rules.assign(is_needed ? 1 : 0, wanted);
-  return "";
+  return {};
 }
 
 BatchResult KernelTable::apply(const RouteBatch& batch) {
   BatchResult result;
   if (batch.is_complete && (repairs() || !has_read_)) {
     for (const bool is_v6 : {false, true}) {
-      if (std::string error = read_family(is_v6); !error.empty()) return {.error = std::move(error)};
+      if (const auto failed = read_family(is_v6).failure()) return {.error = failed->message};
     }
     has_read_ = true;
   }
@@ -164,7 +164,7 @@ BatchResult KernelTable::apply(const RouteBatch& batch) {
   replace_routes(routes, result);
   if (batch.is_complete && result.error.empty()) remove_others(batch, result);
   for (const bool is_v6 : {false, true}) {
-    if (result.error.empty()) result.error = set_rule(is_v6, result);
+    if (result.error.empty()) result.error = set_rule(is_v6, result).message();
   }
   return result;
 }

@@ -34,9 +34,8 @@ class KernelTable final : public RouteTarget {
  private:
   using Hops = std::map<Network, NextHop>;
 
-  // These return the error, which is empty on success.
-  [[nodiscard]] std::string read_family(bool is_v6);
-  [[nodiscard]] std::string set_rule(bool is_v6, BatchResult& result);
+  Result<> read_family(bool is_v6);
+  Result<> set_rule(bool is_v6, BatchResult& result);
   // These add to the result.
   void replace_routes(const Hops& routes, BatchResult& result);
   void remove_others(const RouteBatch& batch, BatchResult& result);

@@ -120,7 +120,7 @@ bool SideTables::is_own(int64_t table) const {
   return table >= first && std::cmp_less(table - first, kSideTables);
 }
 
-std::string SideTables::apply(const SideRoutes& wanted, bool keeps_exceptions) {
+Result<> SideTables::apply(const SideRoutes& wanted, bool keeps_exceptions) {
   for (const bool is_v6 : {false, true}) {
     std::set<uint32_t> tables;
     for (const auto& [route, hop] : wanted) {
@@ -128,17 +128,16 @@ std::string SideTables::apply(const SideRoutes& wanted, bool keeps_exceptions) {
     }
     if (tables.empty() && empty_families_.contains(is_v6)) continue;
     empty_families_.erase(is_v6);
-    std::string error = set_routes(wanted, is_v6, keeps_exceptions && !tables.empty());
-    if (error.empty()) error = set_rules(tables, is_v6);
-    if (!error.empty()) return error;
+    TRY(set_routes(wanted, is_v6, keeps_exceptions && !tables.empty()));
+    TRY(set_rules(tables, is_v6));
     if (tables.empty()) empty_families_.insert(is_v6);
   }
-  return "";
+  return {};
 }
 
-std::string SideTables::set_routes(const SideRoutes& wanted, bool is_v6, bool keeps_exceptions) {
+Result<> SideTables::set_routes(const SideRoutes& wanted, bool is_v6, bool keeps_exceptions) {
   const ProgramResult listed = ip_.list("route show table all protocol " + std::string(kOwnProtocol), is_v6);
-  if (!listed.error.empty()) return failure_of(listed);
+  if (!listed.error.empty()) return Error::failed(failure_of(listed));
   SideRoutes present;
   for (const ListedRoute& route : routes_in(listed.output, is_v6)) {
     if (is_own(route.table))
@@ -166,15 +165,16 @@ std::string SideTables::set_routes(const SideRoutes& wanted, bool is_v6, bool ke
   }
   std::string error;
   const std::map<size_t, std::string> errors = ip_.run_batch(commands, is_v6, error);
-  if (errors.empty() || errors.begin()->first >= essential) return error;
-  return "ip " + commands[errors.begin()->first] + ": " + errors.begin()->second;
+  if (!errors.empty() && errors.begin()->first < essential)
+    return Error::failed("ip " + commands[errors.begin()->first] + ": " + errors.begin()->second);
+  return error.empty() ? Result<>() : Error::failed(error);
 }
 
 // Marked packets have their rules before that of the agent's table. After it come Linux's main table without
 // its default route, and then the guard.
-std::string SideTables::set_rules(const std::set<uint32_t>& tables, bool is_v6) {
+Result<> SideTables::set_rules(const std::set<uint32_t>& tables, bool is_v6) {
   const ProgramResult listed = ip_.list(std::string(kListRules), is_v6);
-  if (!listed.error.empty()) return failure_of(listed);
+  if (!listed.error.empty()) return Error::failed(failure_of(listed));
   using Rule = std::pair<int64_t, uint32_t>;  // its priority and table
   std::set<Rule> missing;
   for (const uint32_t table : tables) {
@@ -202,7 +202,8 @@ std::string SideTables::set_rules(const std::set<uint32_t>& tables, bool is_v6) 
   commands.insert(commands.end(), deletions.begin(), deletions.end());
   std::string error;
   const std::map<size_t, std::string> errors = ip_.run_batch(commands, is_v6, error);
-  return errors.empty() ? "" : "can't change a routing rule: " + errors.begin()->second;
+  if (errors.empty()) return {};
+  return Error::failed("can't change a routing rule: " + errors.begin()->second);
 }
 
 }  // namespace patronus::ctl::routing

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/network.h"
+#include "core/base/result.h"
 #include "io/programs/patronusctl/base/network.h"
 #include "io/programs/sdwan/routing/ip_program.h"
 #include "io/programs/sdwan/routing/layout.h"
@@ -47,13 +48,13 @@ class SideTables {
  public:
   SideTables(const RoutingOptions& options, const IpProgram& ip) : options_(options), ip_(ip) {}
 
-  // Returns the error, which is empty on success. A route over a device that is down is none.
-  [[nodiscard]] std::string apply(const SideRoutes& wanted, bool keeps_exceptions);
+  // A route over a device that is down is no error.
+  Result<> apply(const SideRoutes& wanted, bool keeps_exceptions);
 
  private:
   [[nodiscard]] bool is_own(int64_t table) const;
-  [[nodiscard]] std::string set_routes(const SideRoutes& wanted, bool is_v6, bool keeps_exceptions);
-  [[nodiscard]] std::string set_rules(const std::set<uint32_t>& tables, bool is_v6);
+  Result<> set_routes(const SideRoutes& wanted, bool is_v6, bool keeps_exceptions);
+  Result<> set_rules(const std::set<uint32_t>& tables, bool is_v6);
 
   const RoutingOptions& options_;
   const IpProgram& ip_;

@@ -60,9 +60,10 @@ std::string tunnel_device(size_t line, size_t peer_line, size_t slot) {
 }
 
 // The list has private keys, so no part of it may reach a message.
-std::string Tunnels::read(std::map<std::string, Device>& devices) const {
+Result<std::map<std::string, Tunnels::Device>> Tunnels::read() const {
   const ProgramResult listed = run_({find_program("wg"), "show", "all", "dump"}, "");
-  if (!listed.error.empty()) return listed.error;
+  if (!listed.error.empty()) return Error::failed(listed.error);
+  std::map<std::string, Device> devices;
   std::istringstream lines(listed.output);
   for (std::string line; std::getline(lines, line);) {
     std::vector<std::string> fields;
@@ -79,22 +80,22 @@ std::string Tunnels::read(std::map<std::string, Device>& devices) const {
       peer.allowed.push_back(Network::parse(text).value_or(Network{}));
     std::ranges::sort(peer.allowed);
   }
-  return "";
+  return devices;
 }
 
-std::string Tunnels::create(const std::string& name) const {
+Result<> Tunnels::create(const std::string& name) const {
   std::string error;
   const auto refused = ip_.run_batch({"link add " + name + " type wireguard"}, false, error);
-  if (refused.empty()) return "";
+  if (refused.empty()) return {};
   const std::string program = find_program("wireguard-go");
   if (program.empty())
-    return "can't create " + name + ": " + refused.begin()->second +
-           " If the kernel does not support WireGuard, install wireguard-go";
+    return Error::failed("can't create " + name + ": " + refused.begin()->second +
+                         " If the kernel does not support WireGuard, install wireguard-go");
   const ProgramResult started = run_({program, name}, "");
-  return started.error.empty() ? "" : failure_of(started);
+  return started.error.empty() ? Result<>() : Error::failed(failure_of(started));
 }
 
-std::string Tunnels::set_links(const Wanted& wanted, const std::map<std::string, Device>& present) const {
+Result<> Tunnels::set_links(const Wanted& wanted, const std::map<std::string, Device>& present) const {
   std::vector<std::string> commands;
   const std::vector<Interface> here = interfaces_here();
   for (const auto& [name, tunnel] : wanted.tunnels) {
@@ -116,7 +117,8 @@ std::string Tunnels::set_links(const Wanted& wanted, const std::map<std::string,
   }
   std::string error;
   const auto errors = ip_.run_batch(commands, false, error);
-  return errors.empty() ? "" : "ip " + commands[errors.begin()->first] + ": " + errors.begin()->second;
+  if (errors.empty()) return {};
+  return Error::failed("ip " + commands[errors.begin()->first] + ": " + errors.begin()->second);
 }
 
 // WireGuard follows a peer to the address from which it calls. That address is replaced only by a new one
@@ -142,7 +144,7 @@ std::vector<std::string> Tunnels::change_of(const std::string& name, const Tunne
   return arguments;
 }
 
-std::string Tunnels::configure(const std::string& name, const Wanted& wanted, const Device& present) {
+Result<> Tunnels::configure(const std::string& name, const Wanted& wanted, const Device& present) {
   const WantedTunnel& tunnel = wanted.tunnels.at(name);
   std::vector<std::vector<std::string>> calls(1);
   const auto add = [&](const std::vector<std::string>& arguments) {
@@ -165,29 +167,29 @@ std::string Tunnels::configure(const std::string& name, const Wanted& wanted, co
     if (call.empty()) continue;
     call.insert(call.begin(), {find_program("wg"), "set", name});
     const ProgramResult done = run_(call, "");
-    if (!done.error.empty()) return "can't set up " + name + " on UDP port " + port + ": " + failure_of(done);
+    if (!done.error.empty())
+      return Error::failed("can't set up " + name + " on UDP port " + port + ": " + failure_of(done));
   }
-  return "";
+  return {};
 }
 
-std::string Tunnels::apply(const Wanted& wanted, std::vector<TunnelState>& states) {
-  std::map<std::string, Device> present;
-  std::string first = read(present);
-  if (!first.empty()) return first;
-  const auto note = [&](std::string error) {
-    if (first.empty()) first = std::move(error);
+Result<> Tunnels::apply(const Wanted& wanted, std::vector<TunnelState>& states) {
+  std::map<std::string, Device> present = TRY(read());
+  Result<> first;
+  const auto note = [&](const Result<>& done) {
+    if (first.ok()) first = done;
   };
   for (const auto& [name, tunnel] : wanted.tunnels) {
-    std::string error = present.contains(name) ? "" : create(name);
+    const Result<> created = present.contains(name) ? Result<>() : create(name);
     const Device& device = present[name];
-    note(error.empty() ? configure(name, wanted, device) : std::move(error));
+    note(created.ok() ? configure(name, wanted, device) : created);
     for (const TunnelPeer& peer : tunnel.peers) {
       const auto known = device.peers.find(peer.key);
       if (known != device.peers.end() && states.size() < kTunnelStatesMax)
         states.push_back({name, peer.name, known->second.endpoint, known->second.handshake != 0});
     }
   }
-  has_set_key_ = has_set_key_ || (first.empty() && !wanted.tunnels.empty());
+  has_set_key_ = has_set_key_ || (first.ok() && !wanted.tunnels.empty());
   note(set_links(wanted, present));
   return first;
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/network.h"
+#include "core/base/result.h"
 #include "io/programs/sdwan/routing/ip_program.h"
 #include "io/programs/sdwan/routing/options.h"
 #include "io/programs/sdwan/routing/outcome.h"
@@ -26,8 +27,8 @@ class Tunnels {
   Tunnels(const RoutingOptions& options, const IpProgram& ip, RunProgram run)
       : options_(options), ip_(ip), run_(std::move(run)) {}
 
-  // Removes the devices that aren't wanted. Returns the first error, which is empty on success.
-  [[nodiscard]] std::string apply(const Wanted& wanted, std::vector<TunnelState>& states);
+  // Removes the devices that aren't wanted. Returns the first error.
+  Result<> apply(const Wanted& wanted, std::vector<TunnelState>& states);
 
  private:
   struct Peer {
@@ -42,11 +43,10 @@ class Tunnels {
     bool has_key = false;
   };
 
-  [[nodiscard]] std::string read(std::map<std::string, Device>& devices) const;
-  [[nodiscard]] std::string create(const std::string& name) const;
-  [[nodiscard]] std::string set_links(const Wanted& wanted,
-                                      const std::map<std::string, Device>& present) const;
-  [[nodiscard]] std::string configure(const std::string& name, const Wanted& wanted, const Device& present);
+  Result<std::map<std::string, Device>> read() const;
+  Result<> create(const std::string& name) const;
+  Result<> set_links(const Wanted& wanted, const std::map<std::string, Device>& present) const;
+  Result<> configure(const std::string& name, const Wanted& wanted, const Device& present);
   [[nodiscard]] std::vector<std::string> change_of(const std::string& name, const TunnelPeer& peer,
                                                    const Device& present);
 

@@ -63,11 +63,11 @@ UnderlayState Underlay::apply(const Wanted& wanted, const RouteLayout& layout, b
     });
     if (route != machine.defaults.end()) state.gateways.emplace(uplink.device, route->hop.gateway);
   }
-  state.problem = tables_.apply(side_routes(options_, wanted, layout, machine), keeps_exceptions);
+  state.problem = tables_.apply(side_routes(options_, wanted, layout, machine), keeps_exceptions).message();
   for (const ProbeRoute& probe : wanted.probe_routes) {
     if (state.problem.empty()) state.probe_marks.insert(probe_table(options_, probe.line, probe.peer_line));
   }
-  const std::string error = options_.wireguard ? tunnels_.apply(wanted, state.tunnels) : "";
+  const std::string error = options_.wireguard ? tunnels_.apply(wanted, state.tunnels).message() : "";
   if (state.problem.empty()) state.problem = error;
   return state;
 }

@@ -124,13 +124,14 @@ Result<> Server::settle_directory() {
   const std::string& path = directory_.path;
   if (quarantines_->saves_state) {
     const auto save = [&] { return save_from_memory(path, node.raft(), node.store()).message(); };
-    insist([&] { return patronus::quarantine(path, quarantines_->cluster, [&] { insist(save); }).failure; });
+    insist(
+        [&] { return patronus::quarantine(path, quarantines_->cluster, [&] { insist(save); }).message(); });
     log_line(LogLevel::kWarn, "rebuild", "saved the data from memory to " + path);
   } else {
-    const QuarantineResult aside = patronus::quarantine(path, quarantines_->cluster);
-    if (!aside.failure.empty()) return Error::failed("can't quarantine " + path + ": " + aside.failure);
+    const Result<std::string> aside = patronus::quarantine(path, quarantines_->cluster);
+    if (!aside.ok()) return Error::failed("can't quarantine " + path + ": " + aside.message());
     log_line(LogLevel::kWarn, "rebuild",
-             "quarantined the data as " + aside.name + "; starting with an empty data directory");
+             "quarantined the data as " + *aside + "; starting with an empty data directory");
   }
   if (lost.what.empty()) return {};
   return replace_file(path, kRebuiltNote,

@@ -66,11 +66,11 @@ class TransferFiles : public ::testing::Test {
   }
   std::optional<std::string> install(ClusterId cluster = kCluster, bool must = false) {
     complaints_.clear();
-    const Arrival arrival = install_arrived(
+    const Result<bool> arrival = install_arrived(
         taker(), kTaker, cluster, must, kMapBytes, [](uint64_t, uint64_t) {},
         [this](const std::string& line) { complaints_.push_back(line); });
-    refused_ = arrival.refused;
-    return arrival.error.empty() ? std::nullopt : std::optional(arrival.error);
+    refused_ = arrival.ok() && *arrival;
+    return arrival.ok() ? std::nullopt : std::optional(arrival.message());
   }
   // The taker's log, with some entries of its own.
   LogDirectory log_with(uint64_t entries, const std::string& record = "") {

@@ -116,14 +116,14 @@ TEST_F(DatabaseUpkeep, TheLatestQuarantinedOnesAreKeptWithAllTheirFiles) {
   for (size_t number = 1; number <= 12; ++number) {
     fs::create_directory(directory.directory() + "/.dashboard.db-litestream");
     for (const std::string& file : files_of("dashboard.db")) test::put_file(file, name_of(number));
-    EXPECT_EQ(quarantine_database(path).name, name_of(number));
+    EXPECT_EQ(*quarantine_database(path), name_of(number));
     for (const std::string& file : files_of("dashboard.db")) EXPECT_FALSE(fs::exists(file));
     for (size_t old = 1; old <= number; ++old) {
       for (const std::string& file : files_of(name_of(old)))
         EXPECT_EQ(test::content_of(file), old + limits::kQuarantinedMax > number ? name_of(old) : "") << file;
     }
   }
-  EXPECT_EQ(quarantine_database(path).name, "") << "there is no database";
+  EXPECT_EQ(*quarantine_database(path), "") << "there is no database";
 }
 
 }  // namespace
