@@ -29,7 +29,7 @@ namespace patronus::ctl {
 namespace balancer {
 namespace {
 
-struct BalancerGiven {
+struct BalancerOptions {
   Front front;
   std::string token;
 };
@@ -60,7 +60,7 @@ int set_up_beside_node(const Connection& connection, const Front& front) {
   return kOk;
 }
 
-int set_up_balancer(const Connection& connection, const BalancerGiven& given) {
+int set_up_balancer(const Connection& connection, const BalancerOptions& given) {
   const Front& front = given.front;
   check_front(front);
   complete_installation();
@@ -120,7 +120,7 @@ int run_service_verb(const Connection&, const ServiceVerb& verb) {
 void add_balancer_commands(const Verb& top) {
   const Verb verbs =
       top.group("balancer", "Manage load balancers, their virtual IP address and their certificate.");
-  auto& given = top.keep<balancer::BalancerGiven>();
+  auto& given = top.keep<balancer::BalancerOptions>();
   balancer::Front& front = given.front;
   verbs.add("setup",
             "Set up this machine as a load balancer: enrol it, then start HAProxy and the agent. No token is "

@@ -164,7 +164,7 @@ std::string definitions_of(std::span<const Column> columns) {
 std::span<const Column> key_of(const ExportTable& table) { return table.columns.first(table.key_columns); }
 
 // The rows of $1, under the name `given`.
-std::string given_rows(std::span<const Column> columns) {
+std::string option_rows(std::span<const Column> columns) {
   return "json_to_recordset($1::json) AS given(" + definitions_of(columns) + ")";
 }
 
@@ -243,14 +243,14 @@ std::string upsert_sql(std::string_view schema, const ExportTable& table) {
   const std::string name = qualified(schema, table.name);
   const std::span<const Column> rest = table.columns.subspan(table.key_columns);
   return "INSERT INTO " + name + " (" + names_of(table.columns) + ") SELECT * FROM " +
-         given_rows(table.columns) + " WHERE NOT EXISTS (SELECT FROM " + name + " AS stored WHERE " +
+         option_rows(table.columns) + " WHERE NOT EXISTS (SELECT FROM " + name + " AS stored WHERE " +
          same_key(table) + " AND (" + names_of(rest, "stored.") + ") IS NOT DISTINCT FROM (" +
          names_of(rest, "given.") + ")) ON CONFLICT (" + names_of(key_of(table)) + ") DO UPDATE SET (" +
          names_of(rest) + ") = ROW(" + names_of(rest, "excluded.") + ")";
 }
 
 std::string delete_sql(std::string_view schema, const ExportTable& table) {
-  return "DELETE FROM " + qualified(schema, table.name) + " AS stored USING " + given_rows(key_of(table)) +
+  return "DELETE FROM " + qualified(schema, table.name) + " AS stored USING " + option_rows(key_of(table)) +
          " WHERE " + same_key(table);
 }
 
@@ -259,7 +259,7 @@ std::string delete_others_sql(std::string_view schema, const ExportTable& table)
   const std::string name = qualified(schema, table.name);
   const std::string key = names_of(key_of(table));
   return "DELETE FROM " + name + " WHERE (" + key + ") IN (SELECT " + key + " FROM " + name +
-         " EXCEPT SELECT * FROM " + given_rows(key_of(table)) + ")";
+         " EXCEPT SELECT * FROM " + option_rows(key_of(table)) + ")";
 }
 
 }  // namespace patronus::ctl::postgres

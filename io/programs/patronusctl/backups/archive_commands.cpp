@@ -30,7 +30,7 @@ constexpr auto kArchivePoll = std::chrono::milliseconds(200);
 constexpr auto kFirstBasePatience = std::chrono::seconds(20);
 constexpr auto kReplaySilencePatience = std::chrono::seconds(30);
 
-struct SetGiven {
+struct SetArguments {
   std::vector<std::string> targets;
   bool uses_role = false;
   bool replaces = false;
@@ -44,7 +44,7 @@ struct NodeArchives {
   std::string reason = {};
 };
 
-struct LogGiven {
+struct LogArguments {
   std::string ns;
   std::string since;
   std::string until;
@@ -84,7 +84,7 @@ std::string place_of_url(const std::string& url) {
   return or_stop(backup::parse_target(url), "", kUsage).place();
 }
 
-contract::WantedTargets wanted_targets(Cluster& cluster, const SetGiven& given) {
+contract::WantedTargets wanted_targets(Cluster& cluster, const SetArguments& given) {
   std::string list;
   for (const std::string& url : given.targets) list += url + " ";
   const std::vector<std::string> urls = list_items(list);
@@ -130,7 +130,7 @@ contract::WantedTargets wanted_targets(Cluster& cluster, const SetGiven& given) 
   return body;
 }
 
-int set_targets(Cluster& cluster, const SetGiven& given) {
+int set_targets(Cluster& cluster, const SetArguments& given) {
   const contract::WantedTargets body = wanted_targets(cluster, given);
   Question question =
       to(given.adds ? contract::kAddBackupTargets : contract::kSetBackupTargets).with(body).repeatable();
@@ -199,7 +199,7 @@ std::string read_moment(const std::string& text, const std::string& option) {
                          "': expected a time such as 2026-03-01T12:00:00Z, or 30m for half an hour ago"};
 }
 
-int list_archived_changes(Cluster& cluster, const LogGiven& given) {
+int list_archived_changes(Cluster& cluster, const LogArguments& given) {
   auto request = to(contract::kListArchivedChanges);
   request.query("namespace", given.ns).query("target", given.target);
   request.query("since", read_moment(given.since, "--since"))
@@ -276,7 +276,7 @@ void add_archive_commands(const Verb& backup) {
       "retention=30d sets how far back you can restore [7d]";
   constexpr const char* kAboutRole =
       "do not store access keys; each node uses its own environment or machine role";
-  auto& set = backup.keep<SetGiven>();
+  auto& set = backup.keep<SetArguments>();
   backup.add("set",
              "Test these targets and enable continuous, encrypted backups to them. "
              "The cluster also encrypts and stores the access keys from these environment "
@@ -290,7 +290,7 @@ void add_archive_commands(const Verb& backup) {
              {{"TARGET", set.targets, kAboutTarget},
               {"--machine-role", set.uses_role, kAboutRole},
               {"--replace", set.replaces, "stop archiving to the stored targets that are not listed"}});
-  auto& add = backup.keep<SetGiven>();
+  auto& add = backup.keep<SetArguments>();
   add.adds = true;
   backup.add("add", "Like backup set, but keep the other stored targets.", {set_targets, add},
              {{"TARGET", add.targets, kAboutTarget}, {"--machine-role", add.uses_role, kAboutRole}});
@@ -301,7 +301,7 @@ void add_archive_commands(const Verb& backup) {
              "Clear the archive alarms and accept the archives as they are. If a copy of this cluster has "
              "been writing to them, stop it first, because this cluster takes over the archive.",
              resume_archives);
-  auto& log = backup.keep<LogGiven>();
+  auto& log = backup.keep<LogArguments>();
   backup.add(
       "log",
       "List archived changes by time, caller and namespace. To undo a change, restore to the revision before "

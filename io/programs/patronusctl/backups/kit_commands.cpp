@@ -25,7 +25,7 @@
 namespace patronus::ctl {
 namespace {
 
-struct KitGiven {
+struct KitOptions {
   std::string file;
   std::string authority;
   std::string secret_file;
@@ -41,7 +41,7 @@ contract::KitContent content_of_kit(const recovery::Kit& kit) {
   return content;
 }
 
-int unpack_kit(const KitGiven& given, Printer printer) {
+int unpack_kit(const KitOptions& given, Printer printer) {
   const recovery::Kit kit = read_kit(given.file);
   // A kit is written before a switch, so either of its last two secrets may be the active one.
   unpack_authority(given.unpacked, kit.authority,
@@ -70,7 +70,7 @@ int unpack_kit(const KitGiven& given, Printer printer) {
 }
 
 // A kit that is overwritten may have the only copy of earlier secrets, so the new one takes them over.
-void check_earlier_kit(Cluster& cluster, const KitGiven& given, const contract::KitStatus& needs,
+void check_earlier_kit(Cluster& cluster, const KitOptions& given, const contract::KitStatus& needs,
                        const recovery::Kit& earlier) {
   const contract::SecretStatus known = call(cluster, to(contract::kGetSecrets)).result;
   const auto is_known = [&](const std::string& name) {
@@ -81,7 +81,7 @@ void check_earlier_kit(Cluster& cluster, const KitGiven& given, const contract::
                               earlier.cluster + "); specify another file"};
 }
 
-int make_kit(const Connection& connection, const KitGiven& given) {
+int make_kit(const Connection& connection, const KitOptions& given) {
   if (!given.unpacked.empty()) return unpack_kit(given, connection.printer);
   if (given.file == "-") throw Stop{kUsage, "specify a file name for the recovery kit"};
   Cluster cluster(connection);
@@ -134,7 +134,7 @@ struct DrillReport {
   bool FIELD(recorded);
 };
 
-void drill_target(const recovery::Kit& kit, const recovery::KitTarget& target, const KitGiven& given,
+void drill_target(const recovery::Kit& kit, const recovery::KitTarget& target, const KitOptions& given,
                   DrillResult& result) {
   const auto began = std::chrono::steady_clock::now();
   const int64_t began_ms = wall_now_ms();
@@ -175,7 +175,7 @@ void print_drill(const DrillResult& one) {
 }
 
 // A drill that has failed may not have found out which cluster descends from the kit's.
-bool is_drilled(const contract::KitStatus& running, const recovery::Kit& kit, const KitGiven& given,
+bool is_drilled(const contract::KitStatus& running, const recovery::Kit& kit, const KitOptions& given,
                 const DrillReport& report) {
   if (running.cluster_id.empty()) return false;
   if (std::ranges::contains(report.items, running.cluster_id, &DrillResult::cluster_id)) return true;
@@ -185,7 +185,7 @@ bool is_drilled(const contract::KitStatus& running, const recovery::Kit& kit, co
 }
 
 // Only with a login to the cluster that was drilled. Returns kDegraded if that finds the kit outdated.
-int record_drill(const Connection& connection, const recovery::Kit& kit, const KitGiven& given,
+int record_drill(const Connection& connection, const recovery::Kit& kit, const KitOptions& given,
                  DrillReport& report) {
   contract::KitContent content = content_of_kit(kit);
   content.restore_ms = std::ranges::min(report.items, {}, &DrillResult::restore_ms).restore_ms;
@@ -217,7 +217,7 @@ int record_drill(const Connection& connection, const recovery::Kit& kit, const K
   return kOk;
 }
 
-int drill(const Connection& connection, const KitGiven& given) {
+int drill(const Connection& connection, const KitOptions& given) {
   const recovery::Kit kit = read_kit(given.file);
   DrillReport report;
   for (const recovery::KitTarget& target : targets_of(kit, given.target)) {
@@ -241,7 +241,7 @@ int drill(const Connection& connection, const KitGiven& given) {
 }  // namespace
 
 void add_kit_commands(const Verb& backup) {
-  auto& given = backup.keep<KitGiven>();
+  auto& given = backup.keep<KitOptions>();
   backup.add(
       "kit",
       "Write the recovery kit, a single file for restoring the cluster if all nodes are lost. It contains "

@@ -27,9 +27,9 @@ std::string words_of_field(const contract::Field& field, char separator) {
   return name;
 }
 
-picojson::value value_given(const std::string& option, const contract::Schema& schema,
-                            const std::string& text) {
-  if (schema.is_size) return size_given(option, text);
+picojson::value option_value(const std::string& option, const contract::Schema& schema,
+                             const std::string& text) {
+  if (schema.is_size) return size_option(option, text);
   if (schema.is_nullable && ascii_lower(trimmed(text)) == "none") return {};
   if (schema.type == contract::Type::kText) return picojson::value(text);
   if (const std::optional<int64_t> number = exact_number(trimmed(text))) return picojson::value(*number);
@@ -57,7 +57,7 @@ picojson::object FieldOptions::given() const {
   for (const auto& [option, typed] : options_) {
     if (typed.flag) fields.emplace(typed.field->name, picojson::value(true));
     if (!typed.text.empty())
-      fields.emplace(typed.field->name, value_given(option, typed.field->schema, typed.text));
+      fields.emplace(typed.field->name, option_value(option, typed.field->schema, typed.text));
   }
   return fields;
 }
@@ -74,7 +74,7 @@ void add_field_rows(Rows& rows, const contract::Object& table, const picojson::v
   }
 }
 
-picojson::value size_given(const std::string& what, const std::string& text) {
+picojson::value size_option(const std::string& what, const std::string& text) {
   if (ascii_lower(trimmed(text)) == "none") return {};
   if (const std::optional<uint64_t> bytes = parse_size(text))
     return picojson::value(static_cast<int64_t>(*bytes));

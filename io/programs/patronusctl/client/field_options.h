@@ -33,6 +33,6 @@ void add_field_rows(Rows& rows, const contract::Object& table, const picojson::v
 
 // A size as people type it, or a number of bytes; "none" gives null. Otherwise it throws a Stop whose message
 // begins with `what`.
-[[nodiscard]] picojson::value size_given(const std::string& what, const std::string& text);
+[[nodiscard]] picojson::value size_option(const std::string& what, const std::string& text);
 
 }  // namespace patronus::ctl

@@ -28,7 +28,7 @@
 namespace patronus::ctl {
 namespace {
 
-struct SiteInviteGiven {
+struct SiteInviteOptions {
   std::vector<std::string> sites;
   std::string tag;
   bool all = false;
@@ -38,7 +38,7 @@ struct SiteInviteGiven {
   std::string trust;
 };
 
-struct AgentVerbGiven {
+struct AgentVerbOptions {
   std::string id;
   std::string state;
   bool dry_run = false;
@@ -78,7 +78,7 @@ std::vector<std::string> own_addresses_for_agents(Cluster& cluster) {
   return all;
 }
 
-std::vector<std::string> addresses_for_agents(Cluster& cluster, const SiteInviteGiven& given) {
+std::vector<std::string> addresses_for_agents(Cluster& cluster, const SiteInviteOptions& given) {
   if (given.addresses.empty()) return own_addresses_for_agents(cluster);
   if (given.addresses.size() > auth::kSiteInvitationEndpointsMax)
     throw Stop{kUsage,
@@ -92,7 +92,7 @@ std::vector<std::string> addresses_for_agents(Cluster& cluster, const SiteInvite
   return all;
 }
 
-std::string authorities_for_agents(const Cluster& cluster, const SiteInviteGiven& given) {
+std::string authorities_for_agents(const Cluster& cluster, const SiteInviteOptions& given) {
   const std::string file = given.trust.empty() ? cluster.ca() : given.trust;
   if (file.empty() || given.trust == "system") return {};
   const std::string remedy = "; specify the cluster's CA with --trust FILE, or use --trust system";
@@ -107,7 +107,7 @@ std::string authorities_for_agents(const Cluster& cluster, const SiteInviteGiven
   return read.content;
 }
 
-contract::SiteInvitationWanted site_invitation_wanted(const SiteInviteGiven& given) {
+contract::SiteInvitationWanted site_invitation_wanted(const SiteInviteOptions& given) {
   if (std::ranges::count(std::array{!given.sites.empty(), !given.tag.empty(), given.all}, true) != 1)
     throw Stop{kUsage, "specify exactly one of: site names, --tag TAG or --all"};
   const std::optional<Duration> life = parse_duration(given.expires);
@@ -119,7 +119,7 @@ contract::SiteInvitationWanted site_invitation_wanted(const SiteInviteGiven& giv
           static_cast<uint64_t>(seconds)};
 }
 
-int invite_site_machines(Cluster& cluster, const SiteInviteGiven& given) {
+int invite_site_machines(Cluster& cluster, const SiteInviteOptions& given) {
   const contract::SiteInvitationWanted wanted = site_invitation_wanted(given);
   auth::SiteInvitationText text{
       {}, addresses_for_agents(cluster, given), authorities_for_agents(cluster, given)};
@@ -158,7 +158,7 @@ int print_site_invitations(Cluster& cluster) {
   });
 }
 
-int uninvite_site_machines(Cluster& cluster, const AgentVerbGiven& given) {
+int uninvite_site_machines(Cluster& cluster, const AgentVerbOptions& given) {
   std::string id(trimmed(given.id));
   // The invitation is a secret, and must not get into a URL or a message.
   if (id.size() > limits::kTableIdBytesMax)
@@ -182,7 +182,7 @@ std::string routing_mode_text(RoutingMode mode) {
   return std::array{"", "off", "dry run", "on"}.at(static_cast<size_t>(mode));
 }
 
-int print_site_agents(Cluster& cluster, const AgentVerbGiven& given) {
+int print_site_agents(Cluster& cluster, const AgentVerbOptions& given) {
   auto agents = items_of(cluster, to(contract::kListSiteAgents).query("state", ascii_lower(given.state)));
   std::ranges::sort(agents, {},
                     [](const contract::SiteAgentView& one) { return ascii_lower(one.site_name); });
@@ -199,7 +199,7 @@ int print_site_agents(Cluster& cluster, const AgentVerbGiven& given) {
                      rows);
 }
 
-int revoke_agent_of_site(Cluster& cluster, const AgentVerbGiven& given) {
+int revoke_agent_of_site(Cluster& cluster, const AgentVerbOptions& given) {
   const TableItem site = find_entity(cluster, kSiteKind, given.id);
   const auto agent = call(cluster, to(contract::kGetSiteAgent, site.id));
   if (agent->state == contract::AgentState::kNone) throw Stop{kError, "site " + site.name + " has no agent"};
@@ -229,7 +229,7 @@ std::string agent_line(Cluster& cluster, const std::string& site_id) {
 
 void add_agent_admin_commands(const Verb& top) {
   const Verb site = top.group("site");
-  auto& invited = top.keep<SiteInviteGiven>();
+  auto& invited = top.keep<SiteInviteOptions>();
   site.add("invite", "Create an invitation that lets one machine join at each selected site.",
            {invite_site_machines, invited},
            {Option("SITE", invited.sites, "site names or IDs").required(false),
@@ -247,7 +247,7 @@ void add_agent_admin_commands(const Verb& top) {
              "CA file for verifying these addresses, or system; defaults to the CA used by this command"}});
   site.add("invitations", "List unexpired invitations and the sites they can still be used for.",
            print_site_invitations);
-  auto& given = top.keep<AgentVerbGiven>();
+  auto& given = top.keep<AgentVerbOptions>();
   const Option dry_run{"--dry-run", given.dry_run, "show what would be done"};
   site.add("uninvite", "Revoke an invitation. Agents that already joined are not affected.",
            {uninvite_site_machines, given},

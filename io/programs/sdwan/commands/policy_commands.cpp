@@ -22,7 +22,7 @@
 namespace patronus::ctl {
 namespace {
 
-struct PolicyGiven {
+struct PolicyOptions {
   std::string id;
   std::optional<std::string> name;
   std::optional<std::string> source;
@@ -59,14 +59,14 @@ int list_policies(Cluster& cluster) {
       {"POLICY", "NAME", "STATE", "SOURCE SITE", "DESTINATION SITE", "PREFER", "SELECTED PATH"}, rows);
 }
 
-int show_policy(Cluster& cluster, const PolicyGiven& given) {
+int show_policy(Cluster& cluster, const PolicyOptions& given) {
   const TableItem found = find_entity(cluster, kPolicyKind, given.id);
   const auto policy = contract::from_json<contract::PolicyView>(found.json);
   if (given.site) return report_pair(cluster, policy, find_entity(cluster, kSiteKind, *given.site));
   return cluster.printer().result(found.json, [&] { return report_policy(cluster, policy); });
 }
 
-int list_pairs(Cluster& cluster, const PolicyGiven& given) {
+int list_pairs(Cluster& cluster, const PolicyOptions& given) {
   auto list = given.id.empty()
                   ? to(contract::kListPairs)
                   : to(contract::kListPolicyPairs, find_entity(cluster, kPolicyKind, given.id).id);
@@ -93,7 +93,7 @@ uint64_t priority_argument(const std::string& text) {
 }
 
 contract::WantedPolicy changed_policy(Cluster& cluster, contract::WantedPolicy policy,
-                                      const PolicyGiven& given) {
+                                      const PolicyOptions& given) {
   if (given.latency) policy.max_latency_ms = number_argument("--max-latency", *given.latency, "ms", true);
   if (given.jitter) policy.max_jitter_ms = number_argument("--max-jitter", *given.jitter, "ms", true);
   if (given.loss) policy.max_packet_loss_pct = number_argument("--max-loss", *given.loss, "%", true);
@@ -112,7 +112,7 @@ contract::WantedPolicy changed_policy(Cluster& cluster, contract::WantedPolicy p
 }
 
 // A tag that no site has is probably mistyped, although sites may get it later.
-void warn_of_unused_tag(Cluster& cluster, const contract::WantedPolicy& policy, const PolicyGiven& given) {
+void warn_of_unused_tag(Cluster& cluster, const contract::WantedPolicy& policy, const PolicyOptions& given) {
   if (!given.source_tag) return;
   const auto stored =
       contract::from_json<contract::PolicyView>(find_entity(cluster, kPolicyKind, policy.name).json);
@@ -121,7 +121,7 @@ void warn_of_unused_tag(Cluster& cluster, const contract::WantedPolicy& policy, 
                   "', so the policy has no effect yet");
 }
 
-int add_policy(Cluster& cluster, const PolicyGiven& given) {
+int add_policy(Cluster& cluster, const PolicyOptions& given) {
   if (!given.source && !given.source_tag)
     throw Stop{kUsage, "specify the traffic source with --source SITE or --source-tag TAG"};
   const contract::WantedPolicy policy = changed_policy(cluster, {sheets::cleaned(given.id)}, given);
@@ -130,7 +130,7 @@ int add_policy(Cluster& cluster, const PolicyGiven& given) {
   return kOk;
 }
 
-int set_policy(Cluster& cluster, const PolicyGiven& given) {
+int set_policy(Cluster& cluster, const PolicyOptions& given) {
   const auto before =
       contract::from_json<contract::PolicyView>(find_entity(cluster, kPolicyKind, given.id).json);
   if (!given.name && !given.source && !given.destination && !given.prefer && !given.latency &&
@@ -143,7 +143,7 @@ int set_policy(Cluster& cluster, const PolicyGiven& given) {
   return kOk;
 }
 
-int list_paths(Cluster& cluster, const PolicyGiven& given) {
+int list_paths(Cluster& cluster, const PolicyOptions& given) {
   auto list = to(contract::kListPaths).query("status", given.status);
   if (given.source) list.query("source_site", find_entity(cluster, kSiteKind, *given.source).id);
   if (given.destination)
@@ -166,7 +166,7 @@ int list_paths(Cluster& cluster, const PolicyGiven& given) {
                      rows);
 }
 
-int show_path(Cluster& cluster, const PolicyGiven& given) {
+int show_path(Cluster& cluster, const PolicyOptions& given) {
   const auto path = call(cluster, to(contract::kGetPath, given.id));
   return tell_rows(cluster, path,
                    {{"id", path->id},
@@ -186,7 +186,7 @@ int show_path(Cluster& cluster, const PolicyGiven& given) {
 }  // namespace
 
 void add_policy_commands(const Verb& top) {
-  auto& given = top.keep<PolicyGiven>();
+  auto& given = top.keep<PolicyOptions>();
   const Option id("ID", given.id, "policy name or ID");
   const Option source("--source", given.source, "source site name or ID");
   const Option destination("--destination", given.destination, "destination site name or ID");

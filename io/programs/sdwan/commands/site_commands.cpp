@@ -30,13 +30,13 @@ struct SitesChosen {
   std::string address;
 };
 
-struct SiteListGiven {
+struct SiteListOptions {
   SitesChosen chosen;
   std::optional<std::string> name;
   std::string sort = "name";
 };
 
-struct SiteGiven {
+struct SiteArguments {
   std::string site;
   SiteOptions fields;
   // Of `site set`.
@@ -63,7 +63,7 @@ std::vector<TableItem> chosen_sites(Cluster& cluster, const SitesChosen& chosen,
                        list.query("status", ascii_lower(chosen.status)).query("address", chosen.address));
 }
 
-int list_sites(Cluster& cluster, const SiteListGiven& given) {
+int list_sites(Cluster& cluster, const SiteListOptions& given) {
   std::vector<std::pair<contract::SiteView, TableItem>> found;
   for (TableItem& item : chosen_sites(cluster, given.chosen, given.name.value_or(""))) {
     auto site = contract::from_json<contract::SiteView>(item.json);
@@ -97,7 +97,7 @@ void add_maintenance_rows(const contract::SiteView& site, Rows& facts) {
   if (!site.maintenance_problem.empty()) print_warning(site.maintenance_problem);
 }
 
-int show_site(Cluster& cluster, const SiteGiven& given) {
+int show_site(Cluster& cluster, const SiteArguments& given) {
   const TableItem found = find_entity(cluster, kSiteKind, given.site);
   if (cluster.printer().is_json()) {
     print_line(found.json);
@@ -152,12 +152,12 @@ bool may_remove_tags(Cluster& cluster, const std::vector<std::string>& removed) 
   return names.empty() || may_go_on(cluster, "remove sites from these policies: " + some_of(names));
 }
 
-int add_site(Cluster& cluster, const SiteGiven& given) {
+int add_site(Cluster& cluster, const SiteArguments& given) {
   const contract::WantedSite site = changed_site({.name = sheets::cleaned(given.site)}, given.fields);
   return put_entity(cluster, kSiteKind, to(contract::kCreateSite).with(site));
 }
 
-int set_one_site(Cluster& cluster, const std::string& name, const SiteGiven& given) {
+int set_one_site(Cluster& cluster, const std::string& name, const SiteArguments& given) {
   const auto before = contract::from_json<contract::SiteView>(find_entity(cluster, kSiteKind, name).json);
   const contract::WantedSite site = changed_site(before, given.fields);
   if (given.dry_run) return print_plan(cluster, "update site " + before.name);
@@ -169,7 +169,7 @@ int set_one_site(Cluster& cluster, const std::string& name, const SiteGiven& giv
   return put_entity(cluster, kSiteKind, to(contract::kPutSite, before.id).with(site), before.mod_revision);
 }
 
-int set_many_sites(Cluster& cluster, const SiteGiven& given) {
+int set_many_sites(Cluster& cluster, const SiteArguments& given) {
   if (given.fields.concerns_one_site()) {
     throw Stop{kUsage,
                "only --add-tags, --remove-tags and maintenance can be set for multiple sites at once; "
@@ -192,8 +192,8 @@ int set_many_sites(Cluster& cluster, const SiteGiven& given) {
               "sites: " + shown(done->changed) + " changed, " + shown(done->unchanged) + " unchanged");
 }
 
-int set_sites(Cluster& cluster, const SiteGiven& typed_in) {
-  SiteGiven given = typed_in;
+int set_sites(Cluster& cluster, const SiteArguments& typed_in) {
+  SiteArguments given = typed_in;
   const bool has_choice =
       given.all || !given.chosen.tag.empty() || !sheets::cleaned(given.chosen.find).empty();
   // These options take all arguments that follow them, also the site in "site set --uplink LINE Bern".
@@ -223,8 +223,8 @@ int list_alarms(Cluster& cluster) {
 }  // namespace
 
 void add_site_commands(const Verb& top) {
-  auto& given = top.keep<SiteGiven>();
-  auto& list = top.keep<SiteListGiven>();
+  auto& given = top.keep<SiteArguments>();
+  auto& list = top.keep<SiteListOptions>();
   const Verb site = top.group("site");
   site.add(
       "list", "List sites, optionally filtered.", {list_sites, list},

@@ -23,7 +23,7 @@
 namespace patronus::ctl {
 namespace {
 
-struct TableFileGiven {
+struct TableFileOptions {
   TableKind kind;
   std::string entity;
   std::string file;
@@ -49,7 +49,7 @@ void stop_if_in_use(Cluster& cluster, const std::string& site) {
   }
 }
 
-int remove_entity(Cluster& cluster, const TableFileGiven& given) {
+int remove_entity(Cluster& cluster, const TableFileOptions& given) {
   const TableItem entity = find_entity(cluster, given.kind, given.entity);
   if (given.kind.noun == "site") stop_if_in_use(cluster, entity.id);
   const std::string title = titled(given.kind, entity.name);
@@ -107,7 +107,7 @@ Steps removals_in(const TableKind& kind, const contract::TableImport& preview) {
   return steps;
 }
 
-int import_table(Cluster& cluster, const TableFileGiven& given) {
+int import_table(Cluster& cluster, const TableFileOptions& given) {
   auto request = to(given.kind.import_file).query("dry_run", given.dry_run ? "1" : "");
   std::string columns;
   for (const std::string& choice : given.columns) columns += (columns.empty() ? "" : "\n") + choice;
@@ -133,7 +133,7 @@ int import_table(Cluster& cluster, const TableFileGiven& given) {
 }
 
 // An empty export, such as that of a wrong cluster, must not replace an earlier export.
-void stop_if_emptying(const Cluster& cluster, const TableFileGiven& given, std::string_view exported) {
+void stop_if_emptying(const Cluster& cluster, const TableFileOptions& given, std::string_view exported) {
   // Each row is one line. CSV also has a header line, and JSON an opening and a closing line.
   if (cluster.yes() || std::ranges::count(exported, '\n') > (exported.starts_with('{') ? 2 : 1)) return;
   std::error_code error;
@@ -142,7 +142,7 @@ void stop_if_emptying(const Cluster& cluster, const TableFileGiven& given, std::
                          " was not replaced; use --yes to replace it with an empty export"};
 }
 
-int export_table(Cluster& cluster, const TableFileGiven& given) {
+int export_table(Cluster& cluster, const TableFileOptions& given) {
   const std::string name = ascii_lower(given.file);
   std::string format = given.format;
   if (format.empty() && (name.ends_with(".json") || (name == "-" && cluster.printer().is_json())))
@@ -243,7 +243,7 @@ int put_entity(Cluster& cluster, const TableKind& kind, Question write, std::opt
 }
 
 void add_shared_table_verbs(const Verb& group, const TableKind& kind) {
-  auto& given = group.keep<TableFileGiven>();
+  auto& given = group.keep<TableFileOptions>();
   given.kind = kind;
   group.add("remove", "Remove a " + kind.noun + ".", {remove_entity, given},
             {{"ID", given.entity, "name or ID"}, {"--dry-run", given.dry_run, "show what would be removed"}});

@@ -127,7 +127,7 @@ std::vector<std::string> Tunnels::change_of(const std::string& name, const Tunne
                                             const Device& present) {
   const auto found = present.peers.find(peer.key);
   const Peer known = found == present.peers.end() ? Peer{} : found->second;
-  std::string& given = given_endpoints_.try_emplace({name, peer.key}, peer.endpoint).first->second;
+  std::string& given = configured_endpoints_.try_emplace({name, peer.key}, peer.endpoint).first->second;
   const bool is_new = std::exchange(given, peer.endpoint) != peer.endpoint;
   const bool is_expired = wall_now_ms() / 1'000 - known.handshake > kSessionSeconds;
   std::vector<std::string> arguments;
@@ -160,7 +160,7 @@ Result<> Tunnels::configure(const std::string& name, const Wanted& wanted, const
   for (const auto& [key, peer] : present.peers) {
     if (keys.contains(key)) continue;
     add({"peer", key, "remove"});
-    given_endpoints_.erase({name, key});
+    configured_endpoints_.erase({name, key});
   }
   for (const TunnelPeer& peer : tunnel.peers) add(change_of(name, peer, present));
   for (std::vector<std::string>& call : calls) {

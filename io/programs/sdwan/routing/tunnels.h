@@ -53,7 +53,7 @@ class Tunnels {
   const RoutingOptions& options_;
   const IpProgram& ip_;
   const RunProgram run_;
-  std::map<std::pair<std::string, std::string>, std::string> given_endpoints_;  // by device and key
+  std::map<std::pair<std::string, std::string>, std::string> configured_endpoints_;  // by device and key
   bool has_set_key_ = false;  // the file may have another key than the devices of an earlier process
 };
 

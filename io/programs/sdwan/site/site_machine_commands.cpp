@@ -32,7 +32,7 @@ namespace {
 
 constexpr std::chrono::seconds kFirstReportPatience{40};
 
-struct JoinGiven {
+struct JoinOptions {
   std::string invitation;
   std::string site;
   Directory directory;
@@ -54,7 +54,7 @@ bool names_site(const std::string& typed, const Enrolment& self) {
 }
 
 // Claims a site unless this machine already has it by this invitation.
-Enrolment enrolment_for(const Connection& connection, const JoinGiven& given,
+Enrolment enrolment_for(const Connection& connection, const JoinOptions& given,
                         std::optional<auth::SiteInvitationText> invitation,
                         const routing::RoutingOptions& routing) {
   const Directory& directory = given.directory;
@@ -130,7 +130,7 @@ void tell_joined(Printer printer, const Directory& directory, const Enrolment& s
   print_line("  " + directory.command("agent"));
 }
 
-int join_as_site(const Connection& connection, const JoinGiven& given) {
+int join_as_site(const Connection& connection, const JoinOptions& given) {
   const Directory& directory = given.directory;
   const routing::RoutingOptions routing = routing::checked(given.routing);
   std::optional<auth::SiteInvitationText> invitation;
@@ -187,7 +187,7 @@ int leave_as_site(const Directory& directory, Printer printer) {
 
 void add_site_machine_commands(const Verb& top) {
   const Verb verbs = top.group("site");
-  auto& join = top.keep<agent::JoinGiven>();
+  auto& join = top.keep<agent::JoinOptions>();
   const Verb join_verb = verbs.add(
       "join",
       "Set up this machine as a site's agent and start the patronus-site service. Run it again to change "

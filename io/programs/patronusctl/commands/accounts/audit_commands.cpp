@@ -15,14 +15,14 @@
 namespace patronus::ctl {
 namespace {
 
-struct AuditGiven {
+struct AuditOptions {
   std::string user;
   std::string action;
   uint64_t limit = 100;
   uint64_t revision = 0;
 };
 
-int list_records(Cluster& cluster, const AuditGiven& given) {
+int list_records(Cluster& cluster, const AuditOptions& given) {
   const auto request = to(contract::kListAudit)
                            .query("limit", shown(std::min(given.limit, limits::kListItemsMax)))
                            .query("user", user_id(cluster, given.user))
@@ -41,7 +41,7 @@ int list_records(Cluster& cluster, const AuditGiven& given) {
 }
 
 // The API has no single records. A page that begins after the next revision has the wanted one first.
-int show_record(Cluster& cluster, const AuditGiven& given) {
+int show_record(Cluster& cluster, const AuditOptions& given) {
   auto page = call(cluster, to(contract::kListAudit)
                                 .query("consistency", "linearizable")
                                 .query("limit", "1")
@@ -63,7 +63,7 @@ int show_record(Cluster& cluster, const AuditGiven& given) {
 }  // namespace
 
 void add_audit_commands(const Verb& top) {
-  auto& given = top.keep<AuditGiven>();
+  auto& given = top.keep<AuditOptions>();
   const Verb audit = top.group("audit", "View the audit log (administrators only).");
   audit.add("list", "List audit records, newest first.", {list_records, given},
             {{"--user", given.user, "filter by user (email address or ID)"},

@@ -15,7 +15,7 @@
 namespace patronus::ctl {
 namespace {
 
-struct GroupGiven {
+struct GroupArguments {
   std::string name;
   std::vector<std::string> users;
   bool dry_run = false;
@@ -31,7 +31,7 @@ int list_groups(Cluster& cluster) {
   });
 }
 
-int show_group(Cluster& cluster, const GroupGiven& given) {
+int show_group(Cluster& cluster, const GroupArguments& given) {
   const auto group = call(cluster, to(contract::kGetGroup, given.name));
   return cluster.printer().result(group.body, [&] {
     std::map<std::string, std::string> emails;
@@ -44,7 +44,7 @@ int show_group(Cluster& cluster, const GroupGiven& given) {
   });
 }
 
-int change_group(Cluster& cluster, const GroupGiven& given, bool adds) {
+int change_group(Cluster& cluster, const GroupArguments& given, bool adds) {
   std::vector<std::string> ids = given.users;
   for (std::string& user : ids) user = user_id(cluster, user);
   bool is_new = false;
@@ -64,12 +64,12 @@ int change_group(Cluster& cluster, const GroupGiven& given, bool adds) {
   return tell(cluster, group, "group " + given.name + " has " + users_text(*group));
 }
 
-int add_to_group(Cluster& cluster, const GroupGiven& given) { return change_group(cluster, given, true); }
-int remove_from_group(Cluster& cluster, const GroupGiven& given) {
+int add_to_group(Cluster& cluster, const GroupArguments& given) { return change_group(cluster, given, true); }
+int remove_from_group(Cluster& cluster, const GroupArguments& given) {
   return change_group(cluster, given, false);
 }
 
-int delete_group(Cluster& cluster, const GroupGiven& given) {
+int delete_group(Cluster& cluster, const GroupArguments& given) {
   const auto group = call(cluster, to(contract::kGetGroup, given.name));
   const std::string step = "delete group " + given.name + " (" + users_text(*group) + ")";
   if (given.dry_run) return print_plan(cluster, step);
@@ -83,7 +83,7 @@ int delete_group(Cluster& cluster, const GroupGiven& given) {
 }  // namespace
 
 void add_group_commands(const Verb& top) {
-  auto& given = top.keep<GroupGiven>();
+  auto& given = top.keep<GroupArguments>();
   const Option name("GROUP", given.name);
   const Option users("USER", given.users, "email addresses or IDs");
   const Verb group =

@@ -59,12 +59,12 @@ Answer<contract::Tokens> send_password(Cluster& cluster, const contract::Credent
   return attempt(cluster, to(contract::kLogIn).with(credentials).without_token());
 }
 
-struct LoginGiven {
+struct LoginOptions {
   std::optional<std::string> email;
   std::string code;
 };
 
-int log_in_as(Cluster& cluster, const LoginGiven& given) {
+int log_in_as(Cluster& cluster, const LoginOptions& given) {
   if (!given.email) return log_in_by_browser(cluster);
   const std::string password = read_password("password for " + *given.email);
   const auto reply = send_password(cluster, {*given.email, password, given.code});
@@ -86,7 +86,7 @@ int log_in(Cluster& cluster, const std::string& email, const std::string& passwo
 }
 
 void add_login_command(const Verb& top) {
-  auto& given = top.keep<LoginGiven>();
+  auto& given = top.keep<LoginOptions>();
   top.add("login",
           "Log in and save the session for later commands. Prints a code to confirm in a browser, which also "
           "supports single sign-on and passkeys.",

@@ -12,13 +12,13 @@
 namespace patronus::ctl {
 namespace {
 
-struct PersonalTokenGiven {
+struct PersonalTokenOptions {
   contract::NewPersonalToken wanted;
   std::string expires = "30d";
   std::string token;
 };
 
-int add_personal_token(Cluster& cluster, const PersonalTokenGiven& given) {
+int add_personal_token(Cluster& cluster, const PersonalTokenOptions& given) {
   // A number alone would be read as seconds.
   const bool has_unit = given.expires.find_first_not_of("0123456789") != std::string::npos;
   const int64_t seconds = has_unit ? in_ms(parse_duration(given.expires).value_or(Duration{0})) / 1000 : 0;
@@ -48,7 +48,7 @@ int list_personal_tokens(Cluster& cluster) {
   });
 }
 
-int revoke_personal_token(Cluster& cluster, const PersonalTokenGiven& given) {
+int revoke_personal_token(Cluster& cluster, const PersonalTokenOptions& given) {
   std::vector<std::string> ids;
   if (!given.token.starts_with("personal-token-")) {
     for (const contract::PersonalToken& own : items_of(cluster, to(contract::kListPersonalTokens))) {
@@ -68,7 +68,7 @@ int revoke_personal_token(Cluster& cluster, const PersonalTokenGiven& given) {
 }  // namespace
 
 void add_personal_token_commands(const Verb& top) {
-  auto& given = top.keep<PersonalTokenGiven>();
+  auto& given = top.keep<PersonalTokenOptions>();
   const Verb token =
       top.group("personal-token", "Manage your personal tokens for git and other web application clients.");
   token.add("add",

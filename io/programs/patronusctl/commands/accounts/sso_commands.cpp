@@ -69,7 +69,7 @@ constexpr SsoOption kSsoOptions[] = {
     {"--provider-ca", &SsoChange::ca, "certificate file of the provider's private CA [system CAs]"},
     {"--proxy", &SsoChange::proxy, "proxy URL for requests to the provider [each node's https_proxy]"}};
 
-struct SsoGiven {
+struct SsoOptions {
   struct Value {
     std::optional<std::string> text;
     std::vector<std::string> list;
@@ -116,7 +116,7 @@ int print_sso(const Cluster& cluster, const Answer<contract::SsoSettings>& setti
 
 int show_sso(Cluster& cluster) { return print_sso(cluster, call(cluster, to(contract::kGetSso))); }
 
-void take_sso_option(SsoChange& change, const SsoOption& option, const SsoGiven::Value& value) {
+void take_sso_option(SsoChange& change, const SsoOption& option, const SsoOptions::Value& value) {
   if (!value.list.empty()) change.*std::get<SsoListMember>(option.member) = value.list;
   if (value.is_on) change.*std::get<SsoSwitchMember>(option.member) = *value.is_on;
   if (!value.text) return;
@@ -196,7 +196,7 @@ bool may_stop_copying(Cluster& cluster, const SsoChange& change) {
   return left.empty() || may_go_on(cluster, "remove the provider's users from these groups: " + shown(left));
 }
 
-int set_sso(Cluster& cluster, const SsoGiven& given) {
+int set_sso(Cluster& cluster, const SsoOptions& given) {
   SsoChange change;
   if (given.has_no_secret) change.client_secret = "";
   for (const SsoOption& option : kSsoOptions) take_sso_option(change, option, given.values.at(option.flag));
@@ -215,7 +215,7 @@ int set_sso(Cluster& cluster, const SsoGiven& given) {
   return show_sso(cluster);
 }
 
-int unset_sso(Cluster& cluster, const SsoGiven& given) {
+int unset_sso(Cluster& cluster, const SsoOptions& given) {
   SsoChange change;
   for (const SsoOption& option : kSsoOptions) {
     if (std::ranges::count(given.unset, name_of_setting(option)) > 0)
@@ -272,7 +272,7 @@ int remove_sso(Cluster& cluster) {
 }  // namespace
 
 void add_sso_commands(const Verb& top) {
-  auto& given = top.keep<SsoGiven>();
+  auto& given = top.keep<SsoOptions>();
   const Verb sso =
       top.group("sso", "Configure single sign-on with an OpenID Connect provider (administrators only).");
   const Verb set =
@@ -280,7 +280,7 @@ void add_sso_commands(const Verb& top) {
   std::string names;
   for (const SsoOption& one : kSsoOptions) {
     names += (names.empty() ? "" : " ") + name_of_setting(one);
-    SsoGiven::Value& value = given.values[one.flag];
+    SsoOptions::Value& value = given.values[one.flag];
     set.with({std::holds_alternative<SsoSwitchMember>(one.member) ? Option(one.flag, value.is_on, one.help)
               : std::holds_alternative<SsoListMember>(one.member) ? Option(one.flag, value.list, one.help)
                                                                   : Option(one.flag, value.text, one.help)});

@@ -23,7 +23,7 @@ namespace {
 constexpr std::chrono::seconds kTopInterval{2};
 constexpr size_t kSlowCommandColumns = 60;
 
-struct ActivityGiven {
+struct ActivityOptions {
   std::string name;
   bool is_once = false;
   uint64_t limit = 200;
@@ -75,7 +75,7 @@ size_t rows_of_screen() {
   return std::max<size_t>(size.ws_row, kOtherLines + 1) - kOtherLines;
 }
 
-int show_top(Cluster& cluster, const ActivityGiven& given) {
+int show_top(Cluster& cluster, const ActivityOptions& given) {
   const bool refreshes = !given.is_once && !cluster.printer().is_json() && ::isatty(STDOUT_FILENO) == 1;
   auto summary = call(cluster, to(contract::kGetActivity));
   return cluster.printer().result(summary.body, [&] {
@@ -94,7 +94,7 @@ int show_top(Cluster& cluster, const ActivityGiven& given) {
   });
 }
 
-int show_clients(Cluster& cluster, const ActivityGiven& given) {
+int show_clients(Cluster& cluster, const ActivityOptions& given) {
   const auto clients =
       call(cluster, to(contract::kGetApplicationClients, given.name).query("limit", shown(given.limit)));
   return cluster.printer().result(clients.body, [&] {
@@ -126,7 +126,7 @@ std::string slow_command_text(const contract::SlowCommand& one) {
   return text.substr(0, end) + "...";
 }
 
-int show_slow_commands(Cluster& cluster, const ActivityGiven& given) {
+int show_slow_commands(Cluster& cluster, const ActivityOptions& given) {
   const auto slow = call(cluster, to(contract::kGetSlowCommands, given.name));
   return cluster.printer().result(slow.body, [&] {
     Table rows;
@@ -147,7 +147,7 @@ int show_slow_commands(Cluster& cluster, const ActivityGiven& given) {
 }  // namespace
 
 void add_app_activity_commands(const Verb& app) {
-  auto& given = app.keep<ActivityGiven>();
+  auto& given = app.keep<ActivityOptions>();
   const Option name("NAME", given.name);
   app.add("top", "Show each application's activity in the last minute. Refreshes continuously in a terminal.",
           {show_top, given}, {{"--once", given.is_once, "print all applications once and exit"}});

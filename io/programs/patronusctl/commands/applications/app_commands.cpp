@@ -23,7 +23,7 @@
 namespace patronus::ctl {
 namespace {
 
-struct AppGiven {
+struct AppOptions {
   std::string name;
   FieldOptions fields;
   bool is_cache = false;
@@ -58,7 +58,7 @@ void take_hosts(const std::vector<std::string>& names, std::vector<contract::Log
 }
 
 // Of several rules for "/", public ones stay as they are: they have conditions.
-void take_groups(const AppGiven& given, std::vector<contract::LoginRule>& rules) {
+void take_groups(const AppOptions& given, std::vector<contract::LoginRule>& rules) {
   const auto count = std::ranges::count(rules, "/", &contract::LoginRule::path);
   if (count == 0) rules.insert(rules.begin(), {"/"});
   for (contract::LoginRule& rule : rules) {
@@ -70,7 +70,7 @@ void take_groups(const AppGiven& given, std::vector<contract::LoginRule>& rules)
 }
 
 // Other options override --cache and --preset.
-void take_options(const AppGiven& given, contract::ApplicationSettings& settings) {
+void take_options(const AppOptions& given, contract::ApplicationSettings& settings) {
   if (given.is_cache) {
     settings.eviction = Eviction::kOldest;
     settings.history_bytes = 0;
@@ -100,7 +100,7 @@ void warn_of_large_quota(Cluster& cluster, std::optional<uint64_t> quota) {
       ", so this application could exhaust it; raise it with patronusctl config set quota_bytes SIZE");
 }
 
-int add_application(Cluster& cluster, const AppGiven& given) {
+int add_application(Cluster& cluster, const AppOptions& given) {
   contract::NewApplication wanted;
   wanted.name = trimmed(given.name);
   wanted.take_over = given.takes_over;
@@ -141,7 +141,7 @@ Steps losses_of_application(Cluster& cluster, const contract::Application& befor
   return steps;
 }
 
-int set_application(Cluster& cluster, const AppGiven& given) {
+int set_application(Cluster& cluster, const AppOptions& given) {
   if (given.fields.given().empty() && !given.is_cache && given.preset.empty() && given.hosts.empty() &&
       given.groups.empty() && given.upstreams.empty())
     throw Stop{kUsage, "specify a setting, such as --quota 1GiB; see patronusctl app set --help"};
@@ -168,7 +168,7 @@ int set_application(Cluster& cluster, const AppGiven& given) {
   return kOk;
 }
 
-int rotate_application(Cluster& cluster, const AppGiven& given) {
+int rotate_application(Cluster& cluster, const AppOptions& given) {
   const std::optional<Duration> overlap = parse_duration(given.overlap);
   if (!overlap)
     throw Stop{kUsage, "invalid --overlap '" + given.overlap + "': expected a duration such as 10m, 7d or 0"};
@@ -187,7 +187,7 @@ int rotate_application(Cluster& cluster, const AppGiven& given) {
   return print_credentials(cluster, settings, *token, files);
 }
 
-int adopt_application(Cluster& cluster, const AppGiven& given) {
+int adopt_application(Cluster& cluster, const AppOptions& given) {
   const auto before = call(cluster, to(contract::kGetApplication, given.name));
   Steps steps;
   for (const contract::OwnedNamespace& one : before->usage.namespaces) {
@@ -203,7 +203,7 @@ int adopt_application(Cluster& cluster, const AppGiven& given) {
   return kOk;
 }
 
-int remove_application(Cluster& cluster, const AppGiven& given) {
+int remove_application(Cluster& cluster, const AppOptions& given) {
   const auto application = call(cluster, to(contract::kGetApplication, given.name));
   std::vector<std::string> namespaces;
   for (const contract::OwnedNamespace& one : application->usage.namespaces) namespaces.push_back(one.name);
@@ -233,7 +233,7 @@ int remove_application(Cluster& cluster, const AppGiven& given) {
   return tell(cluster, removed, "deleted " + besides(counted(removed->deleted_keys, "key")));
 }
 
-void add_setting_options(const Verb& verb, AppGiven& given) {
+void add_setting_options(const Verb& verb, AppOptions& given) {
   given.fields.add_to(verb, contract::table_of<contract::ApplicationSettings>());
   verb.with(
       {{"--cache", given.is_cache, "configure as a cache; equivalent to --eviction oldest --history 0"},
@@ -261,7 +261,7 @@ void add_setting_options(const Verb& verb, AppGiven& given) {
 
 void add_app_commands(const Verb& top) {
   const Verb app = top.group("app", "Add applications, set their limits and monitor their activity.");
-  auto& added = top.keep<AppGiven>();
+  auto& added = top.keep<AppOptions>();
   const Verb add =
       app.add("add", "Add an application and print its connection details.", {add_application, added},
               {{"NAME", added.name, "application name, also used as its Redis and etcd username"}});
@@ -273,7 +273,7 @@ void add_app_commands(const Verb& top) {
         "take over namespaces that already contain keys, for example after a restore"}});
   add_app_view_commands(app);
   add_app_activity_commands(app);
-  auto& given = top.keep<AppGiven>();
+  auto& given = top.keep<AppOptions>();
   const Option name("NAME", given.name);
   add_setting_options(
       app.add("set",

@@ -19,7 +19,7 @@
 namespace patronus::ctl {
 namespace {
 
-struct RuleGiven {
+struct RuleOptions {
   std::string name;
   std::string host;
   contract::LoginRule rule;
@@ -43,7 +43,7 @@ struct HostRules {
   std::vector<HostRule> FIELD(items);
 };
 
-std::string stored_path(const RuleGiven& given) {
+std::string stored_path(const RuleOptions& given) {
   std::string path = given.rule.path;
   if (const auto reason = api::normalize_rule_path(path))
     throw Stop{kUsage, "--path '" + path + "' " + *reason};
@@ -51,7 +51,7 @@ std::string stored_path(const RuleGiven& given) {
 }
 
 // The host that --host names, or all.
-std::vector<contract::LoginHost*> chosen_hosts(contract::Application& application, const RuleGiven& given) {
+std::vector<contract::LoginHost*> chosen_hosts(contract::Application& application, const RuleOptions& given) {
   if (application.hosts.empty()) {
     throw Stop{kError, "application " + given.name + " has no hosts; add one with app set " + given.name +
                            " --host HOST"};
@@ -71,7 +71,7 @@ std::vector<contract::LoginHost*> chosen_hosts(contract::Application& applicatio
   return chosen;
 }
 
-int print_rules(const Cluster& cluster, contract::Application application, const RuleGiven& given) {
+int print_rules(const Cluster& cluster, contract::Application application, const RuleOptions& given) {
   HostRules rules;
   Table rows;
   for (const contract::LoginHost* host : chosen_hosts(application, given)) {
@@ -91,11 +91,11 @@ int print_rules(const Cluster& cluster, contract::Application application, const
   return kOk;
 }
 
-int list_rules(Cluster& cluster, const RuleGiven& given) {
+int list_rules(Cluster& cluster, const RuleOptions& given) {
   return print_rules(cluster, call(cluster, to(contract::kGetApplication, given.name)).result, given);
 }
 
-int add_rule(Cluster& cluster, const RuleGiven& given) {
+int add_rule(Cluster& cluster, const RuleOptions& given) {
   contract::LoginRule rule = given.rule;
   rule.path = stored_path(given);
   // The nodes fill in what is left out.
@@ -120,7 +120,7 @@ int add_rule(Cluster& cluster, const RuleGiven& given) {
   return code;
 }
 
-int remove_rule(Cluster& cluster, const RuleGiven& given) {
+int remove_rule(Cluster& cluster, const RuleOptions& given) {
   const std::string path = stored_path(given);
   const auto change = [&](contract::Application& application) {
     size_t removed = 0;
@@ -155,7 +155,7 @@ void prepare_login_page(Cluster& cluster) {
 }
 
 void add_rule_commands(const Verb& app) {
-  auto& given = app.keep<RuleGiven>();
+  auto& given = app.keep<RuleOptions>();
   const Option name("NAME", given.name, "application name");
   const Option host("--host", given.host, "limit the command to this host [all of the application's hosts]");
   const Option path =

@@ -18,7 +18,7 @@ namespace {
 
 constexpr size_t kShownKeys = 3;  // of each kind
 
-struct AppNameGiven {
+struct AppNameOptions {
   std::string name;
 };
 
@@ -115,7 +115,7 @@ void add_key_rows(const char* heading, const std::vector<contract::SizedKey>& ke
   }
 }
 
-int show_application(Cluster& cluster, const AppNameGiven& given) {
+int show_application(Cluster& cluster, const AppNameOptions& given) {
   const auto application = call(cluster, to(contract::kGetApplication, given.name));
   const auto activity = attempt(cluster, to(contract::kGetApplicationActivity, given.name));
   const auto survey = attempt(cluster, to(contract::kSurveyApplication, given.name));
@@ -158,7 +158,7 @@ int show_application(Cluster& cluster, const AppNameGiven& given) {
   return kOk;
 }
 
-int show_who_has_access(Cluster& cluster, const AppNameGiven& given) {
+int show_who_has_access(Cluster& cluster, const AppNameOptions& given) {
   return show_application_access(cluster, given.name);
 }
 
@@ -176,7 +176,7 @@ std::string application_quota_text(const contract::Application& application) {
 }
 
 void add_app_view_commands(const Verb& app) {
-  auto& given = app.keep<AppNameGiven>();
+  auto& given = app.keep<AppNameOptions>();
   app.add("list", "List all applications with their size and request rate over the last minute.",
           list_applications);
   app.add("show", "Show an application's settings, keys, tokens and activity.", {show_application, given},

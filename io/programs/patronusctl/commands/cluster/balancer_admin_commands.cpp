@@ -18,20 +18,20 @@ namespace {
 
 using contract::BalancerState;
 
-struct FrontGiven {
+struct FrontOptions {
   std::optional<std::string> host;
   std::vector<std::string> names;
   std::optional<std::string> virtual_address;
 };
 
-struct FrontUnsetGiven {
+struct FrontUnsetOptions {
   bool host = false;
   std::vector<std::string> names;
   bool virtual_address = false;
   bool dry_run = false;
 };
 
-struct BalancerRemovalGiven {
+struct BalancerRemovalOptions {
   std::string name;
   bool dry_run = false;
 };
@@ -91,7 +91,7 @@ int change_front(Cluster& cluster, const contract::BalancerSettingsChange& chang
   return tell_rows(cluster, list, front_rows(*list));
 }
 
-int set_front(Cluster& cluster, const FrontGiven& given) {
+int set_front(Cluster& cluster, const FrontOptions& given) {
   if (!given.host && given.names.empty() && !given.virtual_address)
     throw Stop{kUsage, "nothing to set; specify --host, --name or --virtual-address"};
   // A script's variable may be empty by mistake.
@@ -115,7 +115,7 @@ int set_front(Cluster& cluster, const FrontGiven& given) {
   return change_front(cluster, change);
 }
 
-int unset_front(Cluster& cluster, const FrontUnsetGiven& given) {
+int unset_front(Cluster& cluster, const FrontUnsetOptions& given) {
   if (!given.host && given.names.empty() && !given.virtual_address)
     throw Stop{kUsage, "nothing to unset; specify --host, --name NAME or --virtual-address"};
   const auto present = call(cluster, to(contract::kListBalancers));
@@ -137,7 +137,7 @@ int unset_front(Cluster& cluster, const FrontUnsetGiven& given) {
   return may_go_on(cluster, step) ? change_front(cluster, change) : kError;
 }
 
-int remove_balancer(Cluster& cluster, const BalancerRemovalGiven& given) {
+int remove_balancer(Cluster& cluster, const BalancerRemovalOptions& given) {
   const auto list = call(cluster, to(contract::kListBalancers));
   const auto found = std::ranges::find(list->items, given.name, &contract::BalancerView::name);
   if (found == list->items.end())
@@ -175,7 +175,7 @@ void add_balancer_admin_commands(const Verb& top) {
                           "show which one holds the virtual IP address.",
                           list_balancers);
 
-  auto& wanted = top.keep<FrontGiven>();
+  auto& wanted = top.keep<FrontOptions>();
   balancer.add(
       "set", "Change the settings shared by all enrolled load balancers. Changes take effect within seconds.",
       {set_front, wanted},
@@ -188,7 +188,7 @@ void add_balancer_admin_commands(const Verb& top) {
         "unused IP address that fails over between the load balancers, such as 192.0.2.10 or "
         "192.0.2.10/24"}});
 
-  auto& unwanted = top.keep<FrontUnsetGiven>();
+  auto& unwanted = top.keep<FrontUnsetOptions>();
   balancer.add("unset", "Remove shared load balancer settings.", {unset_front, unwanted},
                {{"--host", unwanted.host, "remove the public host name"},
                 Option("--name", unwanted.names, "remove this additional name; may be repeated")
@@ -198,7 +198,7 @@ void add_balancer_admin_commands(const Verb& top) {
                  "remove the virtual IP address from all load balancers"},
                 {"--dry-run", unwanted.dry_run, "show what would be removed"}});
 
-  auto& removed = top.keep<BalancerRemovalGiven>();
+  auto& removed = top.keep<BalancerRemovalOptions>();
   balancer.add(
       "remove",
       "Remove an enrolled load balancer. It no longer receives certificates or keys from the cluster.",

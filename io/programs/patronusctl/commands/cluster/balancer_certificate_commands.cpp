@@ -30,13 +30,13 @@ using contract::BalancerState;
 constexpr const char* kLetsEncrypt = "https://acme-v02.api.letsencrypt.org/directory";
 constexpr auto kCertificatePollPause = std::chrono::milliseconds(250);
 
-struct ChainGiven {
+struct ChainOptions {
   std::string chain;
   std::string key;
   std::string wait = "30s";
 };
 
-struct AcmeGiven {
+struct AcmeOptions {
   contract::AcmeWanted wanted;
   std::string ca_file;
   std::string dns_file;
@@ -136,7 +136,7 @@ int await_shared_certificate(Cluster& cluster, Answer<BalancerList> list, Durati
                             "it with patronusctl balancer unset --name NAME"};
 }
 
-int set_shared_certificate(Cluster& cluster, const ChainGiven& given) {
+int set_shared_certificate(Cluster& cluster, const ChainOptions& given) {
   const Duration patience = certificate_patience(given.wait);
   std::string chain = or_stop(read_text(given.chain));
   std::string key = or_stop(read_text(given.key));
@@ -195,7 +195,7 @@ std::vector<std::string> read_dns_settings(const std::string& file) {
   return settings;
 }
 
-int use_acme(Cluster& cluster, const AcmeGiven& given) {
+int use_acme(Cluster& cluster, const AcmeOptions& given) {
   const Duration patience = certificate_patience(given.wait);
   contract::AcmeWanted wanted = given.wanted;
   if (!given.ca_file.empty()) {
@@ -243,7 +243,7 @@ void add_balancer_certificate_commands(const Verb& top) {
   constexpr const char* kAboutWait =
       "how long to wait for the load balancers to serve the certificate; 0 to skip waiting";
 
-  auto& acme = top.keep<AcmeGiven>();
+  auto& acme = top.keep<AcmeOptions>();
   certificate.add(
       "acme",
       "Obtain and automatically renew a certificate for the load balancers' host names from Let's Encrypt or "
@@ -272,7 +272,7 @@ void add_balancer_certificate_commands(const Verb& top) {
        {"--renew", acme.wanted.renew, "renew the certificate now, even if it is not close to expiry"},
        Option("--wait", acme.wait, kAboutWait).with_default()});
 
-  auto& files = top.keep<ChainGiven>();
+  auto& files = top.keep<ChainOptions>();
   certificate.add("set", "Install your own certificate on all load balancers and disable ACME.",
                   {set_shared_certificate, files},
                   {{"CHAIN", files.chain, "certificate chain file, such as fullchain.pem"},

@@ -36,7 +36,7 @@ constexpr auto kFormerReportTime = std::chrono::seconds(3);
 // A load balancer may send a request to the very node that fails.
 constexpr int kAttemptsPastCanary = 7;
 
-struct CanaryGiven {
+struct CanaryOptions {
   std::string node;
   uint64_t weight = 0;
   std::string duration = "30s";
@@ -54,7 +54,7 @@ HttpReply put_weight(Cluster& cluster, const std::string& id, uint64_t weight) {
   return ask_past_canary(cluster, to(contract::kPutWeight, id).with({weight}).repeatable());
 }
 
-int set_node_weight(Cluster& cluster, const CanaryGiven& given) {
+int set_node_weight(Cluster& cluster, const CanaryOptions& given) {
   return tell(cluster, successful(put_weight(cluster, given.node, given.weight)),
               "set the weight of node " + given.node + " to " + shown(given.weight) +
                   (given.weight == 0 ? "; HAProxy will send its clients to the other nodes within seconds"
@@ -180,7 +180,7 @@ void print_checks(const Cluster& cluster, const CanaryVerdict& verdict) {
   });
 }
 
-int check_canary(Cluster& cluster, const CanaryGiven& given) {
+int check_canary(Cluster& cluster, const CanaryOptions& given) {
   const std::optional<Duration> duration = parse_duration(given.duration);
   if (!duration)
     throw Stop{kUsage, "invalid --for '" + given.duration + "': expected a duration such as 30s or 5m"};
@@ -205,7 +205,7 @@ int check_canary(Cluster& cluster, const CanaryGiven& given) {
 }  // namespace
 
 void add_canary_commands(const Verb& top) {
-  auto& given = top.keep<CanaryGiven>();
+  auto& given = top.keep<CanaryOptions>();
   const Option node("NODE", given.node, "node id");
   top.group("node").add("weight",
                         "Set the share of clients that HAProxy sends to a voter. The default weight is 100.",

@@ -15,7 +15,7 @@
 namespace patronus::ctl {
 namespace {
 
-struct EventGiven {
+struct EventOptions {
   std::string id;
   std::string code;
   std::string since;
@@ -49,7 +49,7 @@ std::string event_end(const contract::ClusterEvent& event) {
   return event.in_maintenance ? "in maintenance" : "open";
 }
 
-int list_events(Cluster& cluster, const EventGiven& given) {
+int list_events(Cluster& cluster, const EventOptions& given) {
   const auto request = to(contract::kListEvents)
                            .query("limit", shown(given.limit))
                            .query("state", given.only_open ? "open" : "")
@@ -68,7 +68,7 @@ int list_events(Cluster& cluster, const EventGiven& given) {
   return print_list(cluster, request, row_of, given.limit);
 }
 
-int show_event(Cluster& cluster, const EventGiven& given) {
+int show_event(Cluster& cluster, const EventOptions& given) {
   const auto event = call(cluster, to(contract::kGetEvent, typed_event_id(given.id)));
   const auto& by = event->acknowledged;
   return tell_rows(cluster, event,
@@ -83,7 +83,7 @@ int show_event(Cluster& cluster, const EventGiven& given) {
                     {"acknowledged", by ? by->name + " at " + rfc3339_seconds(by->at.unix_ms / 1000) : "-"}});
 }
 
-int acknowledge_one_event(Cluster& cluster, const EventGiven& given) {
+int acknowledge_one_event(Cluster& cluster, const EventOptions& given) {
   const auto event = call(cluster, to(contract::kAcknowledgeEvent, typed_event_id(given.id)).repeatable());
   const contract::Acknowledgement by = event->acknowledged.value_or(contract::Acknowledgement{});
   return tell(cluster, event, "event " + event->id + " was acknowledged by " + by.name);
@@ -92,7 +92,7 @@ int acknowledge_one_event(Cluster& cluster, const EventGiven& given) {
 }  // namespace
 
 void add_event_commands(const Verb& top) {
-  auto& given = top.keep<EventGiven>();
+  auto& given = top.keep<EventOptions>();
   const Option id("ID", given.id, "id as shown by event list");
   const Verb event = top.group("event", "View and acknowledge current and past problems.");
   event.add_diagnostic(

@@ -18,18 +18,18 @@ namespace {
 
 using contract::InvitationKind;
 
-struct InviteGiven {
+struct InviteOptions {
   std::string kind = "node";
   uint64_t count = 1;
   std::string expires = "1h";
 };
 
-struct UninviteGiven {
+struct UninviteOptions {
   std::string id;
   bool dry_run = false;
 };
 
-contract::InvitationWanted invitation_wanted(const InviteGiven& given) {
+contract::InvitationWanted invitation_wanted(const InviteOptions& given) {
   const std::optional<Duration> life = parse_duration(given.expires);
   if (!life || *life < limits::kJoinTokenLifeMin || *life > limits::kJoinTokenLifeMax)
     throw Stop{kUsage, "invalid --expires '" + given.expires +
@@ -41,7 +41,7 @@ contract::InvitationWanted invitation_wanted(const InviteGiven& given) {
   return wanted;
 }
 
-int invite_machines(Cluster& cluster, const InviteGiven& given) {
+int invite_machines(Cluster& cluster, const InviteOptions& given) {
   const contract::InvitationWanted wanted = invitation_wanted(given);
   const bool is_for_balancers = wanted.kind == InvitationKind::kBalancer;
   const auto made = call(cluster, to(contract::kCreateJoinToken).with(wanted));
@@ -64,7 +64,7 @@ int list_invitations(Cluster& cluster) {
   });
 }
 
-int uninvite_machines(Cluster& cluster, const UninviteGiven& given) {
+int uninvite_machines(Cluster& cluster, const UninviteOptions& given) {
   const std::string id(trimmed(given.id));
   // It is a secret, and must not get into a URL or a message.
   if (id.contains('@'))
@@ -85,7 +85,7 @@ int uninvite_machines(Cluster& cluster, const UninviteGiven& given) {
 
 void add_invitation_commands(const Verb& top) {
   const Verb node = top.group("node");
-  auto& invited = top.keep<InviteGiven>();
+  auto& invited = top.keep<InviteOptions>();
   node.add("invite",
            "Create a join token for new machines. By default, it is valid for one machine and one hour.",
            {invite_machines, invited},
@@ -101,7 +101,7 @@ void add_invitation_commands(const Verb& top) {
             Option("--expires", invited.expires, "token lifetime, up to 7d").with_default()});
   node.add("invitations", "List unexpired invitations and the machines that have used them.",
            list_invitations);
-  auto& revoked = top.keep<UninviteGiven>();
+  auto& revoked = top.keep<UninviteOptions>();
   node.add("uninvite", "Revoke an invitation. Machines that have already joined are not affected.",
            {uninvite_machines, revoked},
            {{"ID", revoked.id, "id as shown by patronusctl node invitations"},

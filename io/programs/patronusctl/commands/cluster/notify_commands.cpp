@@ -21,7 +21,7 @@
 namespace patronus::ctl {
 namespace {
 
-struct NotifyGiven {
+struct NotifyOptions {
   contract::WantedNotifyTarget target;
   std::string url_file;
   std::string secret_file;
@@ -47,7 +47,7 @@ std::string notify_file_text(const std::string& path) {
   return text;
 }
 
-contract::WantedNotifyTarget wanted_notify_target(const NotifyGiven& given) {
+contract::WantedNotifyTarget wanted_notify_target(const NotifyOptions& given) {
   contract::WantedNotifyTarget target = given.target;
   target.kind = ascii_lower(target.kind);
   if (target.url.empty() == given.url_file.empty())
@@ -81,7 +81,7 @@ bool send_notify_test(Cluster& cluster, const std::string& name, const std::stri
   return test->delivered;
 }
 
-int notify_add(Cluster& cluster, const NotifyGiven& given) {
+int notify_add(Cluster& cluster, const NotifyOptions& given) {
   const auto added = call(cluster, to(contract::kAddNotifyTarget).with(wanted_notify_target(given)));
   Rows rows{{"target", added->name}, {"kind", notify_kind_name(added->kind)}, {"host", added->host}};
   if (!added->to.empty()) rows.emplace_back("to", shown(added->to));
@@ -119,7 +119,7 @@ int notify_list(Cluster& cluster) {
   return kOk;
 }
 
-int notify_test(Cluster& cluster, const NotifyGiven& given) {
+int notify_test(Cluster& cluster, const NotifyOptions& given) {
   std::vector<std::string> names{given.target.name};
   if (given.target.name.empty()) {
     names.clear();
@@ -139,7 +139,7 @@ int notify_test(Cluster& cluster, const NotifyGiven& given) {
   return is_ok ? kOk : kError;
 }
 
-int notify_remove(Cluster& cluster, const NotifyGiven& given) {
+int notify_remove(Cluster& cluster, const NotifyOptions& given) {
   const std::string& name = given.target.name;
   const auto all = call(cluster, to(contract::kGetNotifications));
   if (std::ranges::count(all->targets, name, &contract::NotifyTarget::name) == 0)
@@ -151,7 +151,7 @@ int notify_remove(Cluster& cluster, const NotifyGiven& given) {
   return print_done(cluster, "deleted", "removed target " + name);
 }
 
-int notify_pause(Cluster& cluster, const NotifyGiven& given) {
+int notify_pause(Cluster& cluster, const NotifyOptions& given) {
   const int64_t seconds = in_ms(parse_duration(given.duration).value_or(Duration{})) / 1000;
   if (seconds < 1 || seconds > contract::kNotifyPauseSecondsMax)
     throw Stop{kUsage, "invalid pause duration: expected 1s to 7d, such as 30m or 2h"};
@@ -169,7 +169,7 @@ int notify_resume(Cluster& cluster) {
 }  // namespace
 
 void add_notify_commands(const Verb& top) {
-  auto& given = top.keep<NotifyGiven>();
+  auto& given = top.keep<NotifyOptions>();
   contract::WantedNotifyTarget& target = given.target;
   const Verb notify =
       top.group("notify", "Manage problem notifications by webhook, chat or email (administrators only).");

@@ -17,7 +17,7 @@
 namespace patronus::ctl {
 namespace {
 
-struct NamespaceGiven {
+struct NamespaceOptions {
   std::string name;
   std::vector<std::string> names;  // of set
   FieldOptions fields;
@@ -68,7 +68,7 @@ void add_grant_rows(Cluster& cluster, const std::vector<contract::Grant>& grants
   }
 }
 
-int show_namespace(Cluster& cluster, const NamespaceGiven& given) {
+int show_namespace(Cluster& cluster, const NamespaceOptions& given) {
   const auto space = call(cluster, to(contract::kGetNamespace, given.name));
   return cluster.printer().result(space.body, [&] {
     Rows rows{{"namespace", space->name},
@@ -91,7 +91,7 @@ int show_namespace(Cluster& cluster, const NamespaceGiven& given) {
   });
 }
 
-int set_namespaces(Cluster& cluster, const NamespaceGiven& given) {
+int set_namespaces(Cluster& cluster, const NamespaceOptions& given) {
   const picojson::object fields = given.fields.given();
   if (fields.empty() && given.preset.empty() && !given.is_public)
     throw Stop{kUsage,
@@ -134,7 +134,7 @@ void change_grant(const contract::Grant& grant, const std::string& grantee, cont
   if (!grant.access.empty()) space.grants->insert(at, grant);
 }
 
-int update_grant(Cluster& cluster, const NamespaceGiven& given) {
+int update_grant(Cluster& cluster, const NamespaceOptions& given) {
   contract::Grant grant = given.grant;
   const std::string typed = grant.group + grant.user + grant.token;
   if (typed.empty()) throw Stop{kUsage, "specify a grantee with --group, --user or --token"};
@@ -161,14 +161,14 @@ int update_grant(Cluster& cluster, const NamespaceGiven& given) {
   return kOk;
 }
 
-int revoke_access(Cluster& cluster, const NamespaceGiven& given) {
-  NamespaceGiven without = given;
+int revoke_access(Cluster& cluster, const NamespaceOptions& given) {
+  NamespaceOptions without = given;
   without.grant.access.clear();
   return update_grant(cluster, without);
 }
 
 // Says what would be deleted, and asks. Ends the verb if nothing must be deleted.
-void confirm_deletion(Cluster& cluster, const NamespaceGiven& given, bool with_settings) {
+void confirm_deletion(Cluster& cluster, const NamespaceOptions& given, bool with_settings) {
   const auto space = call(cluster, to(contract::kGetNamespace, given.name));
   const std::string step = "delete " + keys_text(space->usage.keys) +
                            (with_settings ? " and all settings and grants" : "") + " from namespace " +
@@ -177,14 +177,14 @@ void confirm_deletion(Cluster& cluster, const NamespaceGiven& given, bool with_s
   if (!may_go_on(cluster, step)) throw Stop{kUsage};
 }
 
-int clear_namespace(Cluster& cluster, const NamespaceGiven& given) {
+int clear_namespace(Cluster& cluster, const NamespaceOptions& given) {
   confirm_deletion(cluster, given, false);
   const auto done = call(cluster, to(contract::kClearNamespace, given.name).once());
   return tell(cluster, done,
               "deleted " + keys_text(done->deleted) + " (revision " + shown(done->revision) + ")");
 }
 
-int remove_namespace(Cluster& cluster, const NamespaceGiven& given) {
+int remove_namespace(Cluster& cluster, const NamespaceOptions& given) {
   confirm_deletion(cluster, given, true);
   call(cluster, to(contract::kDeleteNamespace, given.name).once());
   return print_done(cluster, "deleted", "deleted all keys, settings and grants in namespace " + given.name);
@@ -193,7 +193,7 @@ int remove_namespace(Cluster& cluster, const NamespaceGiven& given) {
 }  // namespace
 
 void add_namespace_commands(const Verb& top) {
-  auto& given = top.keep<NamespaceGiven>();
+  auto& given = top.keep<NamespaceOptions>();
   const Verb space = top.group("namespace", "Manage namespace access and quotas.");
   const Option name("NAMESPACE", given.name);
   const Option dry_run("--dry-run", given.dry_run, "show what would be deleted");

@@ -35,7 +35,7 @@
 namespace patronus::ctl {
 namespace {
 
-struct StateFileGiven {
+struct StateFileOptions {
   std::string ns;
   std::string file;
   bool dry_run = false;
@@ -100,7 +100,7 @@ void require_namespace(Cluster& cluster, const std::string& ns) {
 
 // Only an earlier export of the same namespace is replaced without a confirmation, and only if the new one
 // has keys. `head` is how the exports of this namespace begin.
-bool may_replace_file(const Cluster& cluster, const StateFileGiven& given, const std::string& head,
+bool may_replace_file(const Cluster& cluster, const StateFileOptions& given, const std::string& head,
                       size_t keys) {
   if (std::error_code ignored; !std::filesystem::is_regular_file(given.file, ignored) ||
                                std::filesystem::is_empty(given.file, ignored))
@@ -112,7 +112,7 @@ bool may_replace_file(const Cluster& cluster, const StateFileGiven& given, const
   return keys > 0 || may_go_on(cluster, "replace " + given.file + " with an empty export");
 }
 
-int export_keys(Cluster& cluster, const StateFileGiven& given) {
+int export_keys(Cluster& cluster, const StateFileOptions& given) {
   std::string revision;
   std::string items;
   size_t count = 0;
@@ -223,7 +223,7 @@ void write_keys(Cluster& cluster, const std::string& ns, const FileKeys& keys) {
   }
 }
 
-int import_keys(Cluster& cluster, const StateFileGiven& given) {
+int import_keys(Cluster& cluster, const StateFileOptions& given) {
   FileKeys keys = keys_of_file(given.file);
   const size_t all = keys.size();
   size_t changed = 0;
@@ -256,7 +256,7 @@ int import_keys(Cluster& cluster, const StateFileGiven& given) {
 }  // namespace
 
 void add_state_file_commands(const Verb& top) {
-  auto& given = top.keep<StateFileGiven>();
+  auto& given = top.keep<StateFileOptions>();
   const Verb state = top.group("state");
   state.add(
       "export",

@@ -34,7 +34,7 @@ using WantedSettings = std::map<std::string, std::optional<std::string>>;
 // A node that has just started reports its memory within two seconds.
 constexpr auto kReportPatience = std::chrono::seconds(4);
 
-struct SettingsGiven {
+struct SettingsOptions {
   std::string name;
   std::string value;
   std::vector<std::string> more;  // further names; for `set`, each with its value
@@ -97,7 +97,7 @@ int print_settings(const Cluster& cluster, const Answer<ClusterConfig>& config,
   return cluster.printer().table(config.body, {"SETTING", "VALUE", "NODE OVERRIDES"}, rows);
 }
 
-int get_settings(Cluster& cluster, const SettingsGiven& given) {
+int get_settings(Cluster& cluster, const SettingsOptions& given) {
   const std::string name = given.name.empty() ? "" : shared_setting(given.name).name;
   const auto config = call(cluster, to(contract::kGetConfig));
   return name.empty() ? print_settings(cluster, config, shared_names())
@@ -163,11 +163,11 @@ std::optional<std::string> typed_value(const contract::SharedSetting& row, const
     throw Stop{kUsage, "the value of " + row.name +
                            " is empty; to restore the default, run patronusctl config unset " + row.name};
   if (row.name != kQuotaSetting) return text;
-  const picojson::value bytes = size_given(row.name, text);
+  const picojson::value bytes = size_option(row.name, text);
   return bytes.is<picojson::null>() ? std::nullopt : std::optional(bytes.to_str());
 }
 
-int set_settings(Cluster& cluster, const SettingsGiven& given) {
+int set_settings(Cluster& cluster, const SettingsOptions& given) {
   std::vector<std::string> words{given.name, given.value};
   words.insert(words.end(), given.more.begin(), given.more.end());
   if (words.size() % 2 != 0)
@@ -183,7 +183,7 @@ int set_settings(Cluster& cluster, const SettingsGiven& given) {
   return change_settings(cluster, values);
 }
 
-int unset_settings(Cluster& cluster, const SettingsGiven& given) {
+int unset_settings(Cluster& cluster, const SettingsOptions& given) {
   WantedSettings values;
   for (const std::string& word : given.more) values[shared_setting(word).name] = std::nullopt;
   values[shared_setting(given.name).name] = std::nullopt;
@@ -223,7 +223,7 @@ WantedSettings values_at(Cluster& cluster, uint64_t version) {
   return values;
 }
 
-int roll_back_settings(Cluster& cluster, const SettingsGiven& given) {
+int roll_back_settings(Cluster& cluster, const SettingsOptions& given) {
   const ClusterConfig before = call(cluster, to(contract::kGetConfig)).result;
   if (before.version == 0)
     throw Stop{kError, "no cluster settings have been changed, so there is nothing to roll back"};
@@ -252,7 +252,7 @@ int roll_back_settings(Cluster& cluster, const SettingsGiven& given) {
 }  // namespace
 
 void add_cluster_config_commands(const Verb& top) {
-  auto& given = top.keep<SettingsGiven>();
+  auto& given = top.keep<SettingsOptions>();
   const Verb config = top.group("config");
   const std::string names = names_with_commas();
   const Option name("NAME", given.name, names);

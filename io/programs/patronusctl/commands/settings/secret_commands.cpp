@@ -27,12 +27,12 @@ using contract::SecretStatus;
 // Nodes report their secrets every two seconds, and the leader replaces the signing key within one.
 constexpr auto kSecretPatience = std::chrono::seconds(6);
 
-struct SecretGiven {
+struct SecretOptions {
   std::string fingerprint;
   bool dry_run = false;
 };
 
-int print_new_secret(const Connection& connection, const SecretGiven&) {
+int print_new_secret(const Connection& connection, const SecretOptions&) {
   const std::string text = new_cluster_secret();
   connection.printer.result(R"({"secret":")" + text + "\"}", text);
   return kOk;
@@ -103,7 +103,7 @@ int post_patiently(Cluster& cluster, const Question& question) {
   return print_secrets(cluster, Answer<SecretStatus>(successful(reply)));
 }
 
-int switch_to_new_secret(Cluster& cluster, const SecretGiven& given) {
+int switch_to_new_secret(Cluster& cluster, const SecretOptions& given) {
   std::string wanted = given.fingerprint;
   if (wanted.empty()) {
     const std::set<std::string> names = secrets_in(call(cluster, to(contract::kGetSecrets)).result, "new");
@@ -125,7 +125,7 @@ int switch_to_new_secret(Cluster& cluster, const SecretGiven& given) {
   return code;
 }
 
-int retire_previous_secret(Cluster& cluster, const SecretGiven& given) {
+int retire_previous_secret(Cluster& cluster, const SecretOptions& given) {
   const auto status = call(cluster, to(contract::kGetSecrets));
   if (status->previous.empty()) {
     print_warning("there is no previous secret to retire");
@@ -159,7 +159,7 @@ void add_key_commands(const Verb& top) {
 }
 
 void add_secret_commands(const Verb& top) {
-  auto& given = top.keep<SecretGiven>();
+  auto& given = top.keep<SecretOptions>();
   const Verb secret = top.group("secret",
                                 "Rotate the cluster secret without downtime: add a new secret on every node, "
                                 "switch to it, then retire the old one.");

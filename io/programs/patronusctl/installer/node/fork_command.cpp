@@ -21,13 +21,13 @@
 namespace patronus::ctl {
 namespace {
 
-struct ForkGiven {
+struct ForkOptions {
   std::string directory;
   std::string secret_file;
   std::string join;
 };
 
-int print_fork_json(const ForkGiven& given, const ClusterId& cluster) {
+int print_fork_json(const ForkOptions& given, const ClusterId& cluster) {
   std::string text;
   json::Writer out(text);
   out.begin_object().field("cluster_id", cluster.hex()).field("data_dir", given.directory);
@@ -37,7 +37,7 @@ int print_fork_json(const ForkGiven& given, const ClusterId& cluster) {
   return kOk;
 }
 
-int fork_first(Printer printer, const ForkGiven& given) {
+int fork_first(Printer printer, const ForkOptions& given) {
   RestoreOptions options;
   options.directory = given.directory;
   options.incarnation = Incarnation{random_word()};
@@ -71,7 +71,7 @@ int fork_first(Printer printer, const ForkGiven& given) {
   return kOk;
 }
 
-int fork_other(Printer printer, const ForkGiven& given, const ClusterId& cluster) {
+int fork_other(Printer printer, const ForkOptions& given, const ClusterId& cluster) {
   or_stop(join_fork(given.directory, cluster));
   or_stop(give_with_parent(given.directory));
   if (printer.is_json()) return print_fork_json(given, cluster);
@@ -79,7 +79,7 @@ int fork_other(Printer printer, const ForkGiven& given, const ClusterId& cluster
   return kOk;
 }
 
-int fork_copy(const Connection& connection, const ForkGiven& given) {
+int fork_copy(const Connection& connection, const ForkOptions& given) {
   if (given.join.empty() && given.secret_file.empty())
     throw Stop{kUsage, "specify --new-secret-file FILE for the first copy, or --join CLUSTER for the others"};
   const std::optional<ClusterId> cluster = backup::parse_cluster_id(given.join);
@@ -94,7 +94,7 @@ int fork_copy(const Connection& connection, const ForkGiven& given) {
 }  // namespace
 
 void add_fork_command(const Verb& top) {
-  auto& given = top.keep<ForkGiven>();
+  auto& given = top.keep<ForkOptions>();
   top.group("node").add(
       "fork",
       "Turn copied data directories into a separate cluster with a new id and secret, for example for "

@@ -29,7 +29,7 @@ namespace patronus::ctl {
 namespace moving {
 namespace {
 
-struct MoveGiven {
+struct MoveArguments {
   std::string url;
   TargetOptions target;
   bool replaces = false;
@@ -45,7 +45,7 @@ std::string seconds_text(int64_t ms) {
   return std::to_string(ms / 1'000) + "." + std::to_string(ms % 1'000 / 100) + "s";
 }
 
-void print_report(const CopyReport& report, const MoveGiven& given) {
+void print_report(const CopyReport& report, const MoveArguments& given) {
   print_differences(report.differences);
   if (report.copy_ms && report.cutover_ms)
     print_line("the copy took " + seconds_text(*report.copy_ms) + " and the cutover took " +
@@ -58,7 +58,7 @@ void print_report(const CopyReport& report, const MoveGiven& given) {
              " verified; differences: " + (is_unknown ? "unknown" : shown(report.differences.size())));
 }
 
-RedisUrl checked_url(const MoveGiven& given) {
+RedisUrl checked_url(const MoveArguments& given) {
   RedisUrl url = or_stop(parse_redis_url(given.url), "", kUsage);
   if (!url.has_tls && !(given.tls.ca + given.tls.certificate).empty())
     throw Stop{kUsage, "TLS certificates require a rediss:// URL"};
@@ -77,7 +77,7 @@ void refuse_mirror_of_other_keys(Cluster& cluster, const MoveTarget& target) {
 }
 
 // Prints what helps after a finished copy, and throws Stop if it has left differences.
-void judge_move(Cluster& cluster, const MoveGiven& given, const MoveTarget& target,
+void judge_move(Cluster& cluster, const MoveArguments& given, const MoveTarget& target,
                 const CopyReport& report) {
   std::vector<std::string> databases;
   for (int64_t number = 0; given.target.imports && number < limits::kRedisDatabases; ++number)
@@ -94,7 +94,7 @@ void judge_move(Cluster& cluster, const MoveGiven& given, const MoveTarget& targ
   if (given.follows) print_error("cutover complete; point your clients at the destination and start them");
 }
 
-int copy_and_report(Cluster& cluster, const MoveGiven& given, const MoveTarget& target, Copier& copier,
+int copy_and_report(Cluster& cluster, const MoveArguments& given, const MoveTarget& target, Copier& copier,
                     const std::optional<CutoverRequests>& requests) {
   std::optional<Stop> stop;
   std::optional<FollowTimes> times;
@@ -128,7 +128,7 @@ int copy_and_report(Cluster& cluster, const MoveGiven& given, const MoveTarget& 
   return kOk;
 }
 
-int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& given) {
+int move_keys(Cluster& cluster, const Connection& connection, const MoveArguments& given) {
   const bool imports = given.target.imports;
   std::optional<CutoverRequests> requests;
   if (given.follows && !given.checks) requests.emplace();
@@ -152,7 +152,7 @@ int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& g
 void add_redis_commands(const Verb& top) {
   const Verb group = top.group("redis", "Migrate keys between a running Redis server and the cluster.");
   for (const bool imports : {true, false}) {
-    auto& given = top.keep<moving::MoveGiven>();
+    auto& given = top.keep<moving::MoveArguments>();
     given.target = {MovedProtocol::kRedis, imports};
     group.add(
         imports ? "import" : "export",
