@@ -79,12 +79,12 @@ std::vector<std::string> checked_groups(json::Fields& in, const StateView& store
   return groups;
 }
 
-RuleWish checked_wish(json::Fields& in, const StateView& store, const contract::LoginRule& given,
-                      const std::vector<LoginRule>& present) {
-  RuleWish wish{.path = given.path,
-                .is_public = given.is_public,
-                .needs_factor = given.second_factor,
-                .may_widen = given.widen};
+RuleChange checked_options(json::Fields& in, const StateView& store, const contract::LoginRule& given,
+                           const std::vector<LoginRule>& present) {
+  RuleChange wish{.path = given.path,
+                  .is_public = given.is_public,
+                  .needs_factor = given.second_factor,
+                  .may_widen = given.widen};
   if (const auto fault = normalize_rule_path(wish.path)) refuse_item(in, "path", given.path, *fault);
   if (given.role) wish.role = role_of(*given.role);
   if (given.groups) wish.groups = checked_groups(in, store, *given.groups, present);
@@ -125,8 +125,9 @@ ChangedRules rules_of_host(json::Fields& in, const StateView& store, const Appli
   if (!given.rules_from.empty() && found == hosts.end())
     refuse_item(in, "rules_from", given.rules_from, "is not an existing host of this application");
   if (!given.rules_from.empty() || !given.rules) return {present};
-  std::vector<RuleWish> wishes;
-  for (const contract::LoginRule& one : *given.rules) wishes.push_back(checked_wish(in, store, one, present));
+  std::vector<RuleChange> wishes;
+  for (const contract::LoginRule& one : *given.rules)
+    wishes.push_back(checked_options(in, store, one, present));
   if (!in.errors().empty()) return {};
   store.meter().add(wishes.size() * (1 + present.size()) * limits::kRedisFindWork);
   ChangedRules changed = change_rules(present, std::move(wishes));

@@ -73,7 +73,7 @@ const LoginRule* narrower_so_far(const std::vector<LoginRule>& present, const Lo
   return nullptr;
 }
 
-LoginRule completed(const RuleWish& wish, const LoginRule& audience, const LoginConditions& conditions) {
+LoginRule completed(const RuleChange& wish, const LoginRule& audience, const LoginConditions& conditions) {
   return {wish.path,
           wish.is_public,
           wish.role.value_or(wish.is_public ? UserRole::kMember : audience.role),
@@ -94,7 +94,8 @@ LoginRule audience_of(const LoginRule& model, const std::vector<LoginRule>& rule
 }
 
 // The rules that the wish may mean, the likeliest first. `settled` has the rules for shorter paths.
-std::vector<LoginRule> readings_of(const RuleWish& wish, bool is_alone, const std::vector<LoginRule>& present,
+std::vector<LoginRule> readings_of(const RuleChange& wish, bool is_alone,
+                                   const std::vector<LoginRule>& present,
                                    const std::vector<LoginRule>& settled) {
   const Alternatives own = rules_at(present, wish.path);
   std::vector<LoginRule> readings;
@@ -162,11 +163,11 @@ const LoginRule* narrower_enclosing(const std::vector<LoginRule>& rules, const L
   return narrower_among(rules_around(rules, rule.path), rule);
 }
 
-ChangedRules change_rules(const std::vector<LoginRule>& present, std::vector<RuleWish> wishes) {
-  std::ranges::stable_sort(wishes, {}, &RuleWish::path);
+ChangedRules change_rules(const std::vector<LoginRule>& present, std::vector<RuleChange> wishes) {
+  std::ranges::stable_sort(wishes, {}, &RuleChange::path);
   ChangedRules changed;
   std::vector<LoginRule>& rules = changed.rules;
-  for (const RuleWish& wish : wishes) {
+  for (const RuleChange& wish : wishes) {
     const Alternatives own = rules_at(present, wish.path);
     const auto narrower_than = [&](const LoginRule& rule) -> const LoginRule* {
       if (rule.is_public || std::ranges::count(own, rule) > 0) return nullptr;
@@ -174,7 +175,7 @@ ChangedRules change_rules(const std::vector<LoginRule>& present, std::vector<Rul
       const bool has_login = std::ranges::count(own, false, &LoginRule::is_public) > 0;
       return so_far != nullptr || has_login ? so_far : narrower_enclosing(rules, rule);
     };
-    const bool is_alone = std::ranges::count(wishes, wish.path, &RuleWish::path) == 1;
+    const bool is_alone = std::ranges::count(wishes, wish.path, &RuleChange::path) == 1;
     const std::vector<LoginRule> readings = readings_of(wish, is_alone, present, rules);
     const auto safe = std::ranges::find(readings, nullptr, narrower_than);
     LoginRule rule = safe != readings.end() ? *safe : readings.front();

@@ -11,7 +11,7 @@
 namespace patronus::api {
 
 // A rule as a request has it, with valid values. nullopt: the request doesn't say.
-struct RuleWish {
+struct RuleChange {
   std::string path;
   bool is_public = false;
   std::optional<UserRole> role = {};
@@ -33,7 +33,8 @@ struct ChangedRules {
 };
 
 // `wishes` are all rules that the host shall have instead of `present`.
-[[nodiscard]] ChangedRules change_rules(const std::vector<LoginRule>& present, std::vector<RuleWish> wishes);
+[[nodiscard]] ChangedRules change_rules(const std::vector<LoginRule>& present,
+                                        std::vector<RuleChange> wishes);
 
 // A rule for a shorter path that refuses somebody whom `rule` admits; null if there is none, or if `rule` is
 // public. `rules` are in the order of their paths.

@@ -275,9 +275,9 @@ std::vector<Index> Archiver::stored_needs(const Log& log) const {
   return needed;
 }
 
-bool Archiver::take_checkpoint_wish() {
+bool Archiver::take_checkpoint_request() {
   bool is_wished = false;
-  for (Destination& one : destinations_) is_wished = one.archiver->take_checkpoint_wish() || is_wished;
+  for (Destination& one : destinations_) is_wished = one.archiver->take_checkpoint_request() || is_wished;
   return is_wished;
 }
 

@@ -43,7 +43,7 @@ class Archiver {
   // As in TargetArchiver, for all targets.
   [[nodiscard]] std::optional<Index> needs_log_after(const Log& log) const;
   [[nodiscard]] std::vector<Index> stored_needs(const Log& log) const;
-  [[nodiscard]] bool take_checkpoint_wish();
+  [[nodiscard]] bool take_checkpoint_request();
   // What the node should write to kArchiveNamespace after the last step.
   [[nodiscard]] std::vector<BatchOp> take_writes() { return std::exchange(writes_, {}); }
   // For this node's report, and from that of another one.

@@ -47,9 +47,9 @@ void follow_archive(BackupService& node, ArchivedThrough& told, DutyHost& host, 
   const ArchivedThrough through{archiver.needs_log_after(log), archiver.stored_needs(log)};
   const bool waits_anew = !through.needed.empty() && through.needed != told.needed;
   if (std::exchange(told, through) != through) host.report(through);
-  const bool wishes_checkpoint = archiver.take_checkpoint_wish();
-  if (wishes_checkpoint) host.report(CopyWanted{});
-  if (wishes_checkpoint || waits_anew) host.wake_node();
+  const bool requests_checkpoint = archiver.take_checkpoint_request();
+  if (requests_checkpoint) host.report(CopyWanted{});
+  if (requests_checkpoint || waits_anew) host.wake_node();
 }
 
 }  // namespace

@@ -54,7 +54,7 @@ class TargetArchiver {
   // The entry that it needs next, if that has left memory.
   [[nodiscard]] std::optional<Index> stored_need(const Log& log) const;
   // True once for each base that needs a checkpoint.
-  [[nodiscard]] bool take_checkpoint_wish();
+  [[nodiscard]] bool take_checkpoint_request();
 
   // Call it before next(), with the record in the node's state.
   void remember(ArchiveRecord record);
@@ -195,7 +195,7 @@ class TargetArchiver {
   // next.
   Work next_base_work_ = 0;
   Work base_work_ = 0;
-  bool wishes_checkpoint_ = false;
+  bool requests_checkpoint_ = false;
   bool is_damaged_ = false;
   Instant base_retry_at_;
   Duration base_retry_{};

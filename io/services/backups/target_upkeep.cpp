@@ -63,7 +63,7 @@ std::optional<archive::Task> TargetArchiver::next_base(const ArchivedNode& node)
   if (std::exchange(base_secret_, node.secret) != node.secret || !base_from_) {
     base_from_ = due;
     next_base_work_ = node.applied_work;
-    wishes_checkpoint_ = node.checkpoint < *due;
+    requests_checkpoint_ = node.checkpoint < *due;
   }
   if (node.checkpoint < *base_from_) return std::nullopt;
   bulk_ = Bulk::kBase;
@@ -86,7 +86,7 @@ std::optional<archive::Task> TargetArchiver::next_upkeep(const ArchivedNode& nod
   return archive::Inspect{pace_.part_bytes};
 }
 
-bool TargetArchiver::take_checkpoint_wish() { return std::exchange(wishes_checkpoint_, false); }
+bool TargetArchiver::take_checkpoint_request() { return std::exchange(requests_checkpoint_, false); }
 
 void TargetArchiver::finish_bulk(archive::JobResult&& result, const ArchivedNode& node) {
   const Bulk task = std::exchange(bulk_, Bulk::kNone);

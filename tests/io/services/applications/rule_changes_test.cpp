@@ -42,7 +42,7 @@ LoginRule any_rule() {
   return rule;
 }
 
-RuleWish echo_of(const LoginRule& rule) {
+RuleChange echo_of(const LoginRule& rule) {
   return {rule.path,
           rule.is_public,
           rule.role,
@@ -92,14 +92,14 @@ RC_GTEST_PROP(AddedRules, NeverTurnARefusalIntoAccess, ()) {
   std::ranges::stable_sort(present, {}, &LoginRule::path);
 
   // As `app rule add` sends it, with or without --also.
-  RuleWish added = echo_of(any_rule());
+  RuleChange added = echo_of(any_rule());
   added.is_public = false;
   const auto sometimes_leave_out = [](auto&... fields) {
     ((pick<int>({0, 1, 1}) == 1 ? fields.reset() : void()), ...);
   };
   sometimes_leave_out(added.role, added.groups, added.methods, added.networks, added.needs_factor);
   const bool keeps_others = pick<int>({0, 0, 1}) == 1;
-  std::vector<RuleWish> wishes;
+  std::vector<RuleChange> wishes;
   for (const LoginRule& rule : present) {
     if (keeps_others || rule.path != added.path) wishes.push_back(echo_of(rule));
   }
@@ -121,7 +121,7 @@ RC_GTEST_PROP(AddedRules, NeverTurnARefusalIntoAccess, ()) {
 TEST(AddedRules, DoNotInheritAPublicRuleOfAnotherSpelling) {
   const std::vector<LoginRule> present{
       {"/"}, {.path = "/a", .groups = {"x"}}, {.path = "/a", .is_public = true}};
-  std::vector<RuleWish> wishes{{"/a.php/b"}};
+  std::vector<RuleChange> wishes{{"/a.php/b"}};
   for (const LoginRule& rule : present) wishes.push_back(echo_of(rule));
   EXPECT_TRUE(change_rules(present, wishes).widening);
 }

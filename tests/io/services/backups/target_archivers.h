@@ -148,7 +148,7 @@ class TargetArchivers : public ::testing::Test, archive::Machine, backup::Object
                                                 : archive::JobResult{1, Error::temporary("away")},
                             view);
     }
-    if (node.archiver->take_checkpoint_wish()) node.checkpoint = history_.last();
+    if (node.archiver->take_checkpoint_request()) node.checkpoint = history_.last();
     if (node.archiver->missing_entries(view) > 0) write();
   }
 

@@ -55,7 +55,7 @@ inline void add_change_options(const Verb& setup, ChangeWish& wish) {
 }
 
 // `typed` has the options that a first setup has too.
-inline int change_setup(const Connection& connection, const ChangeWish& wish, ReconfigureWish typed) {
+inline int change_setup(const Connection& connection, const ChangeWish& wish, ReconfigureOptions typed) {
   if (wish.removes) return remove_setup(connection, {typed.place, wish.is_dry_run, wish.is_forced});
   if (!wish.reconfigures) throw Stop{kUsage, "--dry-run and --force require --reconfigure or --remove"};
   typed.peers = wish.peers;

@@ -65,7 +65,7 @@ struct Majority {
 
 Address address_in(const std::string& text) { return parse_address(text).value_or(Address{}); }
 
-PeerAddresses typed_peers(const ReconfigureWish& wish, const Config& config) {
+PeerAddresses typed_peers(const ReconfigureOptions& wish, const Config& config) {
   PeerAddresses peers;
   for (const std::string& typed : wish.peers) {
     const size_t sign = std::min(typed.find('='), typed.size());
@@ -102,7 +102,7 @@ std::optional<Majority> find_majority(OwnNode& node, const PeerAddresses& typed,
   return std::nullopt;
 }
 
-std::string new_host(OwnNode& node, const ReconfigureWish& wish, const PeerAddresses& typed,
+std::string new_host(OwnNode& node, const ReconfigureOptions& wish, const PeerAddresses& typed,
                      const std::optional<Majority>& majority) {
   const Config& config = node.config();
   if (!wish.host.empty()) return wish.host;
@@ -124,7 +124,7 @@ std::string new_host(OwnNode& node, const ReconfigureWish& wish, const PeerAddre
   return own.front();
 }
 
-MovePlan plan_move(const Config& config, const ReconfigureWish& wish, const std::string& host,
+MovePlan plan_move(const Config& config, const ReconfigureOptions& wish, const std::string& host,
                    const PeerAddresses& typed) {
   const Address before = address_in(config.advertised_api);
   MovePlan plan{.api = {host, before.port}, .names = {host}, .configuration = {}};
@@ -184,8 +184,8 @@ void await_spare_node(OwnNode& node, Majority& majority) {
 }
 
 // Changes nothing.
-void check_move(OwnNode& node, const ReconfigureWish& wish, const MovePlan& plan, const PeerAddresses& typed,
-                const std::optional<Majority>& majority,
+void check_move(OwnNode& node, const ReconfigureOptions& wish, const MovePlan& plan,
+                const PeerAddresses& typed, const std::optional<Majority>& majority,
                 const std::optional<contract::ClusterStatus>& status) {
   const NodeId& id = node.config().node_id;
   const contract::NodeView* member = status ? status->node(id) : nullptr;
@@ -218,7 +218,7 @@ void check_move(OwnNode& node, const ReconfigureWish& wish, const MovePlan& plan
                "doctor, or add --force"};
 }
 
-std::string new_certificate(OwnNode& node, const ReconfigureWish& wish, const MovePlan& plan,
+std::string new_certificate(OwnNode& node, const ReconfigureOptions& wish, const MovePlan& plan,
                             const std::optional<Majority>& majority) {
   std::string chain = majority ? certificate_from_cluster(node, majority->address, plan.names) : "";
   if (!chain.empty()) return chain;
@@ -267,7 +267,7 @@ void await_arrival(OwnNode& node, bool had_majority) {
 }
 
 // Enrols the load balancer again if its address is no longer the right one. It keeps its own names.
-Rows move_balancer(OwnNode& node, const ReconfigureWish& wish, const std::string& old_host,
+Rows move_balancer(OwnNode& node, const ReconfigureOptions& wish, const std::string& old_host,
                    Duration timeout) {
   const std::optional<balancer::Enrolment> self = balancer::stored_enrolment(balancer::kEnrolmentFile);
   if (!self) return {};
@@ -313,7 +313,7 @@ std::string with_settings(const std::string& text,
   return changed;
 }
 
-int reconfigure(const Connection& connection, const ReconfigureWish& wish) {
+int reconfigure(const Connection& connection, const ReconfigureOptions& wish) {
   const std::string config_file = wish.place.config_file();
   if (!is_there(config_file)) {
     throw Stop{kUsage,

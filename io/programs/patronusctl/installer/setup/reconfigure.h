@@ -10,7 +10,7 @@
 
 namespace patronus::ctl {
 
-struct ReconfigureWish {
+struct ReconfigureOptions {
   NodePlace place = {};
   std::string host = {};  // empty: the present one, or if the machine has lost that, its new one
   std::vector<std::string> names = {};  // empty: the present ones
@@ -26,6 +26,6 @@ struct ReconfigureWish {
                                         const std::vector<std::pair<std::string, std::string>>& settings);
 
 // It can be repeated, and then goes on where it has stopped. Returns the exit code, or throws Stop.
-[[nodiscard]] int reconfigure(const Connection& connection, const ReconfigureWish& wish);
+[[nodiscard]] int reconfigure(const Connection& connection, const ReconfigureOptions& wish);
 
 }  // namespace patronus::ctl

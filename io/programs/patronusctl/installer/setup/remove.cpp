@@ -52,7 +52,7 @@ void delete_tree(const std::string& path) {
 }
 
 // Whether the cluster can be changed. It must be this machine's, although a login may lead to another one.
-bool can_leave(Cluster& cluster, const RemovalWish& wish, const std::string& own_cluster,
+bool can_leave(Cluster& cluster, const RemovalOptions& wish, const std::string& own_cluster,
                const Answer<contract::ClusterStatus>& status) {
   if (status->healthy && !own_cluster.empty() && status->cluster_id != own_cluster)
     throw Stop{kConflict,
@@ -70,7 +70,7 @@ bool can_leave(Cluster& cluster, const RemovalWish& wish, const std::string& own
           ", so this machine cannot leave the cluster. To delete its data and settings anyway, add --force"};
 }
 
-void check_last_node(Cluster& cluster, const RemovalWish& wish) {
+void check_last_node(Cluster& cluster, const RemovalOptions& wish) {
   if (wish.is_forced) return;
   const contract::KitStatus kit = call(cluster, to(contract::kGetKit)).result;
   const contract::BackupStatus backups = call(cluster, to(contract::kGetBackupStatus)).result;
@@ -146,7 +146,7 @@ void stop_node(OwnNode& node, const NodePlace& place) {
         "the node is still running, so its files were kept; stop it and run this command again with --force"};
 }
 
-RemovalSteps plan_removal(Cluster& cluster, const RemovalWish& wish, std::optional<OwnNode>& node,
+RemovalSteps plan_removal(Cluster& cluster, const RemovalOptions& wish, std::optional<OwnNode>& node,
                           bool has_balancer) {
   const std::optional<contract::ClusterStatus> own = node ? node->status_at(OwnNode::kHere) : std::nullopt;
   const Answer<contract::ClusterStatus> status = status_of(cluster);
@@ -194,7 +194,7 @@ RemovalSteps plan_removal(Cluster& cluster, const RemovalWish& wish, std::option
 
 }  // namespace
 
-int remove_setup(const Connection& connection, const RemovalWish& wish) {
+int remove_setup(const Connection& connection, const RemovalOptions& wish) {
   std::optional<OwnNode> node;
   if (is_there(wish.place.config_file())) node.emplace(wish.place.config_file(), kOwnNodeTimeout);
   const bool has_balancer =

@@ -6,13 +6,13 @@
 
 namespace patronus::ctl {
 
-struct RemovalWish {
+struct RemovalOptions {
   NodePlace place = {};
   bool is_dry_run = false;
   bool is_forced = false;
 };
 
 // It can be repeated, and then goes on where it has stopped. Returns the exit code, or throws Stop.
-[[nodiscard]] int remove_setup(const Connection& connection, const RemovalWish& wish);
+[[nodiscard]] int remove_setup(const Connection& connection, const RemovalOptions& wish);
 
 }  // namespace patronus::ctl
