@@ -181,8 +181,8 @@ void Auditor::describe_long_writes(const Store& stepwise, model::LogEntry& to) {
   const uint64_t dropped = stepwise.change_log().dropped_bytes();
   // A restore may replace the object that counts.
   const uint64_t earlier = std::exchange(dropped_history_, dropped);
-  to.wanted_history_bytes = static_cast<int64_t>(stepwise.change_log().shared_bytes() + dropped -
-                                                 (earlier <= dropped ? earlier : 0));
+  to.desired_history_bytes = static_cast<int64_t>(stepwise.change_log().shared_bytes() + dropped -
+                                                  (earlier <= dropped ? earlier : 0));
   for (auto& [space, usage] : to.usage) {
     usage.history_bytes = static_cast<int64_t>(stepwise.change_log().bytes(space));
     usage.oldest = static_cast<int64_t>(stepwise.change_log().of(space).oldest().value);

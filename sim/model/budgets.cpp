@@ -194,7 +194,7 @@ void Model::take_usage(const LogEntry& entry, State& next) const {
       const Json budget = one.setting(name, "history_bytes");
       return !budget.is<picojson::null>()
                  ? history_bytes(history_, name, was.stored).second > whole_number(budget.to_str()).value()
-                 : entry.wanted_history_bytes > rules_.history_bytes;
+                 : entry.desired_history_bytes > rules_.history_bytes;
     };
     const bool ends =
         (entry.restored != 0 && !entry.restored_spaces) || history_.clearings.contains({space, now});

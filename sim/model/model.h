@@ -39,7 +39,7 @@ struct LogEntry {
   Usages usage = {};          // afterwards; if it is empty, nothing of it is checked
   // What the shared histories would take if the entry had dropped nothing, also those that the model doesn't
   // know.
-  int64_t wanted_history_bytes = 0;
+  int64_t desired_history_bytes = 0;
   // At most so many keys were evicted from each namespace.
   std::map<std::string, int64_t> evicted = {};
   // The locks of a lease that ends in a long write take room until a step has removed them.

@@ -20,7 +20,7 @@ Key with_bytes(Key key, const std::string& bytes, size_t plain_max) {
 Json redis_set(const Redis& r) {
   const Json old = r.has("GET") ? r.reply() : Json();
   const bool is_unmet = r.has(r.key() == nullptr ? "XX" : "NX");
-  Key key = with_bytes({.expires_ms = r.wanted_end_ms()}, r.words[2], r.run.rules.plain_string_bytes);
+  Key key = with_bytes({.expires_ms = r.desired_end_ms()}, r.words[2], r.run.rules.plain_string_bytes);
   if (r.has("KEEPTTL") && r.key() != nullptr)
     std::tie(key.expires_ms, key.lease) = std::tie(r.key()->expires_ms, r.key()->lease);
   if (!is_unmet) r.run.put(r.space, r.words[1], key);
@@ -77,7 +77,7 @@ Json redis_persist(const Redis& r) {
 Json redis_getex(const Redis& r) {
   Json old = r.reply();
   if (r.has("PERSIST")) redis_persist(r);
-  if (r.key() != nullptr && r.wanted_end_ms() != 0) r.end_at(r.wanted_end_ms());
+  if (r.key() != nullptr && r.desired_end_ms() != 0) r.end_at(r.desired_end_ms());
   return old;
 }
 
@@ -162,16 +162,16 @@ std::string Redis::value() const {
   return key() == nullptr ? "" : key()->bytes();
 }
 
-int64_t Redis::wanted_end_ms() const {
+int64_t Redis::desired_end_ms() const {
   const auto option = std::find_if(words.begin() + 2, words.end(),
                                    [](const auto& word) { return word == "EX" || word == "PX"; });
   return option == words.end() ? 0
                                : now_ms() + whole_number(option[1]).value() * (*option == "EX" ? 1000 : 1);
 }
 
-bool Redis::permits_end(int64_t old_ms, int64_t wanted_ms) const {
+bool Redis::permits_end(int64_t old_ms, int64_t desired_ms) const {
   if (old_ms == 0) return !has("XX") && !has("GT");
-  return !has("NX") && (!has("GT") || wanted_ms > old_ms) && (!has("LT") || wanted_ms < old_ms);
+  return !has("NX") && (!has("GT") || desired_ms > old_ms) && (!has("LT") || desired_ms < old_ms);
 }
 
 void Redis::change(const std::string& value, size_t plain_max) const {

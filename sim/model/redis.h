@@ -35,9 +35,9 @@ struct Redis {
     return key()->lease == 0 ? key()->expires_ms : run.state.leases.at(key()->lease).expires_ms;
   }
   // What the option EX or PX says; 0 without them.
-  int64_t wanted_end_ms() const;
+  int64_t desired_end_ms() const;
   // Whether the options NX, XX, GT and LT permit the change; 0 is never.
-  bool permits_end(int64_t old_ms, int64_t wanted_ms) const;
+  bool permits_end(int64_t old_ms, int64_t desired_ms) const;
   // A change of the value keeps its type and its end.
   void change(const std::string& value, size_t plain_max) const;
   // For a command that writes only some bytes or bits: a long string stays one.

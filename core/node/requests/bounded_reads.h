@@ -17,15 +17,15 @@ class BoundedReads {
  public:
   // A client has asked for this bound.
   void wanted(Instant now, Duration bound) {
-    if (bound < limits::kStalenessKeptMin || (now < wanted_until_ && bound > bound_)) return;
+    if (bound < limits::kStalenessKeptMin || (now < desired_until_ && bound > bound_)) return;
     bound_ = bound;
-    wanted_until_ = now + limits::kStalenessWishKept;
+    desired_until_ = now + limits::kStalenessWishKept;
   }
   // When the node must begin a read of its own, given that its state is known to be as recent as `as_of`.
   [[nodiscard]] Instant next_refresh(Instant as_of) const {
-    if (wanted_until_ == Instant{} || refresh_began_) return Instant::never();
+    if (desired_until_ == Instant{} || refresh_began_) return Instant::never();
     const Instant due = std::max(as_of, last_refresh_) + bound_ / 2;
-    return due < wanted_until_ ? due : Instant::never();
+    return due < desired_until_ ? due : Instant::never();
   }
   void refresh_begins(Instant now) {
     refresh_began_ = now;
@@ -40,7 +40,7 @@ class BoundedReads {
 
  private:
   Duration bound_{};  // the lowest that was asked for lately
-  Instant wanted_until_;
+  Instant desired_until_;
   Instant last_refresh_;
   std::optional<Instant> refresh_began_;
   std::optional<Instant> as_of_;

@@ -209,9 +209,9 @@ std::optional<std::string> Histories::load_row(std::string_view key, std::string
   if (name.key.empty()) {
     Reader in(value);
     const Index compacted{in.u64()};
-    const bool has_wanted = in.remaining() > 0;
-    const Index wanted{has_wanted ? in.u64() : 0};
-    if (!in.ok() || in.remaining() > 0 || (has_wanted && !wanted) ||
+    const bool has_desired = in.remaining() > 0;
+    const Index wanted{has_desired ? in.u64() : 0};
+    if (!in.ok() || in.remaining() > 0 || (has_desired && !wanted) ||
         std::max(compacted, wanted) > how.applied)
       return kFault;
     History& made = all_[std::string(name.ns)];

@@ -9,7 +9,7 @@ namespace patronus::contract {
 
 inline constexpr int64_t kBackupCredentialBytesMax = 512;
 
-struct WantedTarget {
+struct DesiredTarget {
   BODY();
   std::string FIELD(
       url, text(1, limits::kBackupTargetBytesMax / 2),
@@ -24,9 +24,9 @@ struct WantedTarget {
              "Keep the stored credentials instead of providing key and secret.");
 };
 
-struct WantedTargets {
+struct DesiredTargets {
   BODY();
-  std::vector<WantedTarget> FIELD(targets, at_most(limits::kBackupTargetsMax));
+  std::vector<DesiredTarget> FIELD(targets, at_most(limits::kBackupTargetsMax));
   bool FIELD(prunes_now, kOptional, "Apply a shorter retention immediately instead of after an hour.");
   bool FIELD_AS("replace", replaces, kOptional,
                 "For PUT: stop archiving to the stored targets that are not listed.");
@@ -92,8 +92,8 @@ struct ReplayStatus {
 };
 
 constexpr Route<StoredTargets> kGetBackupTargets{"/api/v1/backup/targets"};
-constexpr Route<StoredTargets, WantedTargets> kSetBackupTargets{kGetBackupTargets.path, Method::kPut};
-constexpr Route<StoredTargets, WantedTargets> kAddBackupTargets{kGetBackupTargets.path, Method::kPost};
+constexpr Route<StoredTargets, DesiredTargets> kSetBackupTargets{kGetBackupTargets.path, Method::kPut};
+constexpr Route<StoredTargets, DesiredTargets> kAddBackupTargets{kGetBackupTargets.path, Method::kPost};
 constexpr Route<StoredTargets> kUnsetBackupTargets{kGetBackupTargets.path, Method::kDelete};
 constexpr Route<Slice<ArchivedChange>> kListArchivedChanges{"/api/v1/backup/log"};
 constexpr Route<ReplayStatus> kGetReplay{"/api/v1/backup/replay"};

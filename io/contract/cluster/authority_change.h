@@ -45,7 +45,7 @@ struct AuthorityProgress {
   uint64_t FIELD(waiting_count);
 };
 
-struct AuthorityStepWanted {
+struct AuthorityStepRequest {
   BODY();
   static constexpr Schema kPem = text(limits::kJoinRecordBytesMax);
   AuthorityStep FIELD_OR(step, AuthorityStep::kTrust, kAuthorityStep);
@@ -59,7 +59,7 @@ struct AuthorityStepWanted {
 };
 
 constexpr Route<AuthorityProgress> kGetAuthorityChange{"/api/v1/cluster/authority"};
-constexpr Route<AuthorityProgress, AuthorityStepWanted> kTakeAuthorityStep{"/api/v1/cluster/authority",
-                                                                           Method::kPost};
+constexpr Route<AuthorityProgress, AuthorityStepRequest> kTakeAuthorityStep{"/api/v1/cluster/authority",
+                                                                            Method::kPost};
 
 }  // namespace patronus::contract

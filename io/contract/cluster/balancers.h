@@ -36,7 +36,7 @@ struct ChainAndKey {
 };
 
 // A missing field stays as it is.
-struct AcmeWanted {
+struct AcmeRequest {
   BODY();
   std::string FIELD(email, optional(text(3, limits::kJoinNameBytesMax)),
                     "Email address for the ACME account. Required for the initial setup.");
@@ -73,6 +73,7 @@ constexpr Route<> kRemoveBalancer{"/api/v1/cluster/balancers/{name}", Method::kD
 constexpr Route<BalancerList, ChainAndKey> kPutSharedCertificate{"/api/v1/cluster/balancer-certificate",
                                                                  Method::kPut};
 constexpr Route<> kDeleteSharedCertificate{"/api/v1/cluster/balancer-certificate", Method::kDelete};
-constexpr Route<BalancerList, AcmeWanted> kPutAcme{"/api/v1/cluster/balancer-certificate/acme", Method::kPut};
+constexpr Route<BalancerList, AcmeRequest> kPutAcme{"/api/v1/cluster/balancer-certificate/acme",
+                                                    Method::kPut};
 
 }  // namespace patronus::contract

@@ -13,7 +13,7 @@ enum class InvitationKind : uint8_t { kNode, kBalancer };
 inline constexpr Schema kInvitationKind = one_of("node balancer");
 
 // Without a field, the request needs no body.
-struct InvitationWanted {
+struct InvitationRequest {
   BODY();
   InvitationKind FIELD_OR(
       kind, InvitationKind::kNode, optional(kInvitationKind),
@@ -105,7 +105,7 @@ struct JoinCheckResult {
   std::vector<RunningNode> FIELD(nodes, "The healthy members.");
 };
 
-constexpr Route<Invitation, InvitationWanted> kCreateJoinToken{"/api/v1/cluster/join-tokens", Method::kPost};
+constexpr Route<Invitation, InvitationRequest> kCreateJoinToken{"/api/v1/cluster/join-tokens", Method::kPost};
 constexpr Route<List<InvitationView>> kListJoinTokens{"/api/v1/cluster/join-tokens"};
 constexpr Route<> kRevokeJoinToken{"/api/v1/cluster/join-tokens/{id}", Method::kDelete};
 constexpr Route<JoinAnswer, JoinRequest> kJoinCluster{"/api/v1/cluster/join", Method::kPost};

@@ -25,7 +25,7 @@ inline constexpr int64_t kNotifyAuthorityBytesMax = 8'192;
 inline constexpr int64_t kMailAddressBytesMax = 254;
 inline constexpr int64_t kNotifyPauseSecondsMax = int64_t{7} * 24 * 3'600;
 
-struct WantedNotifyTarget {
+struct DesiredNotifyTarget {
   BODY();
   std::string FIELD(name, text(1, kNotifyNameBytesMax), "Letters, digits, dots, hyphens and underscores.");
   std::string FIELD(
@@ -94,8 +94,8 @@ struct NotifyTest {
 };
 
 constexpr Route<Notifications> kGetNotifications{"/api/v1/notifications"};
-constexpr Route<NotifyTarget, WantedNotifyTarget> kAddNotifyTarget{"/api/v1/notifications/targets",
-                                                                   Method::kPost};
+constexpr Route<NotifyTarget, DesiredNotifyTarget> kAddNotifyTarget{"/api/v1/notifications/targets",
+                                                                    Method::kPost};
 constexpr Route<> kRemoveNotifyTarget{"/api/v1/notifications/targets/{name}", Method::kDelete};
 constexpr Route<NotifyTest> kTestNotifyTarget{"/api/v1/notifications/targets/{name}/test", Method::kPost};
 constexpr Route<Notifications, NotifyPause> kPauseNotifications{"/api/v1/notifications/pause", Method::kPut};

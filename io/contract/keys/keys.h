@@ -186,7 +186,7 @@ struct BatchResults {
 constexpr const char* kAboutFromRevision =
     "The first revision to send. If omitted, the watch starts at the next change.";
 
-struct WantedWatch {
+struct DesiredWatch {
   BODY();
   std::string FIELD_AS("namespace", ns, text(limits::kNamespaceBytesMax));
   std::string FIELD(prefix, optional(text(limits::kWideKeyBytesMax)), "Watch only keys with this prefix.");
@@ -195,8 +195,8 @@ struct WantedWatch {
 
 struct WantedWatches {
   BODY();
-  std::vector<WantedWatch> FIELD(watches, at_most(limits::kWatchesPerStream),
-                                 "At least one watch is required.");
+  std::vector<DesiredWatch> FIELD(watches, at_most(limits::kWatchesPerStream),
+                                  "At least one watch is required.");
 };
 
 // The data of a watch's `put` or `delete`.

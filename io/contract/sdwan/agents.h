@@ -21,7 +21,7 @@ inline constexpr int64_t kSiteInvitationSecondsMax = int64_t{90} * 24 * 3'600;
 
 namespace patronus::contract {
 
-struct SiteInvitationWanted {
+struct SiteInvitationRequest {
   BODY();
   std::vector<std::string> FIELD(sites,
                                  optional(list_of(text(1, limits::kTableNameBytesMax), limits::kSitesMax)),
@@ -76,8 +76,8 @@ struct SiteAgentView {
 };
 
 constexpr Route<List<SiteInvitationView>> kListSiteInvitations{"/api/v1/site-invitations"};
-constexpr Route<NewSiteInvitation, SiteInvitationWanted> kInviteSites{kListSiteInvitations.path,
-                                                                      Method::kPost};
+constexpr Route<NewSiteInvitation, SiteInvitationRequest> kInviteSites{kListSiteInvitations.path,
+                                                                       Method::kPost};
 constexpr Route<> kWithdrawSiteInvitation{"/api/v1/site-invitations/{id}", Method::kDelete};
 // An item for each site, also without an agent. It takes ?state=, ?limit= and ?cursor=.
 constexpr Route<Page<SiteAgentView>> kListSiteAgents{"/api/v1/site-agents"};

@@ -19,7 +19,7 @@ inline constexpr Schema kCompliance = one_of("within outside unmeasured");
 inline constexpr Schema kEndState = one_of("no_agent silent not_routing applied differs");
 
 // The node reads it with the reader of files (services/sdwan/policy_json.h).
-struct WantedPolicy {
+struct DesiredPolicy {
   BODY("PolicyFields");
   std::string FIELD(name, text(limits::kTableNameBytesMax));
   bool FIELD_OR(enabled, true, kDefaulted);
@@ -55,7 +55,7 @@ struct PairCounts {
 struct PolicyView {
   BODY("Policy");
   std::string FIELD(id);
-  WantedPolicy fields = {};
+  DesiredPolicy fields = {};
   ROW("name", fields.name);
   ROW("enabled", fields.enabled);
   ROW("source_site", fields.source_site, "Empty for a tag-based policy.");
@@ -176,9 +176,9 @@ struct PairView {
 };
 
 constexpr Route<Page<PolicyView>> kListPolicies{"/api/v1/policies"};
-constexpr Route<PolicyView, WantedPolicy> kCreatePolicy{kListPolicies.path, Method::kPost};
+constexpr Route<PolicyView, DesiredPolicy> kCreatePolicy{kListPolicies.path, Method::kPost};
 constexpr Route<PolicyView> kGetPolicy{"/api/v1/policies/{id}"};
-constexpr Route<PolicyView, WantedPolicy> kPutPolicy{kGetPolicy.path, Method::kPut};
+constexpr Route<PolicyView, DesiredPolicy> kPutPolicy{kGetPolicy.path, Method::kPut};
 constexpr Route<> kDeletePolicy{kGetPolicy.path, Method::kDelete};
 // ?site=ID names the source site; a policy from a tag needs it.
 constexpr Route<Switches> kGetSwitches{"/api/v1/policies/{id}/switches"};

@@ -89,7 +89,7 @@ struct SiteView {
   uint64_t FIELD(version);
 };
 
-struct WantedLine {
+struct DesiredLine {
   BODY();
   std::string FIELD(
       address, text(limits::kEndpointAddressBytesMax),
@@ -108,7 +108,7 @@ struct WantedLine {
   std::optional<std::string> FIELD(interface, kOptional, "A Linux network interface name, such as eth1.");
 };
 
-struct WantedMaintenance {
+struct DesiredMaintenance {
   BODY();
   std::optional<Time> FIELD(from, kOptional, "Defaults to the current time.");
   Time FIELD(until);
@@ -116,16 +116,16 @@ struct WantedMaintenance {
 };
 
 // The node reads it with the reader of files (services/sdwan/site_json.h).
-struct WantedSite {
+struct DesiredSite {
   BODY("SiteFields");
   std::string FIELD(name, text(limits::kTableNameBytesMax));
-  std::vector<WantedLine> FIELD(endpoints, at_most(limits::kSiteEndpointsMax));
+  std::vector<DesiredLine> FIELD(endpoints, at_most(limits::kSiteEndpointsMax));
   std::optional<std::vector<std::string>> FIELD(
       tags, optional(at_most(limits::kSiteTagsMax)),
       "This field and the next five are unchanged if omitted; null clears the value.");
   std::optional<std::optional<double>> FIELD(latitude, kOptional);
   std::optional<std::optional<double>> FIELD(longitude, kOptional);
-  std::optional<std::optional<WantedMaintenance>> FIELD(maintenance, kOptional);
+  std::optional<std::optional<DesiredMaintenance>> FIELD(maintenance, kOptional);
   std::optional<std::optional<RecurringMaintenance>> FIELD(recurring_maintenance, kOptional);
   std::optional<std::vector<std::string>> FIELD(
       networks, kOptional, "The networks behind the site, such as 10.1.0.0/24 or 2001:db8:1::/48.");
@@ -139,7 +139,7 @@ struct SitesChange {
   std::vector<std::string> FIELD(sites, at_most(limits::kSitesMax), "Site IDs or names.");
   std::vector<std::string> FIELD(add_tags, optional(at_most(limits::kSiteTagsMax)));
   std::vector<std::string> FIELD(remove_tags, optional(at_most(limits::kSiteTagsMax)));
-  std::optional<std::optional<WantedMaintenance>> FIELD(
+  std::optional<std::optional<DesiredMaintenance>> FIELD(
       maintenance, kOptional,
       "This field and recurring_maintenance are unchanged if omitted; null cancels the maintenance.");
   std::optional<std::optional<RecurringMaintenance>> FIELD(recurring_maintenance, kOptional);
@@ -171,9 +171,9 @@ struct LineProbeTraffic {
 // Its parameters: find (a part of the name), tag, status, address, and sort=name.
 constexpr Route<Page<SiteView>> kListSites{"/api/v1/sites"};
 constexpr Route<ChangedSites, SitesChange> kChangeSites{"/api/v1/sites/change", Method::kPost};
-constexpr Route<SiteView, WantedSite> kCreateSite{kListSites.path, Method::kPost};
+constexpr Route<SiteView, DesiredSite> kCreateSite{kListSites.path, Method::kPost};
 constexpr Route<SiteView> kGetSite{"/api/v1/sites/{id}"};
-constexpr Route<SiteView, WantedSite> kPutSite{kGetSite.path, Method::kPut};
+constexpr Route<SiteView, DesiredSite> kPutSite{kGetSite.path, Method::kPut};
 constexpr Route<> kDeleteSite{kGetSite.path, Method::kDelete};
 constexpr Route<ProbeKey> kGetProbeKey{"/api/v1/sites/{id}/probe-key"};
 constexpr Route<List<LineProbeTraffic>> kGetProbeTraffic{"/api/v1/sites/{id}/probe-traffic"};

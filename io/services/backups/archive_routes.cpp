@@ -106,7 +106,7 @@ contract::ReplayStatus replay_status(const BackupService& node) {
 
 Step get_replay(BackupService& node, Call&, Now) { return respond_with(replay_status(node)); }
 
-struct WantedReplay {
+struct DesiredReplay {
   StoredTarget target;
   archive::Point point;
   Index applied;  // when it was asked for
@@ -115,7 +115,7 @@ struct WantedReplay {
 
 // The status of the archive if it may still lack changes from before the point. It is about a second behind.
 std::optional<contract::ArchiveStatus> missing_from_archive(const BackupService& node,
-                                                            const WantedReplay& wanted) {
+                                                            const DesiredReplay& wanted) {
   const Index needed = std::min(wanted.applied, wanted.point.revision.value_or(wanted.applied));
   for (contract::ArchiveStatus& one : node.archiver.status()) {
     const bool has_time = wanted.point.at_ms && *wanted.point.at_ms < one.restorable_until.unix_ms;
@@ -125,7 +125,7 @@ std::optional<contract::ArchiveStatus> missing_from_archive(const BackupService&
   return std::nullopt;
 }
 
-Step start_replay(BackupService& node, const WantedReplay& wanted, Now now) {
+Step start_replay(BackupService& node, const DesiredReplay& wanted, Now now) {
   if (replay_status(node).state == "running")
     return Problem::conflict("replay_under_way",
                              "this node is already replaying its archive; wait for the replay to finish");
@@ -165,7 +165,7 @@ Step begin_replay(BackupService& node, Call& call, Now now) {
                                               rfc3339(node.cluster_stamp(now).wall_ms));
   }
   StoredTarget target = TRY(target_named(node, body.target));
-  const WantedReplay wanted{std::move(target), point, node.state.applied(), now.mono + kUploadPatience};
+  const DesiredReplay wanted{std::move(target), point, node.state.applied(), now.mono + kUploadPatience};
   if (missing_from_archive(node, wanted))
     node.archiver.request_upload(node.backup_requests.now, wanted.applied, now);
   return start_replay(node, wanted, now);

@@ -50,7 +50,7 @@ void Archiver::set_copied_targets(std::vector<std::string> urls) {
 }
 
 // Those of the cluster, then those of the node's setting, then those that only `backup run` knows.
-std::vector<Archiver::Destination> Archiver::wanted_destinations() const {
+std::vector<Archiver::Destination> Archiver::desired_destinations() const {
   std::vector<Destination> all;
   const auto add = [&](StoredTarget one, ArchiveSource source) {
     const auto known = std::ranges::find_if(
@@ -99,7 +99,7 @@ void Archiver::follow_targets(const ArchivedNode& node) {
     for (auth::Crypto* secret : view_.crypto.accepted()) keys_.push_back(archive::key_of(*secret));
   }
   const bool is_same_cluster = std::exchange(cluster_, node.cluster) == node.cluster;
-  std::vector<Destination> wanted = wanted_destinations();
+  std::vector<Destination> wanted = desired_destinations();
   for (Destination& one : wanted) {
     one.retention = default_retention(one);
     const auto known = std::ranges::find_if(destinations_, [&](const Destination& old) {
@@ -205,7 +205,7 @@ void Archiver::follow_record(Destination& destination, const ArchivedNode& node)
   for (uint64_t i = 0; i < std::min(archiver.missing_entries(node), limits::kArchivePaddingEntries); ++i)
     writes_.push_back(settings_batch(kArchiveNamespace, "padding", std::nullopt, {}));
   if (node.now < destination.next_record || !is_writable) return;
-  if (const std::optional<ArchiveRecord> wanted = archiver.wanted_record(node, is_own)) {
+  if (const std::optional<ArchiveRecord> wanted = archiver.desired_record(node, is_own)) {
     writes_.push_back(
         settings_batch(kArchiveNamespace, key, serialized(*wanted), stored ? stored->mod_revision : Index{}));
     destination.next_record = node.now + limits::kArchiveRecordRetry;
@@ -232,7 +232,7 @@ void Archiver::hear(const std::string& report) {
 }
 
 std::vector<StoredTarget> Archiver::kit_targets() const {
-  const std::vector<Destination> all = wanted_destinations();
+  const std::vector<Destination> all = desired_destinations();
   std::vector<StoredTarget> targets;
   for (const Destination& one : all) {
     if (one.source == all.front().source) targets.push_back(one.stored);

@@ -102,7 +102,7 @@ class Archiver {
     Now asked;
   };
 
-  std::vector<Destination> wanted_destinations() const;
+  std::vector<Destination> desired_destinations() const;
   bool is_abandoned(const Destination& destination) const;
   void follow_targets(const ArchivedNode& node);
   void take_result(archive::JobResult&& result, const ArchivedNode& node);

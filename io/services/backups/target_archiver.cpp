@@ -34,7 +34,7 @@ bool TargetArchiver::uploads(const ArchivedNode& node) const {
   return may_write && node.is_trusted && (node.leads || stands_in_after_);
 }
 
-std::optional<ArchiveRecord> TargetArchiver::wanted_record(const ArchivedNode& node, bool is_own) const {
+std::optional<ArchiveRecord> TargetArchiver::desired_record(const ArchivedNode& node, bool is_own) const {
   if (!node.is_fresh || !(is_own || node.leads || uploads_ || watch_.has_findings())) return std::nullopt;
   const bool has_base = head_ && !bases_.empty() && !doubt_ && !is_empty_directory_;
   ArchiveRecord record = watch_.wanted(has_base ? &bases_.front() : nullptr, node.cluster_time);

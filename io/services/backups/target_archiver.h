@@ -59,7 +59,7 @@ class TargetArchiver {
   // Call it before next(), with the record in the node's state.
   void remember(ArchiveRecord record);
   // What the record should be; nullopt if it is right, or another node's task.
-  [[nodiscard]] std::optional<ArchiveRecord> wanted_record(const ArchivedNode& node, bool is_own) const;
+  [[nodiscard]] std::optional<ArchiveRecord> desired_record(const ArchivedNode& node, bool is_own) const;
   // How many entries the log lacks before it can continue the archive of another cluster.
   [[nodiscard]] uint64_t missing_entries(const ArchivedNode& node) const;
 

@@ -144,7 +144,7 @@ Step test_targets(BackupService& node, const std::shared_ptr<TargetChange>& chan
 }
 
 Checked<StoredTarget> read_target(const BackupService& node, backup::Target target,
-                                  const contract::WantedTarget& wanted, const StoredTarget* former) {
+                                  const contract::DesiredTarget& wanted, const StoredTarget* former) {
   const bool needs_key = target.kind != backup::TargetKind::kAzure;
   if (wanted.secret.empty() ? !wanted.key.empty() : needs_key && wanted.key.empty())
     return Problem::invalid("bad_target",
@@ -169,21 +169,21 @@ std::shared_ptr<TargetChange> begin_change(const BackupService& node, const Call
 
 // PUT sets the list of targets, and POST adds to it.
 Step set_targets(BackupService& node, Call& call, Now now) {
-  contract::WantedTargets body;
+  contract::DesiredTargets body;
   if (auto problem = read_into(body, call, nullptr, kTargetsBody)) return *problem;
   const std::shared_ptr<TargetChange> change = begin_change(node, call);
   change->prunes_now = body.prunes_now;
   const auto before =
       change->before | std::views::transform(&StoredTarget::target) | std::ranges::to<std::vector>();
   const auto urls =
-      body.targets | std::views::transform(&contract::WantedTarget::url) | std::ranges::to<std::vector>();
+      body.targets | std::views::transform(&contract::DesiredTarget::url) | std::ranges::to<std::vector>();
   const Result<std::vector<backup::Target>> after =
       targets_after(before, urls, call.request.method == http::Method::kPost);
   if (!after.ok()) return Problem::invalid("bad_target", after.message());
   for (const backup::Target& target : *after) {
     const auto wanted = std::ranges::find(
         body.targets, target.place(),
-        [](const contract::WantedTarget& named) { return backup::parse_target(named.url)->place(); });
+        [](const contract::DesiredTarget& named) { return backup::parse_target(named.url)->place(); });
     const StoredTarget* former = change->former(target);
     if (wanted != body.targets.end()) {
       change->targets.push_back(TRY(read_target(node, target, *wanted, former)));

@@ -82,7 +82,7 @@ TargetError complete_target_path(Kind kind, TargetUrl& url) {
   return std::nullopt;
 }
 
-TargetError take_target_login(const contract::WantedNotifyTarget& wanted, const TargetUrl& url,
+TargetError take_target_login(const contract::DesiredNotifyTarget& wanted, const TargetUrl& url,
                               Access& access) {
   const std::string login = url.login.value_or("");
   const size_t colon = std::min(login.find(':'), login.size());
@@ -140,7 +140,7 @@ TargetError take_mail_address(std::string_view typed, std::string& address) {
          "' is not a valid email address: expected an ASCII address such as ops@example.org";
 }
 
-TargetError take_mail_addresses(const contract::WantedNotifyTarget& wanted, NewTarget& made) {
+TargetError take_mail_addresses(const contract::DesiredNotifyTarget& wanted, NewTarget& made) {
   Target& target = made.target;
   if (target.kind != Kind::kMail)
     return wanted.to.empty() && wanted.from.empty()
@@ -157,7 +157,7 @@ TargetError take_mail_addresses(const contract::WantedNotifyTarget& wanted, NewT
 
 }  // namespace
 
-Result<NewTarget> new_target(const contract::WantedNotifyTarget& wanted) {
+Result<NewTarget> new_target(const contract::DesiredNotifyTarget& wanted) {
   NewTarget made;
   Target& target = made.target;
   target.name = trimmed(wanted.name);

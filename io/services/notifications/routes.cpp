@@ -74,7 +74,7 @@ Step get_notifications(NotificationService& node, Call&, Now now) {
 }
 
 Step add_notify_target(NotificationService& node, Call& call, Now now) {
-  contract::WantedNotifyTarget body;
+  contract::DesiredNotifyTarget body;
   if (auto problem = read_into(body, call, nullptr, kNotifyTargetBody)) return *problem;
   Result<notify::NewTarget> checked = notify::new_target(body);
   if (!checked.ok()) return Problem::invalid("bad_target", checked.message());

@@ -39,7 +39,7 @@ contract::SiteInvitationView site_invitation_view(const View& node, const std::s
 
 // The ids in ascending order, also of sites that have an agent.
 Checked<std::vector<std::string>> sites_to_invite(const Tables& tables,
-                                                  const contract::SiteInvitationWanted& wanted) {
+                                                  const contract::SiteInvitationRequest& wanted) {
   std::vector<std::string> ids;
   if (wanted.all) {
     for (const auto& site : tables.sites()) ids.push_back(site.first);
@@ -77,12 +77,12 @@ Problem site_invitation_problem(const WriteResult& result) {
 }
 
 // The word that patronusctl site join takes; empty without addresses.
-std::string invitation_word(const contract::SiteInvitationWanted& wanted, const std::string& secret) {
+std::string invitation_word(const contract::SiteInvitationRequest& wanted, const std::string& secret) {
   if (wanted.addresses.empty()) return {};
   return auth::format_site_invitation({secret, wanted.addresses, wanted.authorities});
 }
 
-bool has_usable_authorities(const contract::SiteInvitationWanted& wanted) {
+bool has_usable_authorities(const contract::SiteInvitationRequest& wanted) {
   if (wanted.addresses.empty() || wanted.authorities.empty()) return true;
   const std::string any_secret(auth::kSiteInvitationSecretBytes, '0');
   const auto parsed = auth::parse_site_invitation(invitation_word(wanted, any_secret));
@@ -91,7 +91,7 @@ bool has_usable_authorities(const contract::SiteInvitationWanted& wanted) {
 }
 
 Step invite_sites(View& node, Call& call, Now now) {
-  contract::SiteInvitationWanted wanted;
+  contract::SiteInvitationRequest wanted;
   const auto check = [&](json::Fields& in) {
     const std::array given{!wanted.sites.empty(), !wanted.tag.empty(), wanted.all};
     if (std::ranges::count(given, true) != 1 && !in.is_wrong("sites"))
@@ -199,7 +199,7 @@ const Operation kAgentAdminOperations[] = {
     {.route = contract::kInviteSites,
      .id = "inviteSites",
      .summary = "Create an invitation that lets one machine join for each of the given sites",
-     .body = {.schema = object<contract::SiteInvitationWanted>(), .is_large = true},
+     .body = {.schema = object<contract::SiteInvitationRequest>(), .is_large = true},
      .results = {{201, "The invitation. Its secret is shown only once."}},
      .errors = {409, 507},
      .handler = invite_sites},

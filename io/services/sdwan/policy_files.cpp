@@ -199,7 +199,7 @@ std::string policies_file(const Tables& tables, bool as_json) {
     const std::string& destination = tables.site(fields.destination_site)->fields.name;
     if (as_json) {
       text += text.ends_with('[') ? "\n" : ",\n";
-      contract::WantedPolicy body = policy_body(fields, source, destination);
+      contract::DesiredPolicy body = policy_body(fields, source, destination);
       if (has_routing && !body.networks) body.networks.emplace();
       if (has_routing) body.priority = fields.priority;
       text += contract::to_json(body);

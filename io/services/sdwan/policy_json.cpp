@@ -79,17 +79,17 @@ PolicyFields with_defaults(const ImportedPolicy& policy) {
           policy.priority.value_or(0)};
 }
 
-contract::WantedPolicy policy_body(const PolicyFields& fields, std::string_view source,
-                                   std::string_view destination) {
-  contract::WantedPolicy body{.name = fields.name,
-                              .enabled = fields.enabled,
-                              .source_site = std::string(source),
-                              .destination_site = std::string(destination),
-                              .prefer = std::string(preference_text(fields.prefer)),
-                              .max_latency_ms = threshold_in(fields.max_latency_us, 1e3),
-                              .max_jitter_ms = threshold_in(fields.max_jitter_us, 1e3),
-                              .max_packet_loss_pct = threshold_in(fields.max_loss_ppm, 1e4),
-                              .source_tag = fields.source_tag};
+contract::DesiredPolicy policy_body(const PolicyFields& fields, std::string_view source,
+                                    std::string_view destination) {
+  contract::DesiredPolicy body{.name = fields.name,
+                               .enabled = fields.enabled,
+                               .source_site = std::string(source),
+                               .destination_site = std::string(destination),
+                               .prefer = std::string(preference_text(fields.prefer)),
+                               .max_latency_ms = threshold_in(fields.max_latency_us, 1e3),
+                               .max_jitter_ms = threshold_in(fields.max_jitter_us, 1e3),
+                               .max_packet_loss_pct = threshold_in(fields.max_loss_ppm, 1e4),
+                               .source_tag = fields.source_tag};
   if (!fields.networks.empty()) body.networks.emplace();
   for (const Network& network : fields.networks) body.networks->push_back(network.text());
   if (fields.priority != 0) body.priority = fields.priority;

@@ -23,8 +23,8 @@ namespace patronus::api {
 // With the default value for each field that isn't given.
 [[nodiscard]] PolicyFields with_defaults(const ImportedPolicy& policy);
 
-[[nodiscard]] contract::WantedPolicy policy_body(const PolicyFields& fields, std::string_view source,
-                                                 std::string_view destination);
+[[nodiscard]] contract::DesiredPolicy policy_body(const PolicyFields& fields, std::string_view source,
+                                                  std::string_view destination);
 [[nodiscard]] contract::PairCounts count_pairs(const Tables& tables, std::span<const PolicyPair> pairs);
 // `counts`: of its pairs.
 [[nodiscard]] contract::PolicyView view_of(const Tables& tables, const Policy& policy,

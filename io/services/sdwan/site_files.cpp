@@ -16,12 +16,12 @@
 namespace patronus::api {
 namespace {
 
-contract::WantedSite exported_site(const contract::SiteView& view) {
-  contract::WantedSite site{.name = view.name,
-                            .endpoints = {},
-                            .tags = view.tags,
-                            .latitude = std::make_optional(view.latitude),
-                            .longitude = std::make_optional(view.longitude)};
+contract::DesiredSite exported_site(const contract::SiteView& view) {
+  contract::DesiredSite site{.name = view.name,
+                             .endpoints = {},
+                             .tags = view.tags,
+                             .latitude = std::make_optional(view.latitude),
+                             .longitude = std::make_optional(view.longitude)};
   if (!view.networks.empty()) site.networks = view.networks;
   for (const contract::LineView& line : view.endpoints) {
     site.endpoints.push_back({line.address, line.interface_type, line.cost_per_gb, line.cost_unknown});

@@ -183,11 +183,11 @@ size_t count_to_trim(const Call& c, const Object& stream, const Trim& is) {
 }
 
 // What XADD names of the id; the stream chooses the rest.
-struct WantedId {
+struct DesiredId {
   std::optional<uint64_t> ms = {};
   std::optional<uint64_t> sequence = {};
 
-  static WantedId of(std::string_view text) {
+  static DesiredId of(std::string_view text) {
     if (text == "*") return {};
     if (text.ends_with("-*")) {
       const std::optional<uint64_t> own_ms = id_part(text.substr(0, text.size() - 2));
@@ -205,7 +205,7 @@ struct WantedId {
 
 void xadd(Call& c) {
   const Trim trim = read_trim(c);
-  const WantedId wanted = trim.end < c.count() ? WantedId::of(c[trim.end]) : WantedId{};
+  const DesiredId wanted = trim.end < c.count() ? DesiredId::of(c[trim.end]) : DesiredId{};
   check_trim(c, trim);
   if (trim.end + 3 > c.count() || (c.count() - trim.end) % 2 == 0) fail(wrong_word_count("xadd"));
   if (wanted.ms == 0U && wanted.sequence == 0U) fail("ERR The ID specified in XADD must be greater than 0-0");

@@ -84,7 +84,7 @@ std::string place_of_url(const std::string& url) {
   return or_stop(backup::parse_target(url), "", kUsage).place();
 }
 
-contract::WantedTargets wanted_targets(Cluster& cluster, const SetArguments& given) {
+contract::DesiredTargets desired_targets(Cluster& cluster, const SetArguments& given) {
   std::string list;
   for (const std::string& url : given.targets) list += url + " ";
   const std::vector<std::string> urls = list_items(list);
@@ -96,7 +96,7 @@ contract::WantedTargets wanted_targets(Cluster& cluster, const SetArguments& giv
     stored.push_back(or_stop(backup::parse_target(view.url)));
   // The name that a target will have selects the variables with its keys.
   const std::vector<backup::Target> after = or_stop(api::targets_after(stored, urls, given.adds), "", kUsage);
-  contract::WantedTargets body{.replaces = given.replaces};
+  contract::DesiredTargets body{.replaces = given.replaces};
   std::set<backup::TargetKind> kinds_with_shared_keys;
   for (const std::string& url : urls) {
     const backup::Target& target = *std::ranges::find(after, place_of_url(url), &backup::Target::place);
@@ -131,7 +131,7 @@ contract::WantedTargets wanted_targets(Cluster& cluster, const SetArguments& giv
 }
 
 int set_targets(Cluster& cluster, const SetArguments& given) {
-  const contract::WantedTargets body = wanted_targets(cluster, given);
+  const contract::DesiredTargets body = desired_targets(cluster, given);
   Question question =
       to(given.adds ? contract::kAddBackupTargets : contract::kSetBackupTargets).with(body).repeatable();
   question.patience = limits::kArchiveQueryPatience * static_cast<int64_t>(body.targets.size()) +

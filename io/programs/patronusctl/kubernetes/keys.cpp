@@ -98,8 +98,8 @@ int64_t days_left_in(const SecretFiles& files) {
 }
 
 // The names that the certificates have stay. If one is added, all certificates are made again.
-ProvisionOptions wanted_certificates(const Api& api, const Release& release, const SecretFiles& keys,
-                                     bool& has_new_name) {
+ProvisionOptions desired_certificates(const Api& api, const Release& release, const SecretFiles& keys,
+                                      bool& has_new_name) {
   const std::string domain = "." + api.own_namespace() + ".svc";
   ProvisionOptions options;
   for (size_t number = 0; number < limits::kMembersMax; ++number)
@@ -155,7 +155,7 @@ SecretFiles issue_keys(const Api& api, const Release& release, const std::string
                        const SecretFiles& present) {
   const Scratch out;
   bool has_new_name = false;
-  ProvisionOptions options = wanted_certificates(api, release, present, has_new_name);
+  ProvisionOptions options = desired_certificates(api, release, present, has_new_name);
   options.directory = authority;
   options.out = out.path();
   if (!has_new_name) unpack_files(present, out.path());

@@ -107,7 +107,7 @@ std::string authorities_for_agents(const Cluster& cluster, const SiteInviteOptio
   return read.content;
 }
 
-contract::SiteInvitationWanted site_invitation_wanted(const SiteInviteOptions& given) {
+contract::SiteInvitationRequest site_invitation_wanted(const SiteInviteOptions& given) {
   if (std::ranges::count(std::array{!given.sites.empty(), !given.tag.empty(), given.all}, true) != 1)
     throw Stop{kUsage, "specify exactly one of: site names, --tag TAG or --all"};
   const std::optional<Duration> life = parse_duration(given.expires);
@@ -120,7 +120,7 @@ contract::SiteInvitationWanted site_invitation_wanted(const SiteInviteOptions& g
 }
 
 int invite_site_machines(Cluster& cluster, const SiteInviteOptions& given) {
-  const contract::SiteInvitationWanted wanted = site_invitation_wanted(given);
+  const contract::SiteInvitationRequest wanted = site_invitation_wanted(given);
   auth::SiteInvitationText text{
       {}, addresses_for_agents(cluster, given), authorities_for_agents(cluster, given)};
   const auto made = call(cluster, to(contract::kInviteSites).with(wanted));

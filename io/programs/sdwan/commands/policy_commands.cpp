@@ -48,7 +48,7 @@ int list_policies(Cluster& cluster) {
   Table rows;
   for (const TableItem& item : found) {
     const auto policy = contract::from_json<contract::PolicyView>(item.json);
-    const contract::WantedPolicy& fields = policy.fields;
+    const contract::DesiredPolicy& fields = policy.fields;
     rows.push_back({policy.id, fields.name, fields.enabled ? "enabled" : "disabled",
                     policy.pairs ? "tag " + fields.source_tag : name_in(sites, fields.source_site),
                     name_in(sites, fields.destination_site), fields.prefer,
@@ -92,8 +92,8 @@ uint64_t priority_argument(const std::string& text) {
   return static_cast<uint64_t>(priority);
 }
 
-contract::WantedPolicy changed_policy(Cluster& cluster, contract::WantedPolicy policy,
-                                      const PolicyOptions& given) {
+contract::DesiredPolicy changed_policy(Cluster& cluster, contract::DesiredPolicy policy,
+                                       const PolicyOptions& given) {
   if (given.latency) policy.max_latency_ms = number_argument("--max-latency", *given.latency, "ms", true);
   if (given.jitter) policy.max_jitter_ms = number_argument("--max-jitter", *given.jitter, "ms", true);
   if (given.loss) policy.max_packet_loss_pct = number_argument("--max-loss", *given.loss, "%", true);
@@ -112,7 +112,7 @@ contract::WantedPolicy changed_policy(Cluster& cluster, contract::WantedPolicy p
 }
 
 // A tag that no site has is probably mistyped, although sites may get it later.
-void warn_of_unused_tag(Cluster& cluster, const contract::WantedPolicy& policy, const PolicyOptions& given) {
+void warn_of_unused_tag(Cluster& cluster, const contract::DesiredPolicy& policy, const PolicyOptions& given) {
   if (!given.source_tag) return;
   const auto stored =
       contract::from_json<contract::PolicyView>(find_entity(cluster, kPolicyKind, policy.name).json);
@@ -124,7 +124,7 @@ void warn_of_unused_tag(Cluster& cluster, const contract::WantedPolicy& policy, 
 int add_policy(Cluster& cluster, const PolicyOptions& given) {
   if (!given.source && !given.source_tag)
     throw Stop{kUsage, "specify the traffic source with --source SITE or --source-tag TAG"};
-  const contract::WantedPolicy policy = changed_policy(cluster, {sheets::cleaned(given.id)}, given);
+  const contract::DesiredPolicy policy = changed_policy(cluster, {sheets::cleaned(given.id)}, given);
   put_entity(cluster, kPolicyKind, to(contract::kCreatePolicy).with(policy));
   warn_of_unused_tag(cluster, policy, given);
   return kOk;
@@ -137,7 +137,7 @@ int set_policy(Cluster& cluster, const PolicyOptions& given) {
       !given.jitter && !given.loss && !given.enables && !given.disables && !given.source_tag &&
       !given.networks && !given.priority)
     throw Stop{kUsage, "no changes specified; see patronusctl policy set --help"};
-  const contract::WantedPolicy policy = changed_policy(cluster, before.fields, given);
+  const contract::DesiredPolicy policy = changed_policy(cluster, before.fields, given);
   put_entity(cluster, kPolicyKind, to(contract::kPutPolicy, before.id).with(policy), before.mod_revision);
   warn_of_unused_tag(cluster, policy, given);
   return kOk;

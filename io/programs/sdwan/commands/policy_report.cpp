@@ -27,7 +27,7 @@ std::string switch_reason(const contract::SwitchView& change) {
 }
 
 Rows policy_facts(Cluster& cluster, const contract::PolicyView& policy) {
-  const contract::WantedPolicy& fields = policy.fields;
+  const contract::DesiredPolicy& fields = policy.fields;
   return {{"id", policy.id},
           {"name", fields.name},
           {"enabled", fields.enabled ? "true" : "false"},

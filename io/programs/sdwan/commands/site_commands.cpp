@@ -153,13 +153,13 @@ bool may_remove_tags(Cluster& cluster, const std::vector<std::string>& removed) 
 }
 
 int add_site(Cluster& cluster, const SiteArguments& given) {
-  const contract::WantedSite site = changed_site({.name = sheets::cleaned(given.site)}, given.fields);
+  const contract::DesiredSite site = changed_site({.name = sheets::cleaned(given.site)}, given.fields);
   return put_entity(cluster, kSiteKind, to(contract::kCreateSite).with(site));
 }
 
 int set_one_site(Cluster& cluster, const std::string& name, const SiteArguments& given) {
   const auto before = contract::from_json<contract::SiteView>(find_entity(cluster, kSiteKind, name).json);
-  const contract::WantedSite site = changed_site(before, given.fields);
+  const contract::DesiredSite site = changed_site(before, given.fields);
   if (given.dry_run) return print_plan(cluster, "update site " + before.name);
   if (!given.fields.removed_endpoints.empty() && !may_take_paths(cluster, before)) return kUsage;
   std::vector<std::string> lost = before.tags;

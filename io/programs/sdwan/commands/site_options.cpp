@@ -66,9 +66,9 @@ std::string line_address(const std::string& text, const SiteOptions& given) {
   return typed::with_port(address, port).value_or(address);
 }
 
-void change_endpoints(const SiteOptions& given, std::vector<contract::WantedLine>& endpoints) {
+void change_endpoints(const SiteOptions& given, std::vector<contract::DesiredLine>& endpoints) {
   const auto find = [&](const std::string& address) {
-    return std::ranges::find(endpoints, address, &contract::WantedLine::address);
+    return std::ranges::find(endpoints, address, &contract::DesiredLine::address);
   };
   for (const std::string& text : given.removed_endpoints) {
     const auto removed = find(line_address(text, given));
@@ -85,8 +85,8 @@ void change_endpoints(const SiteOptions& given, std::vector<contract::WantedLine
     if (line.unnamed.size() == 1 && (is_new || (!line.gateway && !line.interface)))
       throw Stop{kUsage, "--uplink '" + text + "' is missing the uplink type; for example, use " + address +
                              ",fiber"};
-    contract::WantedLine& endpoint =
-        is_new ? endpoints.emplace_back(contract::WantedLine{address}) : *find(address);
+    contract::DesiredLine& endpoint =
+        is_new ? endpoints.emplace_back(contract::DesiredLine{address}) : *find(address);
     if (line.gateway) endpoint.gateway = line.gateway;
     if (line.interface) endpoint.interface = line.interface;
     if (line.unnamed.size() < 2) continue;
@@ -112,7 +112,7 @@ std::optional<std::vector<std::string>> changed_tags(const std::vector<std::stri
   return tags;
 }
 
-std::optional<contract::WantedMaintenance> single_window(const SiteOptions& given) {
+std::optional<contract::DesiredMaintenance> single_window(const SiteOptions& given) {
   if (*given.maintenance == "off") return std::nullopt;
   const std::optional<int64_t> from =
       given.maintenance_from.empty() ? wall_now_ms() : parse_time(given.maintenance_from);
@@ -129,7 +129,7 @@ std::optional<contract::WantedMaintenance> single_window(const SiteOptions& give
     throw Stop{kUsage,
                std::string(from ? "--maintenance must be off, a duration such as 2h, or" : "--from must be") +
                    " a timestamp with a time zone, such as 2030-01-31T22:00:00+01:00"};
-  contract::WantedMaintenance window{.until = {*until}, .reason = given.reason};
+  contract::DesiredMaintenance window{.until = {*until}, .reason = given.reason};
   if (!given.maintenance_from.empty()) window.from = contract::Time{*from};
   return window;
 }
@@ -182,8 +182,8 @@ void add_site_options(const Verb& verb, SiteOptions& given) {
        {"--reason", given.reason, "the reason for the maintenance"}});
 }
 
-contract::WantedSite changed_site(const contract::SiteView& before, const SiteOptions& given) {
-  contract::WantedSite site{given.name ? sheets::cleaned(*given.name) : before.name};
+contract::DesiredSite changed_site(const contract::SiteView& before, const SiteOptions& given) {
+  contract::DesiredSite site{given.name ? sheets::cleaned(*given.name) : before.name};
   for (const contract::LineView& line : before.endpoints) {
     site.endpoints.push_back({line.address, line.interface_type, line.cost_per_gb});
     if (line.cost_unknown) site.endpoints.back().cost_per_gb.emplace();

@@ -41,7 +41,7 @@ struct SiteOptions {
 void add_site_options(const Verb& verb, SiteOptions& given);
 
 // Both throw Stop for an option that can't be read.
-[[nodiscard]] contract::WantedSite changed_site(const contract::SiteView& before, const SiteOptions& given);
+[[nodiscard]] contract::DesiredSite changed_site(const contract::SiteView& before, const SiteOptions& given);
 // Without its sites.
 [[nodiscard]] contract::SitesChange change_of_many(const SiteOptions& given);
 

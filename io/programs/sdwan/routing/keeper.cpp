@@ -27,11 +27,11 @@ void RouteKeeper::follow(Wanted wanted, MachineNetworks machine) {
   std::map<PairKey, size_t> index;
   std::set<size_t> switched;
   for (size_t i = 0; i < wanted.pairs.size(); ++i) {
-    WantedPair& pair = wanted.pairs[i];
+    DesiredPair& pair = wanted.pairs[i];
     index.emplace(pair.key, i);
     const auto known = index_.find(pair.key);
     if (known == index_.end()) continue;
-    const WantedPair& before = wanted_.pairs[known->second];
+    const DesiredPair& before = wanted_.pairs[known->second];
     if (!pair.path) pair.path = before.path;
     if (pair.path != before.path || switched_.contains(known->second)) switched.insert(i);
   }
@@ -63,7 +63,7 @@ void RouteKeeper::take_layout(RouteLayout layout, const Wanted& wanted) {
 bool RouteKeeper::switch_path(const PairKey& pair, PathInUse path) {
   const auto known = index_.find(pair);
   if (known == index_.end() || wanted_.pairs[known->second].path == path) return false;
-  WantedPair& switching = wanted_.pairs[known->second];
+  DesiredPair& switching = wanted_.pairs[known->second];
   const bool is_first = !std::exchange(switching.path, std::move(path));
   switched_.insert(known->second);
   return is_first && switching.uses_tunnels;
@@ -132,7 +132,7 @@ RouterProgress RouteKeeper::apply() {
     route_errors_.merge(result.route_errors);
   }
   const auto tell = [&](size_t i) {
-    const WantedPair& pair = wanted_.pairs[i];
+    const DesiredPair& pair = wanted_.pairs[i];
     Outcome outcome = outcome_of(i);
     outcome.message = as_agent_message(std::move(outcome.message));
     const auto [told, is_new] = told_.try_emplace(pair.key, outcome);

@@ -58,7 +58,7 @@ std::vector<Network> allowed_parts(const Network& network, const std::vector<Net
   return parts;
 }
 
-std::vector<size_t> in_order_of_priority(const std::vector<WantedPair>& pairs) {
+std::vector<size_t> in_order_of_priority(const std::vector<DesiredPair>& pairs) {
   std::vector<size_t> order(pairs.size());
   for (size_t i = 0; i < order.size(); ++i) order[i] = i;
   const auto rank = [&](size_t i) {
@@ -75,7 +75,7 @@ void restrict_share(PairShare& share, std::string note) {
 
 // Pairs take their networks in the order of priority. Sites of one policy may lie within each other, as in
 // any routing table.
-void take_network(const Network& network, const WantedPair& pair, PrefixMap<const WantedPair*>& taken,
+void take_network(const Network& network, const DesiredPair& pair, PrefixMap<const DesiredPair*>& taken,
                   PairShare& share) {
   const auto* earlier = taken.around(network);
   if (earlier == nullptr || (earlier->second->key.policy == pair.key.policy && earlier->first != network)) {
@@ -114,11 +114,11 @@ bool is_public(const Network& address) {
 
 RouteLayout lay_out(const Wanted& wanted, const MachineNetworks& machine) {
   const PrefixMap<std::string_view> untouchable = untouchable_networks(wanted, machine);
-  PrefixMap<const WantedPair*> taken;
+  PrefixMap<const DesiredPair*> taken;
   RouteLayout layout;
   layout.shares.resize(wanted.pairs.size());
   for (const size_t i : in_order_of_priority(wanted.pairs)) {
-    const WantedPair& pair = wanted.pairs[i];
+    const DesiredPair& pair = wanted.pairs[i];
     PairShare& share = layout.shares[i];
     if (pair.networks.empty()) share.note = "there are no networks to route to " + pair.peer_name;
     for (const Network& given : pair.networks) {

@@ -6,7 +6,7 @@ namespace patronus::ctl::routing {
 namespace {
 
 void write_program_route(json::Writer& out, const PairRoute& route) {
-  const WantedPair& pair = *route.pair;
+  const DesiredPair& pair = *route.pair;
   out.begin_object().field("network", route.network.text());
   out.field("policy", pair.key.policy).field("policy_name", pair.policy_name);
   out.field("peer", pair.key.peer).field("peer_name", pair.peer_name);

@@ -174,10 +174,10 @@ void Router::follow(Wanted wanted) {
     // A pair without a path keeps its latest one, which the thread may not have seen yet.
     std::map<PairKey, PathInUse> unseen = std::exchange(shared.switches, {});
     for (size_t i = 0; shared.wanted && i < shared.wanted->pairs.size(); ++i) {
-      WantedPair& pair = shared.wanted->pairs[i];
+      DesiredPair& pair = shared.wanted->pairs[i];
       if (pair.path) unseen.try_emplace(std::move(pair.key), std::move(*pair.path));
     }
-    for (WantedPair& pair : wanted.pairs) {
+    for (DesiredPair& pair : wanted.pairs) {
       if (!pair.path && unseen.contains(pair.key)) pair.path = unseen.at(pair.key);
     }
     shared.has_skipped = shared.wanted.has_value();

@@ -22,7 +22,7 @@ std::string in_table(uint32_t table) {
 bool is_exception(const NextHop& hop) { return !hop.is_block && hop.device.empty() && hop.gateway.empty(); }
 
 // A tunnel's packets leave through their own uplink or not at all.
-void add_uplink(uint32_t table, const WantedUplink& uplink, const MachineRoutes& machine,
+void add_uplink(uint32_t table, const DesiredUplink& uplink, const MachineRoutes& machine,
                 SideRoutes& routes) {
   for (const bool is_v6 : {false, true}) {
     const Network all{.is_v6 = is_v6};

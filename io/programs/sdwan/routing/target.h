@@ -12,7 +12,7 @@ namespace patronus::ctl::routing {
 
 struct PairRoute {
   Network network;
-  const WantedPair* pair = nullptr;  // without a path, a route of an earlier run stays as it is
+  const DesiredPair* pair = nullptr;  // without a path, a route of an earlier run stays as it is
 };
 
 struct RouteBatch {

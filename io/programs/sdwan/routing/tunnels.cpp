@@ -145,7 +145,7 @@ std::vector<std::string> Tunnels::change_of(const std::string& name, const Tunne
 }
 
 Result<> Tunnels::configure(const std::string& name, const Wanted& wanted, const Device& present) {
-  const WantedTunnel& tunnel = wanted.tunnels.at(name);
+  const DesiredTunnel& tunnel = wanted.tunnels.at(name);
   std::vector<std::vector<std::string>> calls(1);
   const auto add = [&](const std::vector<std::string>& arguments) {
     if (calls.back().size() > kArgumentsPerCall) calls.emplace_back();

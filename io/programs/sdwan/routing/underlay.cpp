@@ -57,7 +57,7 @@ UnderlayState Underlay::apply(const Wanted& wanted, const RouteLayout& layout, b
   MachineRoutes machine{interfaces_here(), {}, name_servers()};
   if (!wanted.uplinks.empty()) machine.defaults = default_routes();
   UnderlayState state;
-  for (const WantedUplink& uplink : wanted.uplinks) {
+  for (const DesiredUplink& uplink : wanted.uplinks) {
     const auto route = std::ranges::find_if(machine.defaults, [&](const ListedRoute& one) {
       return one.hop.device == uplink.device && !one.hop.gateway.empty();
     });

@@ -38,7 +38,7 @@ struct PathInUse {
 // Where networks overlap, it counts before the priority.
 enum class Trouble : uint8_t { kNone, kBeyondLimits, kNoPath };
 
-struct WantedPair {
+struct DesiredPair {
   PairKey key = {};
   std::string policy_name = {};
   std::string peer_name = {};
@@ -50,7 +50,7 @@ struct WantedPair {
 };
 
 // In the order of the site's lines.
-struct WantedUplink {
+struct DesiredUplink {
   bool is_open = false;
   std::string device = {};   // empty: that of the default route
   std::string gateway = {};  // empty: that of the device's default route
@@ -65,7 +65,7 @@ struct TunnelPeer {
 };
 
 // A WireGuard device, which sends through one uplink to one line of each of its peers.
-struct WantedTunnel {
+struct DesiredTunnel {
   size_t uplink = 0;
   uint16_t port = 0;
   std::vector<TunnelPeer> peers = {};
@@ -87,10 +87,10 @@ struct Wanted {
   std::vector<std::string> cluster_hosts = {};   // names or IP addresses, without ports
   std::vector<std::string> peer_addresses = {};  // IP addresses of all lines of all peers
   bool has_unresolved_peer = false;              // a line's name has no address in peer_addresses
-  std::vector<WantedPair> pairs = {};
-  std::vector<WantedUplink> uplinks = {};  // empty if no gateway has to be learned, and there are no tunnels
-  std::map<std::string, WantedTunnel> tunnels = {};  // by device
-  std::vector<Network> tunnel_addresses = {};        // each device has them all
+  std::vector<DesiredPair> pairs = {};
+  std::vector<DesiredUplink> uplinks = {};  // empty if no gateway has to be learned, and there are no tunnels
+  std::map<std::string, DesiredTunnel> tunnels = {};  // by device
+  std::vector<Network> tunnel_addresses = {};         // each device has them all
   std::string key_file = {};
   std::vector<ProbeRoute> probe_routes = {};
 };

@@ -129,7 +129,7 @@ void Carriers::add_tunnels(const contract::PlannedPair& pair, routing::Wanted& w
     const size_t line = line_number(path);
     const size_t far_line = path.peer_line_number;
     if (line >= ways_.size() || far_line >= limits::kSiteEndpointsMax) continue;
-    routing::WantedTunnel& tunnel = wanted.tunnels[routing::tunnel_device(line, far_line, peer.slot)];
+    routing::DesiredTunnel& tunnel = wanted.tunnels[routing::tunnel_device(line, far_line, peer.slot)];
     tunnel.uplink = line;
     tunnel.port = tunnel_port(line, far_line, peer.slot);
     if (!peer.obstacle.empty()) continue;

@@ -81,7 +81,7 @@ contract::InvitationView view_of_token(std::string id, const StoredToken& token)
 }
 
 Step create_join_token(View& node, Call& call, Now now) {
-  contract::InvitationWanted wanted;
+  contract::InvitationRequest wanted;
   if (!call.request.body.empty() && call.request.body != "{}") {
     if (auto wrong = read_into(wanted, call)) return std::move(*wrong);
   }
@@ -147,7 +147,7 @@ const Operation kJoinTokenOperations[] = {
      .id = "createJoinToken",
      .summary = "Create a join token; by default it admits one machine and expires in one hour",
      .description = "Returns 409 if the cluster has no node CA (PATRONUS_NODE_CA).",
-     .body = {.schema = object<contract::InvitationWanted>(), .is_optional = true},
+     .body = {.schema = object<contract::InvitationRequest>(), .is_optional = true},
      .results = {{201, "The token. It is shown only once."}},
      .errors = {409},
      .handler = create_join_token},

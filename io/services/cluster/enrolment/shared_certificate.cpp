@@ -121,7 +121,7 @@ Step delete_shared_certificate(ClusterService& node, Call& call, Now now) {
 }
 
 // Agents pass the address and the URL to a program, so they have no character that needs quoting.
-void check_acme_fields(json::Fields& in, contract::AcmeWanted& wanted) {
+void check_acme_fields(json::Fields& in, contract::AcmeRequest& wanted) {
   const auto has_only = [](const std::string& text, const std::string& signs) {
     return std::ranges::all_of(text, [&](char c) {
       return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || signs.contains(c);
@@ -144,7 +144,7 @@ void check_acme_fields(json::Fields& in, contract::AcmeWanted& wanted) {
 }
 
 // The same request again orders no certificate, since authorities limit their number.
-CertificatePlan plan_acme(ClusterService& node, const contract::AcmeWanted& wanted, JoinChange& change,
+CertificatePlan plan_acme(ClusterService& node, const contract::AcmeRequest& wanted, JoinChange& change,
                           Now now) {
   if (auto refusal = check_host_is_name(front_settings(node.state))) return std::move(*refusal);
   FrontCertificate shared = front_certificate(node.state);
@@ -181,7 +181,7 @@ CertificatePlan plan_acme(ClusterService& node, const contract::AcmeWanted& want
 }
 
 Step put_acme(ClusterService& node, Call& call, Now now) {
-  contract::AcmeWanted wanted;
+  contract::AcmeRequest wanted;
   if (auto wrong = read_into(wanted, call, [&](json::Fields& in) { check_acme_fields(in, wanted); }))
     return std::move(*wrong);
   return write_planned(

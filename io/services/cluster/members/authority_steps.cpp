@@ -53,7 +53,7 @@ contract::AuthorityProgress authority_progress(const ClusterService& node, Now n
 
 // Why the step can't follow the present one.
 std::optional<Problem> refuse_authority_step(const contract::AuthorityProgress& progress,
-                                             const contract::AuthorityStepWanted& wanted,
+                                             const contract::AuthorityStepRequest& wanted,
                                              bool is_same_authority) {
   const AuthorityStep present = progress.change ? progress.change->step : AuthorityStep::kDone;
   if (wanted.step == AuthorityStep::kTrust &&
@@ -68,7 +68,7 @@ std::optional<Problem> refuse_authority_step(const contract::AuthorityProgress& 
 }
 
 Checked<JoinResponder> plan_authority_step(const ClusterService& node,
-                                           const contract::AuthorityStepWanted& wanted,
+                                           const contract::AuthorityStepRequest& wanted,
                                            const NodeAuthority& next, JoinChange& change, Now now) {
   JoinResponder respond = [&node](Now later) -> Step {
     return respond_with(authority_progress(node, later));
@@ -104,7 +104,7 @@ Step get_authority_change(ClusterService& node, Call&, Now now) {
 }
 
 Step take_authority_step(ClusterService& node, Call& call, Now now) {
-  contract::AuthorityStepWanted wanted;
+  contract::AuthorityStepRequest wanted;
   if (auto wrong = read_into(wanted, call)) return std::move(*wrong);
   if (!node.joins.issuer) return no_node_authority();
   if (wanted.revocations.empty() && !node.revocations_pem.empty())

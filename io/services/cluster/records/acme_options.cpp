@@ -65,7 +65,7 @@ bool is_dns_setting(const std::string& text) {
          !text.contains('\0');
 }
 
-void check_dns_options(json::Fields& in, contract::AcmeWanted& wanted) {
+void check_dns_options(json::Fields& in, contract::AcmeRequest& wanted) {
   if (wanted.dns_provider) wanted.dns_provider = ascii_lower(without_stray_spaces(*wanted.dns_provider));
   const std::string provider = wanted.dns_provider.value_or("");
   if (!is_alphanumeric(provider, "-") || provider.starts_with('-'))
@@ -87,7 +87,7 @@ void check_dns_options(json::Fields& in, contract::AcmeWanted& wanted) {
 }
 
 // Some CAs show the key with padding, or in the standard alphabet.
-void check_binding(json::Fields& in, contract::AcmeWanted& wanted) {
+void check_binding(json::Fields& in, contract::AcmeRequest& wanted) {
   wanted.eab_kid = std::string(without_stray_spaces(wanted.eab_kid));
   std::string& key = wanted.eab_key = std::string(without_stray_spaces(wanted.eab_key));
   while (key.ends_with('=')) key.pop_back();
@@ -103,13 +103,13 @@ void check_binding(json::Fields& in, contract::AcmeWanted& wanted) {
 
 std::string acme_dns_provider(const StateView& state) { return stored_acme_options(state).dns_provider; }
 
-void check_acme_options(json::Fields& in, contract::AcmeWanted& wanted) {
+void check_acme_options(json::Fields& in, contract::AcmeRequest& wanted) {
   check_dns_options(in, wanted);
   check_binding(in, wanted);
 }
 
 Checked<std::optional<std::string>> changed_acme_options(const StateView& state,
-                                                         const contract::AcmeWanted& wanted,
+                                                         const contract::AcmeRequest& wanted,
                                                          bool is_other_authority, auth::Crypto& crypto) {
   const StoredAcmeOptions before = stored_acme_options(state);
   const std::optional<AcmeSecrets> known = secrets_of(before, crypto);

@@ -54,7 +54,7 @@ TEST_F(RouteKeepers, ASwitchAtALargeHubSendsAndReportsOnePair) {
 }
 
 TEST_F(RouteKeepers, TheFirstPathOverATunnelNeedsTheGuardTable) {
-  for (WantedPair& pair : wanted.pairs) pair.path.reset();
+  for (DesiredPair& pair : wanted.pairs) pair.path.reset();
   wanted.pairs[0].uses_tunnels = true;
   follow();
   EXPECT_TRUE(keeper.switch_path({"p", "a"}, path_over("203.0.113.1")));

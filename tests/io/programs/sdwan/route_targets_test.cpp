@@ -40,7 +40,7 @@ class KernelTables : public ::testing::Test {
     return next != nullptr ? next->gateway + "|" + next->device : found.message();
   }
 
-  WantedPair pair = pair_to("p", "hub", "0.0.0.0/0");
+  DesiredPair pair = pair_to("p", "hub", "0.0.0.0/0");
   std::map<std::string, std::string> listed;
   ProgramResult next_result;
   std::string sent;

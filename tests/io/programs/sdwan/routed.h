@@ -27,8 +27,8 @@ inline PathInUse path_over(const std::string& gateway, const std::string& interf
 }
 
 // Names are the ids.
-inline WantedPair pair_to(const std::string& policy, const std::string& peer, const std::string& networks,
-                          uint32_t priority = 0) {
+inline DesiredPair pair_to(const std::string& policy, const std::string& peer, const std::string& networks,
+                           uint32_t priority = 0) {
   return {{policy, peer}, policy, peer, priority, networks_in(networks), path_over("198.51.100.1")};
 }
 

@@ -132,7 +132,7 @@ class TargetArchivers : public ::testing::Test, archive::Machine, backup::Object
                                  .applied_work = work_};
     if (!node.archiver) node.archiver.emplace(target_, false, pace_, view);
     node.archiver->remember(record_);
-    record_ = node.archiver->wanted_record(view, false).value_or(record_);
+    record_ = node.archiver->desired_record(view, false).value_or(record_);
     for (const TestNode& other : nodes_) {
       const auto report = other.archiver && &other != &node ? other.archiver->upload_report() : std::nullopt;
       if (report && reports_uploads_) node.archiver->hear(*report);

@@ -23,7 +23,7 @@ using NotificationTargets = NotifiedNode;
 constexpr const char* kMarkedUpText =
     "site <!channel> & [link](https://x.example) *Zürich*\r\nBcc: x@example.org\r\n.\r\n";
 
-std::string target_error(const contract::WantedNotifyTarget& wanted) {
+std::string target_error(const contract::DesiredNotifyTarget& wanted) {
   const auto made = notify::new_target(wanted);
   return !made.ok() ? made.message() : "";
 }
@@ -57,7 +57,7 @@ TEST(NewNotificationTarget, TheUrlShowsItsKind) {
 }
 
 TEST(NewNotificationTarget, AnErrorNamesTheCauseAndNoSecret) {
-  for (const auto& [wanted, cause] : std::vector<std::pair<contract::WantedNotifyTarget, std::string>>{
+  for (const auto& [wanted, cause] : std::vector<std::pair<contract::DesiredNotifyTarget, std::string>>{
            {{"a b", "https://example.org/SECRET"}, "the name must"},
            {{"..", "https://example.org/SECRET"}, "the name must"},
            {{"ops", "example.org/SECRET"}, "must start with"},

@@ -37,7 +37,7 @@ struct ChainOptions {
 };
 
 struct AcmeOptions {
-  contract::AcmeWanted wanted;
+  contract::AcmeRequest wanted;
   std::string ca_file;
   std::string dns_file;
   bool uses_http = false;
@@ -160,7 +160,7 @@ int set_shared_certificate(Cluster& cluster, const ChainOptions& given) {
 }
 
 // --yes is no agreement, since scripts pass it to every command.
-void agree_to_acme_terms(const Cluster& cluster, contract::AcmeWanted& wanted) {
+void agree_to_acme_terms(const Cluster& cluster, contract::AcmeRequest& wanted) {
   if (wanted.agree_terms) return;
   const std::string terms = wanted.directory == kLetsEncrypt
                                 ? "the Let's Encrypt terms of service (https://letsencrypt.org/repository/)"
@@ -197,7 +197,7 @@ std::vector<std::string> read_dns_settings(const std::string& file) {
 
 int use_acme(Cluster& cluster, const AcmeOptions& given) {
   const Duration patience = certificate_patience(given.wait);
-  contract::AcmeWanted wanted = given.wanted;
+  contract::AcmeRequest wanted = given.wanted;
   if (!given.ca_file.empty()) {
     wanted.ca = or_stop(read_text(given.ca_file));
     or_stop(tls::parse_certificates(*wanted.ca), "--acme-ca '" + given.ca_file + "' ");

@@ -29,12 +29,12 @@ struct UninviteOptions {
   bool dry_run = false;
 };
 
-contract::InvitationWanted invitation_wanted(const InviteOptions& given) {
+contract::InvitationRequest invitation_wanted(const InviteOptions& given) {
   const std::optional<Duration> life = parse_duration(given.expires);
   if (!life || *life < limits::kJoinTokenLifeMin || *life > limits::kJoinTokenLifeMax)
     throw Stop{kUsage, "invalid --expires '" + given.expires +
                            "': expected a duration from 1s to 7d, such as 30m or 12h"};
-  contract::InvitationWanted wanted;
+  contract::InvitationRequest wanted;
   wanted.kind = ascii_lower(given.kind) == "balancer" ? InvitationKind::kBalancer : InvitationKind::kNode;
   wanted.count = given.count;
   wanted.expires_in_seconds = std::chrono::ceil<std::chrono::seconds>(*life).count();
@@ -42,7 +42,7 @@ contract::InvitationWanted invitation_wanted(const InviteOptions& given) {
 }
 
 int invite_machines(Cluster& cluster, const InviteOptions& given) {
-  const contract::InvitationWanted wanted = invitation_wanted(given);
+  const contract::InvitationRequest wanted = invitation_wanted(given);
   const bool is_for_balancers = wanted.kind == InvitationKind::kBalancer;
   const auto made = call(cluster, to(contract::kCreateJoinToken).with(wanted));
   const std::string until = "until " + shown(made->expires_at);

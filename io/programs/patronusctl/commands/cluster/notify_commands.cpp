@@ -22,7 +22,7 @@ namespace patronus::ctl {
 namespace {
 
 struct NotifyOptions {
-  contract::WantedNotifyTarget target;
+  contract::DesiredNotifyTarget target;
   std::string url_file;
   std::string secret_file;
   std::string authority_file;
@@ -47,8 +47,8 @@ std::string notify_file_text(const std::string& path) {
   return text;
 }
 
-contract::WantedNotifyTarget wanted_notify_target(const NotifyOptions& given) {
-  contract::WantedNotifyTarget target = given.target;
+contract::DesiredNotifyTarget desired_notify_target(const NotifyOptions& given) {
+  contract::DesiredNotifyTarget target = given.target;
   target.kind = ascii_lower(target.kind);
   if (target.url.empty() == given.url_file.empty())
     throw Stop{kUsage, "specify a name and either a URL or --url-file: patronusctl notify add NAME URL"};
@@ -82,7 +82,7 @@ bool send_notify_test(Cluster& cluster, const std::string& name, const std::stri
 }
 
 int notify_add(Cluster& cluster, const NotifyOptions& given) {
-  const auto added = call(cluster, to(contract::kAddNotifyTarget).with(wanted_notify_target(given)));
+  const auto added = call(cluster, to(contract::kAddNotifyTarget).with(desired_notify_target(given)));
   Rows rows{{"target", added->name}, {"kind", notify_kind_name(added->kind)}, {"host", added->host}};
   if (!added->to.empty()) rows.emplace_back("to", shown(added->to));
   if (!added->secret.empty())
@@ -170,7 +170,7 @@ int notify_resume(Cluster& cluster) {
 
 void add_notify_commands(const Verb& top) {
   auto& given = top.keep<NotifyOptions>();
-  contract::WantedNotifyTarget& target = given.target;
+  contract::DesiredNotifyTarget& target = given.target;
   const Verb notify =
       top.group("notify", "Manage problem notifications by webhook, chat or email (administrators only).");
   notify.add("add", "Add a notification target. Its URL is stored encrypted and never shown again.",

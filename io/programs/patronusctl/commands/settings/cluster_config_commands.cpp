@@ -29,7 +29,7 @@ namespace {
 
 using contract::ClusterConfig;
 // By the settings' names. nullopt stands for the default.
-using WantedSettings = std::map<std::string, std::optional<std::string>>;
+using DesiredSettings = std::map<std::string, std::optional<std::string>>;
 
 // A node that has just started reports its memory within two seconds.
 constexpr auto kReportPatience = std::chrono::seconds(4);
@@ -132,7 +132,7 @@ int print_changed(const Cluster& cluster, const Answer<ClusterConfig>& config,
 }
 
 // What these values would delete, or no longer protect.
-Steps losses_by_settings(Cluster& cluster, const ClusterConfig& before, const WantedSettings& values) {
+Steps losses_by_settings(Cluster& cluster, const ClusterConfig& before, const DesiredSettings& values) {
   ClusterConfig after = before;
   for (const auto& [name, value] : values) after.set(name, value);
   const uint64_t quota = bytes_in(value_in(after, kQuotaSetting));
@@ -146,7 +146,7 @@ Steps losses_by_settings(Cluster& cluster, const ClusterConfig& before, const Wa
   return steps;
 }
 
-int change_settings(Cluster& cluster, const WantedSettings& values) {
+int change_settings(Cluster& cluster, const DesiredSettings& values) {
   const auto before = call(cluster, to(contract::kGetConfig));
   if (!may_take_steps(cluster, losses_by_settings(cluster, *before, values))) return kUsage;
   contract::ConfigChange change;
@@ -175,7 +175,7 @@ int set_settings(Cluster& cluster, const SettingsOptions& given) {
         kUsage,
         "'" + words.back() +
             "' has no value; specify NAME VALUE pairs, and write lists as a single comma-separated argument"};
-  WantedSettings values;
+  DesiredSettings values;
   for (size_t i = 0; i < words.size(); i += 2) {
     const contract::SharedSetting& row = shared_setting(words[i]);
     values[row.name] = typed_value(row, words[i + 1]);
@@ -184,7 +184,7 @@ int set_settings(Cluster& cluster, const SettingsOptions& given) {
 }
 
 int unset_settings(Cluster& cluster, const SettingsOptions& given) {
-  WantedSettings values;
+  DesiredSettings values;
   for (const std::string& word : given.more) values[shared_setting(word).name] = std::nullopt;
   values[shared_setting(given.name).name] = std::nullopt;
   return change_settings(cluster, values);
@@ -213,8 +213,8 @@ int show_settings_history(Cluster& cluster) {
 }
 
 // Of the settings that were changed later.
-WantedSettings values_at(Cluster& cluster, uint64_t version) {
-  WantedSettings values;
+DesiredSettings values_at(Cluster& cluster, uint64_t version) {
+  DesiredSettings values;
   const auto history = attempt(cluster, to(contract::kGetConfigHistory));
   for (const contract::ConfigVersion& change : history->changes) {
     if (change.version <= version) break;
@@ -228,7 +228,7 @@ int roll_back_settings(Cluster& cluster, const SettingsOptions& given) {
   if (before.version == 0)
     throw Stop{kError, "no cluster settings have been changed, so there is nothing to roll back"};
   const uint64_t version = given.version.value_or(before.version - 1);
-  const WantedSettings values = values_at(cluster, version);
+  const DesiredSettings values = values_at(cluster, version);
   const Steps losses = losses_by_settings(cluster, before, values);
   if (given.dry_run) {
     std::string plan = "roll back the cluster settings to version " + shown(version) + " from version " +

@@ -154,7 +154,7 @@ class Replacement {
   const ReplaceOptions& options_;
   Duration patience_;
   std::string next_;
-  contract::AuthorityStepWanted wanted_;
+  contract::AuthorityStepRequest wanted_;
 };
 
 }  // namespace
