@@ -58,9 +58,9 @@ inline constexpr Duration kLongWriteCheck = 250ms;   // whether those that wait 
 inline constexpr Duration kLongWritePatience = 60s;  // of its client, and of those that it holds back
 
 // Comparison of states.
-inline constexpr Duration kDisputePatience = 2s;   // for the hashes that would make a majority
-inline constexpr Duration kLaggardPatience = 60s;  // for those of a connected voter that is behind
-inline constexpr Duration kDivergenceRetry = 2s;   // between proposals to record or rebuild
+inline constexpr Duration kDisputeTimeout = 2s;   // for the hashes that would make a majority
+inline constexpr Duration kLaggardTimeout = 60s;  // for those of a connected voter that is behind
+inline constexpr Duration kDivergenceRetry = 2s;  // between proposals to record or rebuild
 
 // Health.
 inline constexpr Duration kEngineSilenceMax =

@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kGeneratorPatience = 6s;  // longer than a node takes to refuse a request
+constexpr Duration kGeneratorTimeout = 6s;  // longer than a node takes to refuse a request
 constexpr size_t kCredentialsKept = 12;
 
 // Replaces one character, often the last.
@@ -221,7 +221,7 @@ void Generator::send(Client& client, const model::Request& request, const model:
         "asks n" + std::to_string(node + 1) + ": " + describe(request) + " with " + describe(credential));
   // Most clients give up soon, so that a node that hangs doesn't hold them for the rest of the faults.
   const Duration patience =
-      is_finishing_ || client.tape.chance(150) ? kGeneratorPatience : client.tape.pause(100ms, 600ms);
+      is_finishing_ || client.tape.chance(150) ? kGeneratorTimeout : client.tape.pause(100ms, 600ms);
   if (request.is_etcd() && client.tape.chance(500)) return ask_by_grpc(client, node, patience, call, label);
   const std::string bytes = encode_request(request, credential, label);
   if (!request.is_redis()) {

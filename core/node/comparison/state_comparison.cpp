@@ -13,7 +13,7 @@ namespace {
 
 // Two nodes may compare their present hashes while the others are at another entry. That is no dispute, so
 // they compare again before their patience ends: by then the others have got there, or all have moved on.
-constexpr Duration kUndecidedInterval = limits::kDisputePatience / 4;
+constexpr Duration kUndecidedInterval = limits::kDisputeTimeout / 4;
 
 StateHash present_hash(const Store& store) { return {store.applied(), store.base().term, store.hash()}; }
 
@@ -83,7 +83,7 @@ void StateComparison::judge(Now now, Effects& out) {
   }
   if (!undecided_since_) undecided_since_ = now.mono;
   const bool awaits = awaits_voter(now, book_.others().at(names.front()));
-  if (now.mono - *undecided_since_ >= (awaits ? limits::kLaggardPatience : limits::kDisputePatience))
+  if (now.mono - *undecided_since_ >= (awaits ? limits::kLaggardTimeout : limits::kDisputeTimeout))
     is_disputed_ = true;
 }
 

@@ -74,7 +74,7 @@ void ScriptRuns::begin_job(Now now, const std::string& application, scripts::Lan
   if (process->number == 0) process->number = ++last_number_;
   process->application = last_begun_ = application;
   process->job_ends = now.mono + kJobTime;
-  process->patience_ends = now.mono + limits::kReaderScriptPatience;
+  process->timeout_at = now.mono + limits::kReaderScriptPatience;
   scripts::Job job = lane.begin_job(now);
   process->deadline = now.mono + lane.time_limit();
   job.forgets = std::exchange(process->forgets, false) || job.forgets;
@@ -88,7 +88,7 @@ void ScriptRuns::end_process(Now now, Process& process, std::string_view error, 
 }
 
 Instant ScriptRuns::end_of_patience(const Process& process) const {
-  return process.is_busy() && lanes_.at(process.application).delays_writers() ? process.patience_ends
+  return process.is_busy() && lanes_.at(process.application).delays_writers() ? process.timeout_at
                                                                               : Instant::never();
 }
 

@@ -44,7 +44,7 @@ class ScriptRuns : public Duty {
     std::string application;              // whose scripts it runs
     Instant deadline = Instant::never();  // of its current unit; never: it has no job
     Instant job_ends;                     // after the current unit, so that the other writes get their turn
-    Instant patience_ends;                // of writers, if the job is one of a reader
+    Instant timeout_at;                   // of writers, if the job is one of a reader
     bool forgets = false;
 
     [[nodiscard]] bool is_busy() const { return deadline != Instant::never(); }

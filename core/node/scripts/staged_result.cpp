@@ -8,7 +8,7 @@ namespace patronus::scripts {
 namespace {
 
 // Abandoned requests that take the room are dropped before this is over.
-constexpr Duration kPiecePatience = std::chrono::milliseconds(limits::kStagedRequestIdleMs * 3 / 2);
+constexpr Duration kPieceTimeout = std::chrono::milliseconds(limits::kStagedRequestIdleMs * 3 / 2);
 
 }  // namespace
 
@@ -16,12 +16,12 @@ StagedResult::StagedResult(const std::string& application, uint64_t id, const re
     : pieces_(application, id, unit),
       id_(id),
       bytes_(unit.commands.size() + unit.ran->reply.size()),
-      deadline_(now + kPiecePatience) {}
+      deadline_(now + kPieceTimeout) {}
 
 std::optional<StagePieceOp> StagedResult::take_piece(const StagedRequests& state, Instant now) {
   if (const size_t arrived = state.bytes_of(id_); arrived > arrived_) {
     arrived_ = arrived;
-    deadline_ = now + kPiecePatience;
+    deadline_ = now + kPieceTimeout;
   }
   // Two are under way at a time. The first goes alone, since it may have to wait for room.
   if (pieces_.is_done() || arrived_ < last_offset_ || (arrived_ == 0 && taken_ > 0)) return std::nullopt;

@@ -15,7 +15,7 @@ namespace patronus {
 namespace {
 
 // A write to the log that takes longer than this makes the node unready.
-constexpr Duration kLogWritePatience = std::chrono::seconds(5);
+constexpr Duration kLogWriteTimeout = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -122,14 +122,14 @@ std::optional<size_t> Driver::log_space() const {
 }
 
 void Driver::check_log_health() {
-  if (writing_ && now_.mono - writing_since_ > kLogWritePatience) {
+  if (writing_ && now_.mono - writing_since_ > kLogWriteTimeout) {
     report(ComponentReport{"wal", false, "a log write is taking longer than five seconds"});
   }
 }
 
 Instant Driver::log_health_deadline() const {
   if (!writing_) return Instant::never();
-  return std::max(writing_since_ + kLogWritePatience, now_.mono) + kLogWritePatience;
+  return std::max(writing_since_ + kLogWriteTimeout, now_.mono) + kLogWriteTimeout;
 }
 
 void Driver::note_commit() {

@@ -9,8 +9,8 @@ namespace patronus::limits {
 // Names of peers.
 inline constexpr size_t kKnownNamesMax = 64;  // whose addresses are remembered
 inline constexpr size_t kNoteFileBytesMax = 128 * kKiB;
-inline constexpr Duration kKnownNamePatience = 100ms;  // then the remembered addresses are used
-inline constexpr size_t kNameRecordsMax = 256;         // that are read from one response
+inline constexpr Duration kKnownNameTimeout = 100ms;  // then the remembered addresses are used
+inline constexpr size_t kNameRecordsMax = 256;        // that are read from one response
 
 // Listeners.
 inline constexpr size_t kAcceptsPerTurn = 64;  // per event loop turn, so that new connections can't block it

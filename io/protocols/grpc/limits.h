@@ -22,11 +22,11 @@ inline constexpr Duration kGrpcResetInterval = 1ms;           // and then one in
 inline constexpr size_t kGrpcFramesQueuedMax = 4'096;         // then nothing more is read
 inline constexpr size_t kGrpcUnwrittenMax = 256 * kKiB;       // given to the socket
 inline constexpr size_t kGrpcRequestsOfCallMax = 64;          // under way, such as renewals
-inline constexpr Duration kGrpcGreetingPatience = 10s;
-inline constexpr Duration kGrpcPatience = 30s;         // for the rest of a request, and for a client to read
-inline constexpr Duration kGrpcFarewellDelay = 1s;     // for calls that cross the first GOAWAY
-inline constexpr Duration kGrpcFarewellPatience = 3s;  // for a client to read, after that GOAWAY
-inline constexpr size_t kGrpcHealthWatchesMax = 2;     // they need no token
+inline constexpr Duration kGrpcGreetingTimeout = 10s;
+inline constexpr Duration kGrpcTimeout = 30s;         // for the rest of a request, and for a client to read
+inline constexpr Duration kGrpcFarewellDelay = 1s;    // for calls that cross the first GOAWAY
+inline constexpr Duration kGrpcFarewellTimeout = 3s;  // for a client to read, after that GOAWAY
+inline constexpr size_t kGrpcHealthWatchesMax = 2;    // they need no token
 
 // Of all connections together.
 inline constexpr size_t kGrpcHeldInputMax = 256 * kMiB;

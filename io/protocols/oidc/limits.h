@@ -25,7 +25,7 @@ inline constexpr size_t kProviderQuoteBytesMax = 300;  // of its text in a messa
 inline constexpr int64_t kProviderClockSeconds = 120;  // by which its clock may differ
 inline constexpr int64_t kLogoutTokenSeconds = 600;    // for one without exp
 
-inline constexpr Duration kProviderPatience = 8s;      // for all requests of one step of a login
+inline constexpr Duration kProviderTimeout = 8s;       // for all requests of one step of a login
 inline constexpr Duration kProviderKnownFor = 10min;   // then its metadata and keys are read again
 inline constexpr Duration kProviderLoginLife = 30min;  // from leaving for the provider to returning
 

@@ -82,7 +82,7 @@ Checked<ProviderCall> begin_provider_call(const AccountService& node, Now now) {
                              "patronusctl sso set --public-url https://HOST");
   }
   return ProviderCall{std::move(*setup), site + std::string(kCallbackPath),
-                      now.mono + limits::kProviderPatience};
+                      now.mono + limits::kProviderTimeout};
 }
 
 Step ask_provider(const ProviderCall& call, WebRequest request, Now now,

@@ -68,7 +68,7 @@ inline constexpr Duration kArchiveVerifyInterval = 24h;
 // A verification that nobody has asked for replays only if it needs less memory.
 inline constexpr uint64_t kArchiveOwnVerifyBytes = 512 * kMiB;
 inline constexpr size_t kArchiveQueriesMax = 8;  // of operators, at a time
-inline constexpr Duration kArchiveQueryPatience = 45s;
+inline constexpr Duration kArchiveQueryTimeout = 45s;
 
 }  // namespace limits
 }  // namespace patronus

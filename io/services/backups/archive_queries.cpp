@@ -32,7 +32,7 @@ Step ask_target(BackupService& node, const StoredTarget& target, archive::Task&&
                 TakeResult then) {
   const std::optional<uint64_t> ticket = node.archiver.ask(target, std::move(task));
   if (!ticket) return archive_busy();
-  return await_result(node, *ticket, now.mono + limits::kArchiveQueryPatience, std::move(then), now);
+  return await_result(node, *ticket, now.mono + limits::kArchiveQueryTimeout, std::move(then), now);
 }
 
 }  // namespace patronus::api

@@ -17,7 +17,7 @@
 namespace patronus::api {
 namespace {
 
-constexpr Duration kUploadPatience = std::chrono::seconds(8);
+constexpr Duration kUploadTimeout = std::chrono::seconds(8);
 constexpr Duration kChangesByDefault = std::chrono::minutes(10);
 
 Checked<StoredTarget> target_named(const BackupService& node, const std::string& name) {
@@ -165,7 +165,7 @@ Step begin_replay(BackupService& node, Call& call, Now now) {
                                               rfc3339(node.cluster_stamp(now).wall_ms));
   }
   StoredTarget target = TRY(target_named(node, body.target));
-  const DesiredReplay wanted{std::move(target), point, node.state.applied(), now.mono + kUploadPatience};
+  const DesiredReplay wanted{std::move(target), point, node.state.applied(), now.mono + kUploadTimeout};
   if (missing_from_archive(node, wanted))
     node.archiver.request_upload(node.backup_requests.now, wanted.applied, now);
   return start_replay(node, wanted, now);

@@ -18,15 +18,15 @@ inline constexpr size_t kSingleRequestsMax = 10;
 inline constexpr size_t kMissedEventsMax = 100;
 inline constexpr size_t kOutagesKept = 8;
 
-inline constexpr Duration kDeliveryPatience = std::chrono::seconds(20);
-inline constexpr Duration kTestPatience = std::chrono::seconds(8);  // less than patronusctl's timeout
-inline constexpr size_t kTestsMax = 2;                              // at a time, on each node
+inline constexpr Duration kDeliveryTimeout = std::chrono::seconds(20);
+inline constexpr Duration kTestTimeout = std::chrono::seconds(8);  // less than patronusctl's timeout
+inline constexpr size_t kTestsMax = 2;                             // at a time, on each node
 inline constexpr Duration kRetryMin = std::chrono::seconds(1);
 inline constexpr Duration kRetryMax = std::chrono::minutes(1);
 // A target that fails for so long is a finding.
-inline constexpr Duration kFailurePatience = std::chrono::minutes(2);
+inline constexpr Duration kFailureTimeout = std::chrono::minutes(2);
 // A write that has not been applied by then is repeated.
-inline constexpr Duration kWritePatience = std::chrono::seconds(2);
+inline constexpr Duration kWriteTimeout = std::chrono::seconds(2);
 
 // Between the calls of a heartbeat, and between the repeats that Alertmanager needs.
 inline constexpr Duration kBeatInterval = std::chrono::minutes(1);

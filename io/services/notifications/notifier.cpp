@@ -148,7 +148,7 @@ void Notifier::refill_outbox(Channel& channel, const Stored<Progress>& progress,
   batch.unchanged(kProgressPrefix, target.name, progress.revision).put(kProgressPrefix, target.name, next);
   if (!progress.outbox.empty()) batch.put(kHealthPrefix, target.name, TargetHealth{present_ms(node_, now)});
   writes_.push_back(batch.take());
-  channel.next_write = now.mono + kWritePatience;
+  channel.next_write = now.mono + kWriteTimeout;
 }
 
 // Both go on during a pause, or the other side would draw wrong conclusions.

@@ -202,7 +202,7 @@ std::optional<BatchOp> OutageWatch::skipped_number(const Happenings& happenings,
     if (one.ended > last_end && one.event.code == "silent") last_end = one.ended;
   }
   if (last_end <= happenings.outages.skipped_for) return std::nullopt;
-  next_write_ = now.mono + kWritePatience;
+  next_write_ = now.mono + kWriteTimeout;
   Stored<Outages> outages = stored<Outages>(node_.state, kOutagesKey);
   outages.skipped = next_outage_number(node_.state);
   outages.skipped_for = last_end;
@@ -211,7 +211,7 @@ std::optional<BatchOp> OutageWatch::skipped_number(const Happenings& happenings,
 
 std::optional<BatchOp> OutageWatch::record(Outage outage, Now now) {
   if (now.mono < next_write_) return std::nullopt;
-  next_write_ = now.mono + kWritePatience;
+  next_write_ = now.mono + kWriteTimeout;
   Stored<Outages> outages = stored<Outages>(node_.state, kOutagesKey);
   outage.recorded = node_.state.applied();
   outage.ended_ms = std::max(outage.ended_ms, node_.cluster_stamp(now).wall_ms);

@@ -86,7 +86,7 @@ void add_to_status(contract::ClusterStatus& status, const StateView& state, int6
     const int64_t since_ms = stored<TargetHealth>(state, kHealthPrefix, target.name).failing_since_ms;
     if (target.cluster != cluster_of(state)) {
       status.notifications_unconfirmed = true;
-    } else if (since_ms != 0 && now_ms - since_ms >= in_ms(kFailurePatience)) {
+    } else if (since_ms != 0 && now_ms - since_ms >= in_ms(kFailureTimeout)) {
       status.failing_notifications.push_back(target.name);
     }
   }

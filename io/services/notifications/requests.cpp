@@ -205,7 +205,7 @@ std::optional<WebRequest> request_for(const Target& target, const Message& messa
   WebRequest request{.url = std::move(access->url),
                      .form = is_discord ? discord_body(message) : body_for(target, message),
                      .authorities = target.authority,
-                     .patience = kDeliveryPatience,
+                     .patience = kDeliveryTimeout,
                      .is_notification = true,
                      .user = std::move(access->user),
                      .password = std::move(access->password),

@@ -164,8 +164,8 @@ Step test_notify_target(NotificationService& node, Call& call, Now now) {
   std::optional<WebRequest> request = notify::request_for(
       *target, {{&test, 1}, target->cluster, node.settings.values().public_url, now_ms}, node.crypto);
   if (!request) return store_notify_test(node, *call.caller, *target, notify::kLockedTarget, now);
-  request->patience = notify::kTestPatience;
-  test_end = now.mono + notify::kTestPatience;
+  request->patience = notify::kTestTimeout;
+  test_end = now.mono + notify::kTestTimeout;
   return Fetch{std::move(*request), [&node, &test_end, caller = *call.caller, tested = *target](
                                         const WebAnswer& answer, Now later) {
                  test_end = {};

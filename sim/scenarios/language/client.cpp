@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::string_view kKeysNamespace = "scenario";
-constexpr Duration kResponsePatience = 6s;  // longer than a node takes to answer 503
+constexpr Duration kResponseTimeout = 6s;  // longer than a node takes to answer 503
 
 std::string path_of_key(const std::string& key) {
   return "/api/v1/state/" + std::string(kKeysNamespace) + "/" + key;
@@ -69,7 +69,7 @@ void ScenarioClient::receive(const Request& request) {
     response = take_answer(request.connection->heard());
     return response || request.connection->has_ended();
   };
-  runner_.run_until(has_ended, kResponsePatience);
+  runner_.run_until(has_ended, kResponseTimeout);
   runner_.tell("client", describe_response(request.node, response));
   responses_.emplace_back(request.node, std::move(response));
 }

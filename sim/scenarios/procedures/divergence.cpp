@@ -52,7 +52,7 @@ std::unique_ptr<Trials> divergence_trials(Examination& shared) {
   return std::make_unique<DivergenceTrials>(shared);
 }
 
-// Half of the worlds have heartbeats that are further apart than kDisputePatience.
+// Half of the worlds have heartbeats that are further apart than kDisputeTimeout.
 Profile DivergenceTrials::drawn_profile() {
   Profile profile = calm_profile(3);
   profile.archive = {};
@@ -87,7 +87,7 @@ void DivergenceTrials::a_differing_node_is_rebuilt() {
   if (lags) hold_back(third, AppendRequest{});
   wrong.expect_to_rebuild();
   forge(wrong);
-  if (lags) pass(tape_.between(0s, limits::kLaggardPatience / 2));
+  if (lags) pass(tape_.between(0s, limits::kLaggardTimeout / 2));
   network_.set_filter({});
   world().wait_until("the differing node isn't rebuilt", 2 * patience(),
                      [&] { return wrong.disks_quarantined() == 1 && has_vote(wrong); });
@@ -123,7 +123,7 @@ void DivergenceTrials::a_copied_state_decides_nothing() {
   forge(wrong);
   if (!needs_snapshot()) throw GiveUp{};
   const Divergence dispute{wrong.name(), wrong.disk().incarnation(), {}, 0, false};
-  world().wait_until("no dispute is recorded", 4 * profile_.heartbeat_interval + 3 * limits::kDisputePatience,
+  world().wait_until("no dispute is recorded", 4 * profile_.heartbeat_interval + 3 * limits::kDisputeTimeout,
                      [&] { return is_recorded(first.node().store(), dispute); });
   network_.set_filter({});
   world().wait_until("the third node doesn't side with the leader", patience(),

@@ -18,9 +18,9 @@ namespace {
 
 // The account may be new, and every load balancer needs its thumbprint before the authority asks.
 constexpr std::chrono::seconds kThumbprintSpread{3};
-constexpr std::chrono::minutes kLegoPatience{5};
+constexpr std::chrono::minutes kLegoTimeout{5};
 // Some providers take many minutes to publish a record.
-constexpr std::chrono::minutes kLegoDnsPatience{60};
+constexpr std::chrono::minutes kLegoDnsTimeout{60};
 constexpr std::chrono::seconds kLockAgainAfter{2};  // a refusal, or an order that has ended
 
 std::string error_for_nodes(const std::string& text) {
@@ -79,7 +79,7 @@ void AcmeOrder::start_lego() {
 void AcmeOrder::look_at_lego() {
   if (!task_ || !lego_) return;
   const std::optional<int> code = lego_->poll();
-  if (!code && Clock::now() < begun_at_ + (task_->dns_provider.empty() ? kLegoPatience : kLegoDnsPatience))
+  if (!code && Clock::now() < begun_at_ + (task_->dns_provider.empty() ? kLegoTimeout : kLegoDnsTimeout))
     return;
   if (code == 0) {
     result_ = contract::AcmeResult{.order = task_->order,

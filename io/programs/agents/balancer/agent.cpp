@@ -34,7 +34,7 @@ namespace {
 using AgentClock = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kAgentTurn{500};
-constexpr std::chrono::seconds kAgentAskPatience{5};
+constexpr std::chrono::seconds kAgentAskTimeout{5};
 // Without a change in the cluster, the files are compared this often: the machine may have changed.
 constexpr std::chrono::seconds kFollowAgainAfter{5};
 // An authority near its end gives certificates that are due at once.
@@ -75,7 +75,7 @@ class Agent {
       leave_cluster();
       return false;
     }
-    const Nodes nodes{heard.addresses, kAgentAskPatience};
+    const Nodes nodes{heard.addresses, kAgentAskTimeout};
     const std::optional<Wanted> newest = newest_of(heard.answers, known_);
     std::vector<std::string> problems;
     if (const auto fault = newest ? check_texts(*newest).failure() : std::nullopt) {

@@ -29,9 +29,9 @@ namespace {
 constexpr const char* kHaproxyPidFile = "/run/haproxy.pid";  // as in Debian's service
 // For requests that are under way. New clients wait meanwhile.
 constexpr std::chrono::seconds kDrainPatience{2};
-constexpr std::chrono::seconds kMovePatience{2};
+constexpr std::chrono::seconds kMoveTimeout{2};
 constexpr std::chrono::milliseconds kSuccessorProbeTimeout{50};
-constexpr std::chrono::seconds kWorkersEndPatience{1};
+constexpr std::chrono::seconds kWorkersEndTimeout{1};
 // A connection that the new worker accepted would be left without an answer when the address moves. So the
 // hold lasts as long as patronus-keepalived.service may take to stop, however slowly HAProxy reloads.
 constexpr std::chrono::seconds kHoldWhileDraining{15};
@@ -84,7 +84,7 @@ void end_workers(const std::vector<pid_t>& workers) {
     return idle_checks == 2;
   });
   for (const pid_t one : workers) ::kill(one, SIGTERM);
-  if (!happens_within(kWorkersEndPatience, [&] { return std::ranges::none_of(workers, is_running); }))
+  if (!happens_within(kWorkersEndTimeout, [&] { return std::ranges::none_of(workers, is_running); }))
     throw Stop{kError, "the old HAProxy workers are still running"};
 }
 
@@ -95,7 +95,7 @@ bool hand_over(const Network& address) {
   const int64_t keepalived = exact_number(main_process != nullptr ? main_process : "").value_or(0);
   if (keepalived <= 1 || ::kill(static_cast<pid_t>(keepalived), SIGTERM) != 0) return false;
   const Address front{address.address_text(), https_listener(text_of(kHaproxyDefaults)).port};
-  return happens_within(kMovePatience, [&] {
+  return happens_within(kMoveTimeout, [&] {
     return !is_held_here(address) && accept_connections({front}, kSuccessorProbeTimeout).front();
   });
 }

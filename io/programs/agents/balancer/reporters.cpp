@@ -16,13 +16,13 @@ namespace patronus::ctl::balancer {
 namespace {
 
 // Enough for a TLS handshake over a slow link.
-constexpr std::chrono::seconds kReportPatience{4};
-static_assert(kReportPatience + limits::kBalancerReportInterval < limits::kBalancerSilence);
+constexpr std::chrono::seconds kReportTimeout{4};
+static_assert(kReportTimeout + limits::kBalancerReportInterval < limits::kBalancerSilence);
 
 }  // namespace
 
 struct Reporters::Line {
-  HttpClient client = client_of_nodes(kReportPatience);
+  HttpClient client = client_of_nodes(kReportTimeout);
   std::thread thread;
   bool has_ended = false;
   std::optional<Answer<contract::BalancerConfiguration>> latest;

@@ -27,8 +27,8 @@ namespace patronus::ctl {
 namespace {
 
 constexpr auto kArchivePoll = std::chrono::milliseconds(200);
-constexpr auto kFirstBasePatience = std::chrono::seconds(20);
-constexpr auto kReplaySilencePatience = std::chrono::seconds(30);
+constexpr auto kFirstBaseTimeout = std::chrono::seconds(20);
+constexpr auto kReplaySilenceTimeout = std::chrono::seconds(30);
 
 struct SetArguments {
   std::vector<std::string> targets;
@@ -134,7 +134,7 @@ int set_targets(Cluster& cluster, const SetArguments& given) {
   const contract::DesiredTargets body = desired_targets(cluster, given);
   Question question =
       to(given.adds ? contract::kAddBackupTargets : contract::kSetBackupTargets).with(body).repeatable();
-  question.patience = limits::kArchiveQueryPatience * static_cast<int64_t>(body.targets.size()) +
+  question.patience = limits::kArchiveQueryTimeout * static_cast<int64_t>(body.targets.size()) +
                       limits::kRequestTimeoutDefault;
   const Answer<contract::StoredTargets> stored(successful(cluster.ask(question)));
   std::ranges::for_each(stored->warnings, print_warning);
@@ -143,7 +143,7 @@ int set_targets(Cluster& cluster, const SetArguments& given) {
     return !std::ranges::contains(body.targets, place_of_url(view.url),
                                   [](const auto& wanted) { return place_of_url(wanted.url); });
   });
-  auto until = std::chrono::steady_clock::now() + kFirstBasePatience;
+  auto until = std::chrono::steady_clock::now() + kFirstBaseTimeout;
   using enum NodeArchives::State;
   std::set<NodeArchives::State> states;
   const auto listed = call(cluster, to(contract::kListNodes));
@@ -153,7 +153,7 @@ int set_targets(Cluster& cluster, const SetArguments& given) {
     if (archives.state != kSeen) print_warning("node " + node.id + ": " + archives.reason);
     // The other nodes need time to find a base that has just been stored.
     if (states.insert(archives.state).second && archives.state == kSeen)
-      until = std::chrono::steady_clock::now() + kFirstBasePatience;
+      until = std::chrono::steady_clock::now() + kFirstBaseTimeout;
   }
   // If only some nodes see the base, the same URL leads to different places.
   const bool has_failed = states.contains(kFailing) || (states.contains(kSeen) && states.contains(kNoBase));
@@ -204,7 +204,7 @@ int list_archived_changes(Cluster& cluster, const LogArguments& given) {
   request.query("namespace", given.ns).query("target", given.target);
   request.query("since", read_moment(given.since, "--since"))
       .query("until", read_moment(given.until, "--until"));
-  request.patience = limits::kArchiveQueryPatience + limits::kRequestTimeoutDefault;
+  request.patience = limits::kArchiveQueryTimeout + limits::kRequestTimeoutDefault;
   return print_list(cluster, request, [](const contract::ArchivedChange& change) {
     return Rows{{"TIME", shown(change.at)},
                 {"REVISION", shown(change.revision)},
@@ -228,7 +228,7 @@ contract::ReplayStatus replay_on_node(Cluster& cluster, const std::string& targe
         cluster.ask_about(begun.node, address, to(contract::kGetReplay)));
     const auto now = std::chrono::steady_clock::now();
     const bool is_silent = status.status == 0 || status.status == 503;
-    if (is_silent && now - heard < kReplaySilencePatience) continue;
+    if (is_silent && now - heard < kReplaySilenceTimeout) continue;
     if (!is_silent && !is_success(status)) throw Stop{explain(status)};
     if (status->request != begun.request)
       throw Stop{kError,

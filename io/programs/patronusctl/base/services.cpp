@@ -16,7 +16,7 @@
 namespace patronus::ctl {
 namespace {
 
-constexpr Duration kProgramPatience = std::chrono::seconds(90);  // as systemd waits
+constexpr Duration kProgramTimeout = std::chrono::seconds(90);  // as systemd waits
 constexpr Duration kLookAgainAfter = std::chrono::milliseconds(50);
 constexpr Duration kStillWaitingAfter = std::chrono::seconds(10);
 
@@ -38,7 +38,7 @@ std::string find_program(const std::string& name) {
 }
 
 void run_program(const std::vector<std::string>& command, const std::string& failure) {
-  const Ended done = or_stop(run_child(command, kProgramPatience), failure);
+  const Ended done = or_stop(run_child(command, kProgramTimeout), failure);
   if (done.code == 0) return;
   // HAProxy begins with its version and path, which would push the cause out of a shortened message.
   std::string_view output = done.output;
@@ -59,7 +59,7 @@ void stop_for_good(const std::string& service) {
 }
 
 bool systemctl_agrees(const std::vector<std::string>& arguments) {
-  const auto done = run_child(systemctl_with(arguments), kProgramPatience);
+  const auto done = run_child(systemctl_with(arguments), kProgramTimeout);
   return done.ok() && done->code == 0;
 }
 

@@ -15,8 +15,8 @@ namespace patronus::ctl {
 namespace {
 
 // A node that joins first receives the whole state.
-constexpr std::chrono::minutes kNodeReadyPatience{10};
-constexpr std::chrono::seconds kNodeLookPatience{2};
+constexpr std::chrono::minutes kNodeReadyTimeout{10};
+constexpr std::chrono::seconds kNodeLookTimeout{2};
 
 }  // namespace
 
@@ -45,9 +45,9 @@ void start_node(const std::string& config_file) {
   const Config config = read_node(config_file);
   systemctl({"enable", "patronusd"}, "failed to enable the node's service: ");
   systemctl({"start", "--no-block", "patronusd"}, "failed to start the node: ");
-  HttpClient client = client_of_own_node(config, kNodeLookPatience);
+  HttpClient client = client_of_own_node(config, kNodeLookTimeout);
   wait_until(
-      "node " + config.node_id + " is ready at " + config.advertised_api, "patronusd", kNodeReadyPatience,
+      "node " + config.node_id + " is ready at " + config.advertised_api, "patronusd", kNodeReadyTimeout,
       [&] { return client.ask("https://" + config.advertised_api, to(contract::kGetReady)).status == 200; });
 }
 

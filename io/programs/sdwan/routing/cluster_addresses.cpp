@@ -11,7 +11,7 @@ namespace patronus::ctl::routing {
 namespace {
 
 constexpr size_t kAddressesPerNameMax = 64;
-constexpr auto kFirstLookUpPatience = std::chrono::seconds(1);
+constexpr auto kFirstLookUpTimeout = std::chrono::seconds(1);
 constexpr auto kLookUpInterval = std::chrono::seconds(10);
 
 std::vector<Network> addresses_of_name(const std::string& name) {
@@ -57,7 +57,7 @@ ClusterAddresses::Found ClusterAddresses::of(const std::vector<std::string>& hos
     if (has_new_name) shared.has_new_name = true;
   });
   if (has_new_name) {
-    worker_.wait_until(std::chrono::steady_clock::now() + kFirstLookUpPatience,
+    worker_.wait_until(std::chrono::steady_clock::now() + kFirstLookUpTimeout,
                        [](const Shared& shared) { return !shared.has_new_name && !shared.is_looking_up; });
   }
   worker_.locked([&](const Shared& shared) {

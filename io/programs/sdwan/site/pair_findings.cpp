@@ -17,7 +17,7 @@ namespace {
 constexpr size_t kSurveyProbesPerSecond = 1'000;
 constexpr Duration kDiscoveryInterval = std::chrono::seconds(3);
 constexpr Duration kRecoveryTime = std::chrono::seconds(3);
-constexpr Duration kProofPatience = std::chrono::seconds(8);
+constexpr Duration kProofTimeout = std::chrono::seconds(8);
 // The results of two hubs' paths don't reach the cluster in the same moment.
 constexpr Duration kBeyondLimitsAfter = std::chrono::seconds(10);
 constexpr size_t kPairStatesMax = 256;
@@ -104,7 +104,7 @@ Proof Pairs::proof_by_probes(size_t index, Instant now) const {
     return {kGiven,
             "only the uplinks are probed; route probing requires an up-to-date agent at both ends, each with "
             "an address in its site's networks"};
-  const Duration patience = kProofPatience + 2 * liveness_.interval();
+  const Duration patience = kProofTimeout + 2 * liveness_.interval();
   for (size_t way = 0; way < ways; ++way) {
     if (entry.confirmed[way] && now - *entry.confirmed[way] < patience) continue;
     if (now - entry.taken_at < patience) return {kPending};

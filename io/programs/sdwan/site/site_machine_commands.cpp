@@ -30,7 +30,7 @@ namespace patronus::ctl {
 namespace agent {
 namespace {
 
-constexpr std::chrono::seconds kFirstReportPatience{40};
+constexpr std::chrono::seconds kFirstReportTimeout{40};
 
 struct JoinOptions {
   std::string invitation;
@@ -85,7 +85,7 @@ Enrolment enrolment_for(const Connection& connection, const JoinOptions& given,
 
 RunState await_first_report(const Directory& directory, const Enrolment& self) {
   RunState state;
-  wait_until("the agent has reached the cluster", kSiteService, kFirstReportPatience, [&] {
+  wait_until("the agent has reached the cluster", kSiteService, kFirstReportTimeout, [&] {
     state = directory.state();
     return state.join == self.join && (state.has_reported || state.is_revoked);
   });

@@ -56,7 +56,7 @@ void AddressBook::find(const Address& name, Found found) {
   if (entry.answered.empty() || entry.waiting.size() > 1) return;
   uv_timer_start(
       entry.patience->get(), [](uv_timer_t* timer) { Handle<uv_timer_t>::call(timer); },
-      static_cast<uint64_t>(in_ms(limits::kKnownNamePatience)), 0);
+      static_cast<uint64_t>(in_ms(limits::kKnownNameTimeout)), 0);
 }
 
 void AddressBook::take_answer(Entry& entry, NameAnswer&& answer) {

@@ -26,7 +26,7 @@ class AddressBook {
   AddressBook(uv_loop_t* loop, std::string_view saved, std::function<void(std::string text)> save);
 
   // Looks the name up, unless that is under way, and calls `found` once, from the loop: with the answer, or
-  // after kKnownNamePatience with the last one. An answer that has a failure has the remembered addresses.
+  // after kKnownNameTimeout with the last one. An answer that has a failure has the remembered addresses.
   // The look-up goes on in any case, for the next call.
   void find(const Address& name, Found found);
   // The node was reached there. That address is kept until it is reached at another, whatever answers say.

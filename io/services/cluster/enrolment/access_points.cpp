@@ -21,7 +21,7 @@ namespace {
 
 constexpr const char* kBalancerRedisKey = "redis";
 // After a setting has changed, a node opens its port within a second, and records it within another.
-constexpr Duration kListenerPatience = std::chrono::seconds(3);
+constexpr Duration kListenerTimeout = std::chrono::seconds(3);
 
 std::optional<Address> recorded_address(const StateView& state, std::string_view ns, std::string_view key) {
   const std::optional<KeyView> stored = state.get(ns, key);
@@ -130,9 +130,9 @@ Step get_access_points(ClusterService& node, Call&, Now now) {
   };
   const std::vector<SettingsChange>& changes = node.state.registry().cluster_settings().history;
   const bool is_settled =
-      changes.empty() || node.cluster_stamp(now).wall_ms - changes.back().wall_ms > in_ms(kListenerPatience);
+      changes.empty() || node.cluster_stamp(now).wall_ms - changes.back().wall_ms > in_ms(kListenerTimeout);
   if (is_settled || all_listen()) return respond(Pause::Reason::kProgress, now);
-  return Pause{now.mono + kListenerPatience, respond, all_listen};
+  return Pause{now.mono + kListenerTimeout, respond, all_listen};
 }
 
 // A node's own setting may name another port. An address on its loopback interface is of no use elsewhere.

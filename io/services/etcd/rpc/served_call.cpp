@@ -97,7 +97,7 @@ void ServedCall::check(Now now, bool has_leader) {
   if (now.mono >= deadline_) return end({Code::kDeadlineExceeded, "context deadline exceeded"});
   const Duration age = now.mono - since_;
   if (!has_asked_ && method_.kind != Method::Kind::kRepeated) {
-    if (age > limits::kGrpcPatience) end({Code::kDeadlineExceeded, "timed out waiting for the request"});
+    if (age > limits::kGrpcTimeout) end({Code::kDeadlineExceeded, "timed out waiting for the request"});
   } else if (method_.is_health_check()) {
     if (age < limits::kEtcdWaitCheck || under_way_ > 0 || unwritten() > 0) return;
     since_ = now.mono;

@@ -193,12 +193,12 @@ void Server::scan(Now now) {
   std::vector<ConnId> silent;
   for (const auto& [conn, one] : conns_) {
     const Duration waited = now.mono - one->progress;
-    if (one->connection.has_greeted() ? one->unwritten > 0 && waited > limits::kGrpcPatience
-                                      : waited > limits::kGrpcGreetingPatience)
+    if (one->connection.has_greeted() ? one->unwritten > 0 && waited > limits::kGrpcTimeout
+                                      : waited > limits::kGrpcGreetingTimeout)
       silent.push_back(conn);
     for (auto& [id, call] : one->calls) call.check(now, has_leader);
     one->connection.abandon_unread(
-        now.mono, one->farewell == Instant::never() ? limits::kGrpcPatience : limits::kGrpcFarewellPatience);
+        now.mono, one->farewell == Instant::never() ? limits::kGrpcTimeout : limits::kGrpcFarewellTimeout);
     if (now.mono >= one->farewell) one->connection.refuse_calls();
     if (now.mono >= one->farewell || one->connection.has_output()) one->touch();
   }

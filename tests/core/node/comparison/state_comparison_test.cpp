@@ -107,8 +107,8 @@ size_t records_after_a_lag_of(Duration time) {
   return divergences_in(cluster["a"].store()).size();
 }
 TEST(StateComparison, ANodeThatLagsIsAwaitedButNotForEver) {
-  EXPECT_EQ(records_after_a_lag_of(limits::kLaggardPatience - 2s), 0U);
-  EXPECT_EQ(records_after_a_lag_of(limits::kLaggardPatience + 5s), 2U);
+  EXPECT_EQ(records_after_a_lag_of(limits::kLaggardTimeout - 2s), 0U);
+  EXPECT_EQ(records_after_a_lag_of(limits::kLaggardTimeout + 5s), 2U);
   const MutantGuard guard("kDisputeWithoutLaggard");
   EXPECT_EQ(records_after_a_lag_of(kInterval), 2U);
 }

@@ -325,7 +325,7 @@ TEST_F(Grpc, AResponseThatIsNotTakenIsDropped) {
   put("a", 500'000);
   Call call = send(connect({"192.0.2.8"}, 0), "/v3/kv/range", kKeyA);
   pass(1s);
-  pass(limits::kGrpcPatience - 1s);
+  pass(limits::kGrpcTimeout - 1s);
   EXPECT_GT(api.table().held_bytes(), 500'000U);
   pass(2s);
   EXPECT_EQ(api.table().held_bytes(), 0U);
@@ -339,7 +339,7 @@ TEST_F(Grpc, ACallAboveALimitIsRefusedAndItsConnectionGoesOn) {
     const int32_t call = peer.client.begin("/etcdserverpb.KV/Put", metadata);
     if (message) peer.client.send(call, *message, true);
     work();
-    if (!message) pass(limits::kGrpcPatience + 1s);
+    if (!message) pass(limits::kGrpcTimeout + 1s);
     return peer.client.status(call).value_or(grpc::Status{}).text;
   };
   const grpc::Client::Metadata login{{"token", api.token}};
@@ -366,7 +366,7 @@ TEST_F(Grpc, AClientThatCancelsWithoutEndOrNeverGreetsIsDisconnected) {
   }
   EXPECT_EQ(resets, limits::kGrpcResetsAtOnce + 256);
   server.accept(1, {"192.0.2.9"}, api.node.now());
-  pass(limits::kGrpcGreetingPatience + 1s);
+  pass(limits::kGrpcGreetingTimeout + 1s);
   EXPECT_FALSE(server.owns(1));
 }
 

@@ -45,7 +45,7 @@ struct AcmeOptions {
   std::string wait = "3m";
 };
 
-Duration certificate_patience(const std::string& typed) {
+Duration certificate_timeout(const std::string& typed) {
   const std::optional<Duration> patience = parse_duration(typed);
   if (!patience) throw Stop{kUsage, "invalid --wait '" + typed + "': expected a duration such as 30s or 5m"};
   return *patience;
@@ -137,7 +137,7 @@ int await_shared_certificate(Cluster& cluster, Answer<BalancerList> list, Durati
 }
 
 int set_shared_certificate(Cluster& cluster, const ChainOptions& given) {
-  const Duration patience = certificate_patience(given.wait);
+  const Duration patience = certificate_timeout(given.wait);
   std::string chain = or_stop(read_text(given.chain));
   std::string key = or_stop(read_text(given.key));
   const auto has_key = [](const std::string& pem) { return pem.contains("PRIVATE KEY-----"); };
@@ -196,7 +196,7 @@ std::vector<std::string> read_dns_settings(const std::string& file) {
 }
 
 int use_acme(Cluster& cluster, const AcmeOptions& given) {
-  const Duration patience = certificate_patience(given.wait);
+  const Duration patience = certificate_timeout(given.wait);
   contract::AcmeRequest wanted = given.wanted;
   if (!given.ca_file.empty()) {
     wanted.ca = or_stop(read_text(given.ca_file));

@@ -30,7 +30,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr auto kLookInterval = std::chrono::milliseconds(100);
 // States are compared once in each interval, and the result is reported a moment later.
-constexpr Duration kComparisonPatience = 3 * limits::kComparisonInterval;
+constexpr Duration kComparisonTimeout = 3 * limits::kComparisonInterval;
 // For this long after a start, the others may still show the report of a node's former process.
 constexpr auto kFormerReportTime = std::chrono::seconds(3);
 // A load balancer may send a request to the very node that fails.
@@ -81,7 +81,7 @@ class CanaryTrial {
     for (const auto& [id, address] : addresses_) first_[id] = report_of(id);
     CanaryCheck state = check_state();
     while (state.result != Comparison::kWorse &&
-           Clock::now() < (state.result == Comparison::kGood ? end : end + kComparisonPatience)) {
+           Clock::now() < (state.result == Comparison::kGood ? end : end + kComparisonTimeout)) {
       if (Clock::now() < settles) follow_new_processes();
       send_requests();
       std::this_thread::sleep_for(kLookInterval);

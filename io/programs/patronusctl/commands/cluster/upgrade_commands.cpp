@@ -16,7 +16,7 @@ namespace {
 
 using contract::Upgrade;
 
-constexpr auto kRisePatience = std::chrono::seconds(15);
+constexpr auto kRiseTimeout = std::chrono::seconds(15);
 
 std::string upgrade_sentence(const Upgrade& upgrade) {
   const std::string text = "the cluster is " + std::string(upgrade.held ? "held " : "") + "at version " +
@@ -59,7 +59,7 @@ bool has_risen(const Upgrade& upgrade) {
 int finish_upgrade(Cluster& cluster) {
   if (!may_go_on(cluster, "finish the upgrade, after which nodes can no longer be downgraded")) return kUsage;
   HttpReply reply = cluster.ask(to(contract::kFinishUpgrade).repeatable());
-  const auto until = std::chrono::steady_clock::now() + kRisePatience;
+  const auto until = std::chrono::steady_clock::now() + kRiseTimeout;
   while (reply.status == 200 && !has_risen(Answer<Upgrade>(reply).result)) {
     if (std::chrono::steady_clock::now() > until) {
       (void)print_upgrade(cluster, reply);

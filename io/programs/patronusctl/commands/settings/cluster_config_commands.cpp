@@ -32,7 +32,7 @@ using contract::ClusterConfig;
 using DesiredSettings = std::map<std::string, std::optional<std::string>>;
 
 // A node that has just started reports its memory within two seconds.
-constexpr auto kReportPatience = std::chrono::seconds(4);
+constexpr auto kReportTimeout = std::chrono::seconds(4);
 
 struct SettingsOptions {
   std::string name;
@@ -106,7 +106,7 @@ int get_settings(Cluster& cluster, const SettingsOptions& given) {
 
 // Repeats it while the cluster refuses it for a reason that passes.
 Answer<ClusterConfig> send_change(Cluster& cluster, const Question& question) {
-  const auto until = std::chrono::steady_clock::now() + kReportPatience;
+  const auto until = std::chrono::steady_clock::now() + kReportTimeout;
   while (true) {
     Question attempt = question;
     apply_once(attempt);

@@ -25,7 +25,7 @@ namespace {
 using contract::SecretStatus;
 
 // Nodes report their secrets every two seconds, and the leader replaces the signing key within one.
-constexpr auto kSecretPatience = std::chrono::seconds(6);
+constexpr auto kSecretTimeout = std::chrono::seconds(6);
 
 struct SecretOptions {
   std::string fingerprint;
@@ -94,7 +94,7 @@ int show_secrets(Cluster& cluster) {
 }
 
 int post_patiently(Cluster& cluster, const Question& question) {
-  const auto until = std::chrono::steady_clock::now() + kSecretPatience;
+  const auto until = std::chrono::steady_clock::now() + kSecretTimeout;
   HttpReply reply = cluster.ask(question);
   while (reply.status == 409 && problem_of(reply).retryable && std::chrono::steady_clock::now() < until) {
     std::this_thread::sleep_for(std::chrono::milliseconds(200));

@@ -30,8 +30,8 @@
 namespace patronus::ctl::balancer {
 namespace {
 
-constexpr std::chrono::seconds kStatePatience{2};
-constexpr std::chrono::seconds kReloadPatience{5};
+constexpr std::chrono::seconds kStateTimeout{2};
+constexpr std::chrono::seconds kReloadTimeout{5};
 
 constexpr std::string_view kMasterSocket = "/run/haproxy-master.sock";
 constexpr size_t kStreamListBytesMax = size_t{64} << 20;
@@ -90,7 +90,7 @@ File connected_to(const Address& address) {
   if (getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found) != 0) return {};
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> list(found, freeaddrinfo);
   File socket(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0), address.text());
-  const timeval patience{kStatePatience.count(), 0};
+  const timeval patience{kStateTimeout.count(), 0};
   for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO})
     setsockopt(socket.fd(), SOL_SOCKET, option, &patience, sizeof(patience));
   if (::connect(socket.fd(), found->ai_addr, found->ai_addrlen) != 0) socket.close();
@@ -191,7 +191,7 @@ Address https_listener(const std::string& defaults) {
 
 std::optional<HaproxyState> haproxy_state() {
   const HttpReply reply =
-      HttpClient("", kStatePatience).ask("http://127.0.0.1:" + std::to_string(kStatePort) + "/", Question());
+      HttpClient("", kStateTimeout).ask("http://127.0.0.1:" + std::to_string(kStatePort) + "/", Question());
   HaproxyState state{std::string(reply.header("x-worker"))};
   const std::string_view count = reply.header("x-ready-nodes");
   std::from_chars(count.data(), count.data() + count.size(), state.ready_nodes);
@@ -208,13 +208,13 @@ std::optional<HaproxyState> haproxy_state() {
 }
 
 bool is_replaced_soon(const HaproxyState& before) {
-  return happens_within(kReloadPatience,
+  return happens_within(kReloadTimeout,
                         [&] { return haproxy_state().value_or(before).worker != before.worker; });
 }
 
 std::string streams_of_worker(pid_t worker) {
   const File socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), std::string(kMasterSocket));
-  const timeval patience{kStatePatience.count(), 0};
+  const timeval patience{kStateTimeout.count(), 0};
   setsockopt(socket.fd(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
   sockaddr_un master{.sun_family = AF_UNIX, .sun_path = {}};
   kMasterSocket.copy(master.sun_path, sizeof(master.sun_path) - 1);

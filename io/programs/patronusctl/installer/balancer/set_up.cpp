@@ -43,10 +43,10 @@ namespace {
 
 constexpr size_t kCredentialRandomBytes = 32;
 // A new cluster needs a moment for its version and its authority.
-constexpr std::chrono::seconds kYoungClusterPatience{15};
+constexpr std::chrono::seconds kYoungClusterTimeout{15};
 constexpr std::chrono::milliseconds kEnrolPause{250};
-constexpr std::chrono::seconds kServePatience{30};
-constexpr std::chrono::seconds kServeLookPatience{2};
+constexpr std::chrono::seconds kServeTimeout{30};
+constexpr std::chrono::seconds kServeLookTimeout{2};
 
 using SendEnrolment = std::function<HttpReply(const contract::BalancerEnrolment&)>;
 
@@ -54,7 +54,7 @@ bool has_authority(const Address& server, const std::string& root) {
   Question question = to(contract::kGetAuthorities);
   question.trusts_anyone = true;
   const auto all = tls::parse_certificates(
-      HttpClient("", kServeLookPatience).ask("https://" + server.text(), question).body);
+      HttpClient("", kServeLookTimeout).ask("https://" + server.text(), question).body);
   return all.ok() &&
          std::ranges::any_of(*all, [&](const tls::Certificate& one) { return pin_for(one.get()) == root; });
 }
@@ -120,19 +120,19 @@ void start_services(const Enrolment& self, const Wanted& cluster, Followed& resu
 bool leads_to_ready_node(const Address& listener) {
   Question question = to(contract::kGetReady);
   question.trusts_anyone = true;
-  return HttpClient("", kServeLookPatience).ask("https://" + listener.text(), question).status == 200;
+  return HttpClient("", kServeLookTimeout).ask("https://" + listener.text(), question).status == 200;
 }
 
 void wait_for_service(const Wanted& cluster) {
   const Address own = https_listener(text_of(kHaproxyDefaults));
-  wait_until("HAProxy has a ready node", "haproxy", kServePatience, [&] { return leads_to_ready_node(own); });
+  wait_until("HAProxy has a ready node", "haproxy", kServeTimeout, [&] { return leads_to_ready_node(own); });
   const std::optional<Network> shared = Network::parse(cluster.virtual_address);
   // A machine that has moved to another network has warned that it can't take the address.
   const bool is_in_reach = shared && (interface_beside(interfaces_here(), *shared) != nullptr ||
                                       cluster.virtual_address.contains('/'));
   if (!shared || !is_in_reach || !is_there(kKeepalivedFile)) return;
   wait_until("the virtual IP address " + shared->address_text() + " is reachable", kKeepalivedService,
-             kServePatience, [&] { return leads_to_ready_node({shared->address_text(), own.port}); });
+             kServeTimeout, [&] { return leads_to_ready_node({shared->address_text(), own.port}); });
 }
 
 Rows enrol(const Front& front, const std::string& node, Duration timeout, const SendEnrolment& send) {
@@ -284,7 +284,7 @@ Rows enrol_beside_node(Front front, const std::string& config_file, Duration tim
   return enrol(front, config.node_id, timeout, [&](const contract::BalancerEnrolment& body) {
     Question question = to(contract::kEnrolBalancer).with(body);
     question.headers = {"Authorization: Renewal " + auth::renewal_token(contract::to_json(body), crypto)};
-    const auto end = std::chrono::steady_clock::now() + kYoungClusterPatience;
+    const auto end = std::chrono::steady_clock::now() + kYoungClusterTimeout;
     while (true) {
       HttpReply reply = client.ask("https://" + config.advertised_api, question);
       if (!is_young_cluster(reply) || std::chrono::steady_clock::now() >= end) return reply;

@@ -55,7 +55,7 @@ struct MovePlan {
   bool needs_settings = false;
 };
 
-constexpr std::chrono::seconds kReconnectPatience{60};
+constexpr std::chrono::seconds kReconnectTimeout{60};
 
 // A node that has a leader, and the status that it gives.
 struct Majority {
@@ -176,7 +176,7 @@ void await_spare_node(OwnNode& node, Majority& majority) {
   const NodeId& id = node.config().node_id;
   if (!restart_stops_writes(majority, id)) return;
   print_error("waiting for the other nodes to reconnect");
-  (void)happens_within(kReconnectPatience, [&] {
+  (void)happens_within(kReconnectTimeout, [&] {
     if (auto status = node.status_at(majority.address); status && status->healthy)
       majority.status = std::move(*status);
     return !restart_stops_writes(majority, id);

@@ -145,7 +145,7 @@ class ClusterSide : public Side {
   // A write is repeated only if it is known to have done nothing.
   HttpReply post(std::string body, bool writes) {
     auto question = to(writes ? contract::kWriteByCommands : contract::kReadByCommands, ns_);
-    if (body.size() > limits::kRedisCommandBytesMax) question.patience = limits::kMovePatience;
+    if (body.size() > limits::kRedisCommandBytesMax) question.patience = limits::kMoveTimeout;
     question.body = std::move(body);
     question.content_type = "application/x-resp";
     question.is_safe_to_repeat = !writes;

@@ -18,7 +18,7 @@ inline constexpr size_t kMoveGroupBytes = 2 * kMiB;
 inline constexpr size_t kMoveElementBytes = 512;
 inline constexpr size_t kMoveCommandBytes = 512 * kKiB;  // of one that adds several elements
 // For a write that the cluster has to stage.
-inline constexpr Duration kMovePatience = kLongWritePatience + std::chrono::seconds(15);
+inline constexpr Duration kMoveTimeout = kLongWritePatience + std::chrono::seconds(15);
 inline constexpr size_t kMoveReplyDepthMax = 8;
 // An unfinished collection expires so long after its last piece.
 inline constexpr int64_t kMoveDraftMs = 600'000;
