@@ -47,7 +47,7 @@ std::span<const Operation> join_operations();
 std::span<const Operation> join_check_operations();
 std::span<const Operation> join_token_operations();
 std::span<const Operation> key_operations();
-std::span<const Operation> key_survey_operations();
+std::span<const Operation> key_scan_operations();
 std::span<const Operation> lease_operations();
 std::span<const Operation> lock_operations();
 std::span<const Operation> login_operations();
@@ -119,7 +119,7 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"applications", application_login_operations},
                                    {"applications", application_logout_operations},
                                    {"applications", application_operations},
-                                   {"applications", key_survey_operations},
+                                   {"applications", key_scan_operations},
                                    {"applications", activity_operations},
                                    {"cluster", history_operations},
                                    {"audit", audit_operations},

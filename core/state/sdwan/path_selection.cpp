@@ -193,9 +193,9 @@ void Selection::set_back(int64_t wall_ms) {
   lapses.back().unmeasured_ms = std::min(lapses.back().unmeasured_ms, passed_ms - lapses.back().outside_ms);
 }
 
-PathSurvey survey_paths(const Tables& tables, const PolicyPair& pair) {
+PathScan scan_paths(const Tables& tables, const PolicyPair& pair) {
   const PolicyFields& fields = pair.policy->fields;
-  PathSurvey survey;
+  PathScan survey;
   if (!fields.enabled) return survey;
   bool is_complete = true;
   Badness of_best;
@@ -248,7 +248,7 @@ std::optional<Selection> next_selection(const Tables& tables, const PolicyPair& 
     before = &next.emplace();
     next->first_wall_ms = next->since_wall_ms = stamp.wall_ms;
   }
-  const PathSurvey survey = survey_paths(tables, pair);
+  const PathScan survey = scan_paths(tables, pair);
   const Decision decision = decide(tables, pair, *before, survey.best, at, stamp.lease_ms);
   const bool needs_second = survey.best == nullptr && survey.is_any_up && tables.has(protocol::kUplinks);
   const uint64_t second = needs_second ? second_choice_of(tables, pair, before->second_choice) : 0;
@@ -268,7 +268,7 @@ std::optional<Selection> next_selection(const Tables& tables, const PolicyPair& 
 const PathKey* selected_path(const Tables& tables, const PolicyPair& pair) {
   if (const Selection* selection = tables.selection(pair))
     return selection->path ? &*selection->path : nullptr;
-  const PathVerdict* best = survey_paths(tables, pair).best;
+  const PathVerdict* best = scan_paths(tables, pair).best;
   return best == nullptr ? nullptr : &best->key;
 }
 

@@ -109,14 +109,14 @@ struct Selection {
 };
 
 // What the results of probes say about the paths of a pair.
-struct PathSurvey {
+struct PathScan {
   // The best one that is up and within the limits; null if there is none. Of equal ones the first by its
   // endpoints.
   const PathVerdict* best = nullptr;
   Compliance compliance = Compliance::kUnmeasured;
   bool is_any_up = false;
 };
-[[nodiscard]] PathSurvey survey_paths(const Tables& tables, const PolicyPair& pair);
+[[nodiscard]] PathScan scan_paths(const Tables& tables, const PolicyPair& pair);
 
 // kDown, or the first of kLatency, kJitter and kLoss that is beyond the policy's limit.
 struct PathObstacle {

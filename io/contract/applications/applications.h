@@ -191,7 +191,7 @@ struct SizedKey {
   std::optional<uint64_t> FIELD(length, "The number of elements, or null for a string.");
 };
 
-struct KeySurvey {
+struct KeyScan {
   BODY("KeySurvey");
   std::vector<SizedKey> FIELD(largest, "The largest keys, in descending order of size.");
   std::vector<SizedKey> FIELD(queues, "Lists, sorted sets and streams, longest first.");
@@ -207,6 +207,6 @@ constexpr Route<RemovedApplication> kRemoveApplication{kGetApplication.path, Met
 constexpr Route<ApplicationToken, Rotation> kRotateApplication{"/api/v1/applications/{name}/rotate",
                                                                Method::kPost};
 constexpr Route<Application> kAdoptApplication{"/api/v1/applications/{name}/adopt", Method::kPost};
-constexpr Route<KeySurvey> kSurveyApplication{"/api/v1/applications/{name}/keys"};
+constexpr Route<KeyScan> kScanApplication{"/api/v1/applications/{name}/keys"};
 
 }  // namespace patronus::contract

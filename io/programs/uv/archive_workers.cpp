@@ -171,7 +171,7 @@ class ArchiveWorkers::Lane {
 
   archive::JobResult execute(const archive::Job& job) {
     // The archiver repeats these itself. They are the only ones of their lane, and someone waits for them.
-    const bool is_of_log = std::holds_alternative<archive::Survey>(job.task) ||
+    const bool is_of_log = std::holds_alternative<archive::Scan>(job.task) ||
                            std::holds_alternative<archive::Append>(job.task) ||
                            std::holds_alternative<archive::SetMarker>(job.task);
     if (!is_of_log) (void)::setpriority(PRIO_PROCESS, 0, kBulkNiceness);

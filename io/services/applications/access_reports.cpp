@@ -41,9 +41,9 @@ AccessHolder holder_for(const User& user) {
 std::string role_words(UserRole role) { return "role " + std::string(role_text(role)); }
 
 // Collects the items of one page.
-class AccessSurvey {
+class AccessScan {
  public:
-  AccessSurvey(const StateView& store, size_t limit)
+  AccessScan(const StateView& store, size_t limit)
       : store_(store), registry_(store.registry()), limit_(limit), began_(store.meter().done()) {}
 
   // A page also ends after a turn's work, so it may be short or empty although more follow.
@@ -160,7 +160,7 @@ class AccessSurvey {
 constexpr std::string_view kNamespaceCursor = "namespace:";
 constexpr std::string_view kApplicationCursor = "application:";
 
-void add_role(AccessSurvey& survey, const AccessHolder& holder) {
+void add_role(AccessScan& survey, const AccessHolder& holder) {
   const UserRole role = holder.who.role;
   if (role == UserRole::kMember) return;
   AccessItem item = holder.model;
@@ -172,8 +172,7 @@ void add_role(AccessSurvey& survey, const AccessHolder& holder) {
 }
 
 // Returns the cursor.
-std::string survey_user(AccessSurvey& survey, const StateView& store, const User& user,
-                        std::string_view after) {
+std::string scan_user(AccessScan& survey, const StateView& store, const User& user, std::string_view after) {
   const Registry& registry = store.registry();
   const AccessHolder holder = holder_for(user);
   const std::string_view last = after.substr(after.find(':') + 1);
@@ -208,8 +207,8 @@ Step report_user_access(View& node, Call& call, Now) {
     for (const std::string& id : store.registry().tokens_created_by(user->id))
       report.created_tokens.push_back(listed_token(node, id));
   }
-  AccessSurvey survey(store, wanted.limit);
-  if (!user->disabled) report.cursor = survey_user(survey, store, *user, wanted.after);
+  AccessScan survey(store, wanted.limit);
+  if (!user->disabled) report.cursor = scan_user(survey, store, *user, wanted.after);
   report.items = survey.take();
   return respond_with(report);
 }
@@ -218,7 +217,7 @@ Step report_user_access(View& node, Call& call, Now) {
 constexpr std::string_view kTokenCursor = "token:";
 constexpr std::string_view kUserCursor = "user:";
 
-void add_personal_tokens(AccessSurvey& survey, const StateView& store, const User& user,
+void add_personal_tokens(AccessScan& survey, const StateView& store, const User& user,
                          const std::string& name, int64_t now_ms) {
   for (const PersonalToken& token : user.access.tokens) {
     if (token.expires_wall_ms <= now_ms || !is_for_application(token, store.registry(), name)) continue;
@@ -235,8 +234,8 @@ void add_personal_tokens(AccessSurvey& survey, const StateView& store, const Use
 }
 
 // Returns the cursor.
-std::string survey_application(AccessSurvey& survey, View& node, const std::string& name,
-                               const Application& application, std::string_view after, Now now) {
+std::string scan_application(AccessScan& survey, View& node, const std::string& name,
+                             const Application& application, std::string_view after, Now now) {
   const StateView& store = node.state;
   const Stamp time = node.cluster_stamp(now);
   const std::string_view last = after.substr(after.find(':') + 1);
@@ -268,9 +267,9 @@ Step report_application_access(View& node, Call& call, Now now) {
   const std::optional<Application> application = find_application(node.state, name);
   if (!application) return no_such_application(name);
   node.state.meter().add(node.state.accounts().user_count());
-  AccessSurvey survey(node.state, wanted.limit);
-  contract::Slice<AccessItem> page{
-      .cursor = survey_application(survey, node, name, *application, wanted.after, now)};
+  AccessScan survey(node.state, wanted.limit);
+  contract::Slice<AccessItem> page{.cursor =
+                                       scan_application(survey, node, name, *application, wanted.after, now)};
   page.items = survey.take();
   return respond_with(page);
 }

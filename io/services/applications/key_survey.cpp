@@ -20,32 +20,32 @@
 namespace patronus::api {
 namespace {
 
-constexpr size_t kSurveyedKeysMax = 2'000'000;  // of one request, in equal parts for its namespaces
-constexpr size_t kSurveyStepKeys = 10'000;
-constexpr size_t kSurveyItems = 20;
+constexpr size_t kScannedKeysMax = 2'000'000;  // of one request, in equal parts for its namespaces
+constexpr size_t kScanStepKeys = 10'000;
+constexpr size_t kScanItems = 20;
 
-struct Survey {
+struct Scan {
   Caller caller;
   std::vector<std::string> namespaces = {};  // that are left; the last one is next
   std::string next_key = {};
   size_t examined_here = 0;
   size_t examined_max = 0;  // in one namespace
-  contract::KeySurvey found = {};
+  contract::KeyScan found = {};
 };
 
 // Keeps the keys with the highest rank, the highest first.
 void rank_key(std::vector<contract::SizedKey>& top, auto rank_of, const std::string& ns, const KeyView& one,
               contract::SizedKey key) {
-  if (top.size() == kSurveyItems && rank_of(key) <= rank_of(top.back())) return;
+  if (top.size() == kScanItems && rank_of(key) <= rank_of(top.back())) return;
   key.ns = ns;
   key.key = printable_key(one.key);
   key.type = type_name(one.type);
   const auto place = std::ranges::upper_bound(top, rank_of(key), std::greater(), rank_of);
   top.insert(place, std::move(key));
-  if (top.size() > kSurveyItems) top.pop_back();
+  if (top.size() > kScanItems) top.pop_back();
 }
 
-void examine(const std::string& ns, const KeyView& one, contract::KeySurvey& found) {
+void examine(const std::string& ns, const KeyView& one, contract::KeyScan& found) {
   ++found.examined;
   contract::SizedKey key{.bytes = cost_of(one)};
   if (!one.is_string()) key.length = CollectionHead::of(one.head).size;
@@ -54,11 +54,11 @@ void examine(const std::string& ns, const KeyView& one, contract::KeySurvey& fou
     rank_key(found.queues, [](const contract::SizedKey& k) { return k.length; }, ns, one, key);
 }
 
-void survey_some(const Keys& keys, Survey& survey) {
+void scan_some(const Keys& keys, Scan& survey) {
   const std::string& ns = survey.namespaces.back();
   const Space& space = keys.space(ns);
   auto at = space.items.lower_bound(survey.next_key);
-  const size_t until = std::min(survey.examined_here + kSurveyStepKeys, survey.examined_max);
+  const size_t until = std::min(survey.examined_here + kScanStepKeys, survey.examined_max);
   for (; at != space.items.end() && survey.examined_here < until; ++at, ++survey.examined_here) {
     keys.meter().add(limits::kLookedKeyWork);
     if (const KeyView one = at->view(); keys.is_visible(space, one)) examine(ns, one, survey.found);
@@ -72,11 +72,11 @@ void survey_some(const Keys& keys, Survey& survey) {
   survey.examined_here = 0;
 }
 
-Step continue_survey(View& node, const std::shared_ptr<Survey>& survey) {
-  if (!survey->namespaces.empty()) survey_some(node.state.kv(), *survey);
+Step continue_scan(View& node, const std::shared_ptr<Scan>& survey) {
+  if (!survey->namespaces.empty()) scan_some(node.state.kv(), *survey);
   if (!survey->namespaces.empty()) {
     return Read{ClientRead{{}, ReachedQuery{}, Consistency::kStale, {}, {}},
-                [&node, survey](const ReadResult&, Now) { return continue_survey(node, survey); }};
+                [&node, survey](const ReadResult&, Now) { return continue_scan(node, survey); }};
   }
   for (auto* list : {&survey->found.largest, &survey->found.queues}) {
     for (contract::SizedKey& one : *list) {
@@ -87,24 +87,24 @@ Step continue_survey(View& node, const std::shared_ptr<Survey>& survey) {
   return respond_with(survey->found);
 }
 
-Step survey_application(View& node, Call& call, Now) {
+Step scan_application(View& node, Call& call, Now) {
   return read_for(
       call.request, ReachedQuery{}, Consistency::kLinearizable,
       [&node, caller = *call.caller, name = call.request.path_param("name")](const ReadResult&, Now) -> Step {
         if (auto problem = check_visible(node.state, caller, name)) return *problem;
-        const auto survey = std::make_shared<Survey>(Survey{caller});
+        const auto survey = std::make_shared<Scan>(Scan{caller});
         for (std::string& ns : find_application(node.state, name)->namespaces(name)) {
           const size_t count = node.state.kv().count(ns);
           survey->found.keys += count;
           if (count > 0) survey->namespaces.push_back(std::move(ns));
         }
-        survey->examined_max = kSurveyedKeysMax / std::max<size_t>(survey->namespaces.size(), 1);
-        return continue_survey(node, survey);
+        survey->examined_max = kScannedKeysMax / std::max<size_t>(survey->namespaces.size(), 1);
+        return continue_scan(node, survey);
       });
 }
 
-const Operation kKeySurveyOperations[] = {
-    {.route = contract::kSurveyApplication,
+const Operation kKeyScanOperations[] = {
+    {.route = contract::kScanApplication,
      .id = "applicationKeys",
      .summary = "List an application's 20 largest keys and 20 longest queues",
      .description = "Scans at most two million keys. Key names are shown only to callers with read access.",
@@ -113,11 +113,11 @@ const Operation kKeySurveyOperations[] = {
      .query = {kConsistency, kMinRevision, kMaxStaleness},
      .results = {{200, "The keys.", {kStaleness}}},
      .errors = {403, 404},
-     .handler = survey_application},
+     .handler = scan_application},
 };
 
 }  // namespace
 
-std::span<const Operation> key_survey_operations() { return kKeySurveyOperations; }
+std::span<const Operation> key_scan_operations() { return kKeyScanOperations; }
 
 }  // namespace patronus::api

@@ -52,7 +52,7 @@ namespace limits {
 // For a new target whose URL has no retention. In a stored URL, an omitted one means kBackupRetention.
 inline constexpr Duration kNewArchiveRetention = 7 * 24h;
 inline constexpr Duration kArchiveTick = 100ms;
-inline constexpr Duration kArchiveHurriedSurvey = 250ms;  // while `backup now` waits
+inline constexpr Duration kArchiveHurriedScan = 250ms;  // while `backup now` waits
 inline constexpr Duration kArchiveRetryMin = 250ms;
 inline constexpr Duration kArchiveRetryMax = 5s;
 inline constexpr Duration kArchiveUnseenRetryMax = 1min;  // for a target that only `backup run` may reach

@@ -77,7 +77,7 @@ bool ArchiveWatch::has_shrunk(const archive::BaseName& oldest, const Stamp& now)
   return record_.since_ms && oldest.stamp.lease_ms > std::max(*record_.since_ms, now.lease_ms - kept_ms);
 }
 
-bool ArchiveWatch::take_survey(const archive::Coverage& found, Instant began, const Stamp& now) {
+bool ArchiveWatch::run_scan(const archive::Coverage& found, Instant began, const Stamp& now) {
   const bool is_shorter = !found.bases.empty() && has_shrunk(found.bases.front(), now);
   if (!is_shorter && !found.lacks_parts) {
     suspected_since_.reset();

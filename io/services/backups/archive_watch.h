@@ -33,7 +33,7 @@ class ArchiveWatch {
   [[nodiscard]] std::string alarm(const Stamp& now) const;
 
   // Returns true if the newest base has turned out to be incomplete.
-  [[nodiscard]] bool take_survey(const archive::Coverage& found, Instant began, const Stamp& now);
+  [[nodiscard]] bool run_scan(const archive::Coverage& found, Instant began, const Stamp& now);
   // Returns true if another inspection must confirm what this one has found.
   [[nodiscard]] bool take_inspection(const archive::Inspection& found, const Stamp& now);
   // `what` is missing or damaged for certain.

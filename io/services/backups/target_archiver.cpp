@@ -71,7 +71,7 @@ void TargetArchiver::follow(const ArchivedNode& node) {
   released_through_ = std::max(released_through_, end_of_segments());
   if (std::exchange(has_led_, node.leads) != node.leads) {
     stands_in_after_.reset();
-    must_survey_ = must_survey_ || node.leads;
+    must_scan_ = must_scan_ || node.leads;
   }
   check_history(node);
   follow_resumption(node);
@@ -105,26 +105,26 @@ void TargetArchiver::follow_reports(const ArchivedNode& node) {
   if (stalled_since_) stalled_since_ = node.now;
 }
 
-Instant TargetArchiver::next_survey(const ArchivedNode& node) const {
-  if (must_survey_ || !surveyed_) return Instant{};
+Instant TargetArchiver::next_scan(const ArchivedNode& node) const {
+  if (must_scan_ || !scanned_) return Instant{};
   const bool is_behind = head_ < node.applied;
-  if (!watch_.may_write()) return *surveyed_ + pace_.idle_survey_interval;
+  if (!watch_.may_write()) return *scanned_ + pace_.idle_survey_interval;
   if (doubt_ || stands_in_after_ || has_pruned_ || is_unmounted() || watch_.is_suspicious())
-    return *surveyed_ + pace_.survey_interval;
+    return *scanned_ + pace_.survey_interval;
   // The leader knows its own uploads. It lists to count their bytes, and to notice what was deleted.
   if (node.leads)
-    return *surveyed_ +
+    return *scanned_ +
            (listed_.index < node.applied ? pace_.leader_survey_interval : pace_.idle_survey_interval);
   if (believes_reports_ && !bases_.empty() && head_ >= hurried_through_) {
     const bool has_same_bases =
         reported_.first_base <= bases_.front().index && reported_.last_base <= bases_.back().index;
     const bool is_stalled =
         stalled_since_ && node.now - *stalled_since_ > pace_.survey_interval + target_.sync_interval;
-    return *surveyed_ +
+    return *scanned_ +
            (has_same_bases && !is_stalled ? pace_.reported_survey_interval : pace_.survey_interval);
   }
-  if (!is_behind) return *surveyed_ + pace_.idle_survey_interval;
-  return *surveyed_ + (head_ < hurried_through_ ? limits::kArchiveHurriedSurvey : pace_.survey_interval);
+  if (!is_behind) return *scanned_ + pace_.idle_survey_interval;
+  return *scanned_ + (head_ < hurried_through_ ? limits::kArchiveHurriedScan : pace_.survey_interval);
 }
 
 std::optional<archive::Task> TargetArchiver::next_of_log(const ArchivedNode& node) {
@@ -135,18 +135,18 @@ std::optional<archive::Task> TargetArchiver::next_of_log(const ArchivedNode& nod
     return archive::SetMarker{marker_};
   }
   // A survey can wait for the append that is due, unless it must say where that begins.
-  const bool may_append = uploads(node) && !must_survey_ && !ahead_since_ && !to_compare_;
+  const bool may_append = uploads(node) && !must_scan_ && !ahead_since_ && !to_compare_;
   if (may_append) choose_start(node);
   const bool is_hurried = sent_ && *sent_ < hurried_through_;
   const bool is_due =
       may_append && sent_ && *sent_ < node.applied && (node.now >= next_append_ || is_hurried);
-  const Instant survey_at = next_survey(node);
-  if (node.now >= (is_due ? survey_at + pace_.survey_interval : survey_at)) {
+  const Instant scan_at = next_scan(node);
+  if (node.now >= (is_due ? scan_at + pace_.survey_interval : scan_at)) {
     log_task_since_ = node.now;
-    head_at_survey_ = head_;
-    reported_at_survey_ = reported_.through;
-    return archive::Survey{listed_, needs_copies_ && !surveyed_,
-                           uploads_ ? std::optional(pace_.part_bytes) : std::nullopt};
+    head_at_scan_ = head_;
+    reported_at_scan_ = reported_.through;
+    return archive::Scan{listed_, needs_copies_ && !scanned_,
+                         uploads_ ? std::optional(pace_.part_bytes) : std::nullopt};
   }
   if (!is_due || !node.log.is_loaded(sent_->next())) return std::nullopt;
   archive::Segment segment;
@@ -194,15 +194,15 @@ void TargetArchiver::finish_log(archive::JobResult&& result, const ArchivedNode&
   if (auto* failure = std::get_if<Error>(&result.value)) {
     if (log_failure_.empty()) log_fails_since_ = began;
     // Litestream needs a moment to create the node's folder at a new target.
-    const bool awaits_copies = needs_copies_ && !surveyed_ && failure->kind == ErrorKind::kNotFound &&
+    const bool awaits_copies = needs_copies_ && !scanned_ && failure->kind == ErrorKind::kNotFound &&
                                node.now - started_ < limits::kArchiveFailureGrace;
     if (!awaits_copies) log_failure_ = std::move(failure->message);
     log_retry_ =
         doubled(log_retry_, limits::kArchiveRetryMin,
-                needs_copies_ && !surveyed_ ? limits::kArchiveUnseenRetryMax : limits::kArchiveRetryMax);
+                needs_copies_ && !scanned_ ? limits::kArchiveUnseenRetryMax : limits::kArchiveRetryMax);
     log_retry_at_ = node.now + log_retry_;
     // Another node may have stepped in.
-    must_survey_ = true;
+    must_scan_ = true;
     next_append_ = {};
     return;
   }
@@ -213,9 +213,9 @@ void TargetArchiver::finish_log(archive::JobResult&& result, const ArchivedNode&
     log_retry_ = {};
   }
   if (auto* found = std::get_if<archive::Coverage>(&result.value)) {
-    surveyed_ = began;
-    must_survey_ = has_pruned_ = false;
-    return take_survey(std::move(*found), node);
+    scanned_ = began;
+    must_scan_ = has_pruned_ = false;
+    return run_scan(std::move(*found), node);
   }
   if (!appended || !sent_) return;
   if (head_ >= *sent_) head_ = std::max(head_, appended->index);
@@ -223,7 +223,7 @@ void TargetArchiver::finish_log(archive::JobResult&& result, const ArchivedNode&
   sent_hash_ = appended->state_hash;
 }
 
-void TargetArchiver::take_survey(archive::Coverage&& found, const ArchivedNode& node) {
+void TargetArchiver::run_scan(archive::Coverage&& found, const ArchivedNode& node) {
   const Index tip_before = tip();
   const Index by_others = found.by_others;
   const bool is_new = !found.bases.empty() && std::ranges::count(bases_, found.bases.back()) == 0;
@@ -236,9 +236,9 @@ void TargetArchiver::take_survey(archive::Coverage&& found, const ArchivedNode& 
   recent_ = std::move(found.recent);
   disputed_after_ = found.disputed_after;
   is_empty_directory_ = target_.kind == backup::TargetKind::kFile && !needs_copies_ && found.bases.empty();
-  believes_reports_ = by_others && reported_at_survey_ && listed_.index >= reported_at_survey_;
+  believes_reports_ = by_others && reported_at_scan_ && listed_.index >= reported_at_scan_;
   // Only the uploader judges: the lists of another node may be those of a directory on its own disk.
-  if (watch_.take_survey(uploads_ ? found : archive::Coverage{}, *surveyed_, node.cluster_time))
+  if (watch_.run_scan(uploads_ ? found : archive::Coverage{}, *scanned_, node.cluster_time))
     is_damaged_ = true;
   take_head(std::move(found), node);
   check_history(node);
@@ -252,11 +252,11 @@ void TargetArchiver::take_head(archive::Coverage&& found, const ArchivedNode& no
   const Index listed = listed_.base > foreign_through_ ? listed_.index : Index{};
   const Index newest_base = bases_.empty() ? Index{} : bases_.back().index;
   const bool lacks_base = listed_.base < newest_base;
-  if (listed >= head_at_survey_ && !lacks_base) {
+  if (listed >= head_at_scan_ && !lacks_base) {
     doubt_.reset();
   } else if (!doubt_ || (listed >= doubt_->index && listed_.base >= doubt_->base)) {
-    doubt_ = Doubt{*surveyed_, head_at_survey_, newest_base};
-  } else if (*surveyed_ - doubt_->since > pace_.list_delay_max) {
+    doubt_ = Doubt{*scanned_, head_at_scan_, newest_base};
+  } else if (*scanned_ - doubt_->since > pace_.list_delay_max) {
     if (uploads_ && !is_empty_directory_)
       watch_.note_loss(found.bases.empty() ? "no base snapshot remains, so earlier data cannot be restored"
                                            : "the latest objects were deleted and are being uploaded again",
@@ -285,7 +285,7 @@ void TargetArchiver::judge_uploader(Index by_others, bool has_advanced, const Ar
   const bool lacks_base = baseless_since_ && node.now - *baseless_since_ > turn * pace_.base_patience;
   if (stands_in_after_) {
     if (by_others > *stands_in_after_ && !lacks_base) stands_in_after_.reset();
-  } else if (lacks_base || (stalled_since_ && *surveyed_ - *stalled_since_ > patience)) {
+  } else if (lacks_base || (stalled_since_ && *scanned_ - *stalled_since_ > patience)) {
     stands_in_after_ = tip();
   }
 }

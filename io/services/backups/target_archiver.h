@@ -43,7 +43,7 @@ class TargetArchiver {
  public:
   enum class Lane : uint8_t { kLog, kBulk };
 
-  // `needs_copies`: see archive::Survey.
+  // `needs_copies`: see archive::Scan.
   TargetArchiver(backup::Target target, bool needs_copies, const ArchivePace& pace, const ArchivedNode& node);
 
   // Call it regularly. finish() must follow for each task, and also takes reports of its progress.
@@ -107,11 +107,11 @@ class TargetArchiver {
   void follow_resumption(const ArchivedNode& node);
   void finish_marker();
 
-  Instant next_survey(const ArchivedNode& node) const;
+  Instant next_scan(const ArchivedNode& node) const;
   std::optional<archive::Task> next_of_log(const ArchivedNode& node);
   void choose_start(const ArchivedNode& node);
   bool has_gap() const { return !head_ || (sent_ && head_ < *sent_) || is_damaged_; }
-  void take_survey(archive::Coverage&& found, const ArchivedNode& node);
+  void run_scan(archive::Coverage&& found, const ArchivedNode& node);
   void take_head(archive::Coverage&& found, const ArchivedNode& node);
   void judge_uploader(Index by_others, bool has_advanced, const ArchivedNode& node);
   void finish_log(archive::JobResult&& result, const ArchivedNode& node);
@@ -139,7 +139,7 @@ class TargetArchiver {
   Index released_through_;
 
   // What the target has.
-  std::optional<Instant> surveyed_;  // when the last successful survey began
+  std::optional<Instant> scanned_;  // when the last successful survey began
   archive::Head listed_;
   std::vector<archive::BaseName> bases_;
   std::optional<archive::SegmentName> tip_;
@@ -165,19 +165,19 @@ class TargetArchiver {
   std::optional<Instant> stalled_since_;  // the node has entries that nobody uploads
   std::optional<Instant> baseless_since_;
   contract::UploadReport reported_;  // by another node
-  Index reported_at_survey_;
+  Index reported_at_scan_;
   bool believes_reports_ = false;  // the last survey has found what was reported before it
   Index heard_through_;
 
   // The lane of the log.
   std::optional<Instant> log_task_since_;
-  Index head_at_survey_;
+  Index head_at_scan_;
   std::optional<archive::Mark> appending_;  // the end of the segment that is under way
   std::optional<Index> sent_;               // this node has uploaded the log from run_start_ up to here
   std::optional<uint64_t> sent_hash_;
   Index run_start_;
   Index hurried_through_;
-  bool must_survey_ = true;
+  bool must_scan_ = true;
   bool has_pruned_ = false;  // since the last survey
   bool is_marking_ = false;
   Instant next_append_;

@@ -25,7 +25,7 @@ void TargetArchiver::remember(ArchiveRecord record) {
     sent_.reset();
     doubt_.reset();
     believes_reports_ = false;
-    must_survey_ = true;
+    must_scan_ = true;
   }
   const Duration retention = watch_.retention();
   watch_.remember(std::move(record));
@@ -79,9 +79,9 @@ void TargetArchiver::follow_resumption(const ArchivedNode& node) {
   if (watch_.record().writer != ArchiveRecord::Writer::kResumed) {
     resumed_at_.reset();
     resumed_through_.reset();
-  } else if (!resumed_at_ || surveyed_ < resumed_at_) {
+  } else if (!resumed_at_ || scanned_ < resumed_at_) {
     if (!resumed_at_) resumed_at_ = node.now;
-    must_survey_ = true;
+    must_scan_ = true;
   } else if (node.leads && !resumed_through_ && marker_.empty()) {
     resumed_through_ =
         std::max({tip(), listed_.index, disputed_after_.value_or(Index{}).next(), foreign_through_.next()});

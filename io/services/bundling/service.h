@@ -37,8 +37,8 @@ struct BundledService : View {
 
   // Its most serious alarms, and one finding for the rest. Their severity is kOk, since the cluster is well.
   [[nodiscard]] virtual std::vector<findings::Finding> alarm_findings(Now) const { return {}; }
-  // These two are for events::Surveyor.
-  [[nodiscard]] virtual events::Survey survey_alarms(const events::SubjectIds&, Now) const { return {}; }
+  // These two are for events::Scanner.
+  [[nodiscard]] virtual events::Scan scan_alarms(const events::SubjectIds&, Now) const { return {}; }
   [[nodiscard]] virtual std::unique_ptr<events::AlarmContext> alarm_context(Now) const {
     return std::make_unique<events::AlarmContext>();
   }

@@ -57,7 +57,7 @@ void record_events(ClusterService& node, events::Recorder& recorder, DutyHost& h
       .is_current = is_current,
       .leads = raft.is_leader(),
       .silence = raft.is_leader() ? Duration{} : now.mono - raft.last_leader_contact()};
-  host.write_if_any(recorder.look(self, surveyor_of(node, now)));
+  host.write_if_any(recorder.look(self, scanner_of(node, now)));
   if (is_current) keep_drain_mark(node, host, now);
 }
 

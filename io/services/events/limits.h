@@ -18,10 +18,10 @@ inline constexpr size_t kEventKeyBytes = 512;      // more than a key counts in 
 inline constexpr size_t kEventsPerWrite = 24;
 inline constexpr size_t kEventsDroppedPerWrite = 48;
 
-inline constexpr Duration kRecorderInterval = 1s;     // between two looks at the findings
-inline constexpr size_t kAlarmSurveySecondsMax = 10;  // between two looks at the alarms
-inline constexpr size_t kSitesPerSecond = 2'000;      // with more sites and paths, alarms are seen less often
-inline constexpr Duration kEventStall = 5s;           // after a longer pause, the recorder starts afresh
+inline constexpr Duration kRecorderInterval = 1s;   // between two looks at the findings
+inline constexpr size_t kAlarmScanSecondsMax = 10;  // between two looks at the alarms
+inline constexpr size_t kSitesPerSecond = 2'000;    // with more sites and paths, alarms are seen less often
+inline constexpr Duration kEventStall = 5s;         // after a longer pause, the recorder starts afresh
 
 // How long a problem lasts before it is an event.
 inline constexpr Duration kEventHoldDown = 8s;

@@ -56,7 +56,7 @@ ClusterEvent outage_between(const LeaderChange& before, const LeaderChange& chan
 
 struct Recorder::Look {
   const RecordingNode& node;
-  Survey findings;
+  Scan findings;
   AlarmContext& context;
   std::map<std::string, StoredEvent> open = {};  // by identity
   std::set<std::string> seen = {};               // identities
@@ -71,7 +71,7 @@ struct Recorder::Look {
   }
 };
 
-std::optional<BatchOp> Recorder::look(const RecordingNode& node, const Surveyor& surveyor) {
+std::optional<BatchOp> Recorder::look(const RecordingNode& node, const Scanner& scanner) {
   const bool has_stalled = node.now > next_look_ + limits::kEventStall;
   next_look_ = node.now + limits::kRecorderInterval;
   const Term term = node.state.base().term;
@@ -88,7 +88,7 @@ std::optional<BatchOp> Recorder::look(const RecordingNode& node, const Surveyor&
   EventWrite write(node.state);
   if (outages_checked_ != term) add_outages(node, write);
   if (outages_checked_ == term) silence_.reset();
-  if (node.leads) follow_problems(node, surveyor, write);
+  if (node.leads) follow_problems(node, scanner, write);
   const Index revision = write.head().revision;
   if (revision == written_after_ && node.now < next_write_) return std::nullopt;
   std::optional<BatchOp> batch = std::move(write).finish(node.wall_ms);
@@ -120,8 +120,8 @@ void Recorder::add_outages(const RecordingNode& node, EventWrite& write) {
   if (!is_any) outages_checked_ = node.state.base().term;
 }
 
-void Recorder::follow_problems(const RecordingNode& node, const Surveyor& surveyor, EventWrite& write) {
-  Look look{node, surveyor.findings(), *surveyor.context};
+void Recorder::follow_problems(const RecordingNode& node, const Scanner& scanner, EventWrite& write) {
+  Look look{node, scanner.findings(), *scanner.context};
   SubjectIds subjects;
   for (StoredEvent& stored : open_events(node.state)) {
     const std::string identity = identity_of(stored.event);
@@ -132,9 +132,9 @@ void Recorder::follow_problems(const RecordingNode& node, const Surveyor& survey
     look.open.emplace(identity, std::move(stored));
   }
   if (node.now >= next_alarms_) {
-    const size_t seconds = std::min(surveyor.rows / limits::kSitesPerSecond, limits::kAlarmSurveySecondsMax);
+    const size_t seconds = std::min(scanner.rows / limits::kSitesPerSecond, limits::kAlarmScanSecondsMax);
     next_alarms_ = node.now + std::chrono::seconds(seconds);
-    alarms_ = surveyor.alarms(subjects);
+    alarms_ = scanner.alarms(subjects);
   }
   for (const ClusterEvent& alarm : alarms_.problems) look.context.note_cause(alarm);
   take(look.findings, SubjectKind::kCluster, look);
@@ -162,7 +162,7 @@ void Recorder::follow_problems(const RecordingNode& node, const Surveyor& survey
   });
 }
 
-void Recorder::take(const Survey& survey, SubjectKind whole, Look& look) {
+void Recorder::take(const Scan& survey, SubjectKind whole, Look& look) {
   const auto has_place = [&](const std::string& identity) {
     const auto track = tracks_.find(identity);
     return look.open.contains(identity) || (track != tracks_.end() && track->second.is_due);

@@ -29,7 +29,7 @@ class Recorder {
  public:
   [[nodiscard]] bool is_due(Instant now) const { return now >= next_look_; }
   // Call it on every node when it is due. Only the leader asks the surveyor.
-  [[nodiscard]] std::optional<BatchOp> look(const RecordingNode& node, const Surveyor& surveyor);
+  [[nodiscard]] std::optional<BatchOp> look(const RecordingNode& node, const Scanner& scanner);
 
  private:
   // A problem that was seen lately, or has an open event.
@@ -54,8 +54,8 @@ class Recorder {
   };
 
   void add_outages(const RecordingNode& node, EventWrite& write);
-  void follow_problems(const RecordingNode& node, const Surveyor& surveyor, EventWrite& write);
-  void take(const Survey& survey, contract::SubjectKind whole, Look& look);
+  void follow_problems(const RecordingNode& node, const Scanner& scanner, EventWrite& write);
+  void take(const Scan& survey, contract::SubjectKind whole, Look& look);
   void see(const contract::ClusterEvent& problem, Look& look);
   [[nodiscard]] Duration hold_down_of(const contract::ClusterEvent& problem, const Look& look) const;
   void continue_event(StoredEvent stored, Track& track, const Look& look, EventWrite& write) const;
@@ -64,7 +64,7 @@ class Recorder {
   Term term_;                            // that this node leads; 0: none
   Instant leads_since_;                  // without a pause
   std::map<std::string, Track> tracks_;  // by identity
-  Survey alarms_;                        // the latest
+  Scan alarms_;                          // the latest
   Instant next_alarms_;
   Term outages_checked_;            // up to this term
   std::optional<Silence> silence_;  // the latest long one

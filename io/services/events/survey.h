@@ -17,7 +17,7 @@ namespace patronus::events {
 
 using SubjectIds = std::set<std::string, std::less<>>;
 
-struct Survey {
+struct Scan {
   // The most serious first. They have no id, and a begin only if that is known.
   std::vector<contract::ClusterEvent> problems = {};
   size_t left_out = 0;        // further ones
@@ -43,10 +43,10 @@ class AlarmContext {
   }
 };
 
-struct Surveyor {
-  std::function<Survey()> findings;
+struct Scanner {
+  std::function<Scan()> findings;
   // Leaves out no alarm about these subjects, and has more than limits::kOpenEventsMax others if it does.
-  std::function<Survey(const SubjectIds&)> alarms;
+  std::function<Scan(const SubjectIds&)> alarms;
   std::unique_ptr<AlarmContext> context;
   size_t rows = 0;  // that `alarms` looks at
 };

@@ -202,14 +202,14 @@ std::vector<findings::Finding> SdwanService::alarm_findings(Now now) const {
   return found;
 }
 
-events::Survey SdwanService::survey_alarms(const events::SubjectIds& subjects, Now now) const {
+events::Scan SdwanService::scan_alarms(const events::SubjectIds& subjects, Now now) const {
   size_t others = 0;
   sdwan::Alarms present = present_alarms(*this, now, [&](const sdwan::Alarm& alarm) {
     if (alarm.code == "sites_never_seen" || (alarm.site == nullptr && alarm.policies.empty())) return true;
     return subjects.contains(alarm.site != nullptr ? alarm.site->id : alarm.policies.front()->id) ||
            others++ <= limits::kOpenEventsMax;
   });
-  events::Survey survey{.left_out = present.left_out};
+  events::Scan survey{.left_out = present.left_out};
   for (sdwan::Alarm& alarm : present.all) {
     const contract::EventSubject subject = subject_of_alarm(alarm);
     const std::string command =

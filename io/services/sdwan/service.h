@@ -55,7 +55,7 @@ struct SdwanService final : BundledService {
   }
   // alarms.cpp
   [[nodiscard]] std::vector<findings::Finding> alarm_findings(Now now) const override;
-  [[nodiscard]] events::Survey survey_alarms(const events::SubjectIds& subjects, Now now) const override;
+  [[nodiscard]] events::Scan scan_alarms(const events::SubjectIds& subjects, Now now) const override;
   [[nodiscard]] std::unique_ptr<events::AlarmContext> alarm_context(Now now) const override;
   [[nodiscard]] std::string metrics_text(Now now) override;
   [[nodiscard]] std::vector<std::string> unencrypted_traffic(size_t count_max) const override {

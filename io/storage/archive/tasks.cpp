@@ -52,7 +52,7 @@ struct Running {
   Archive& archive;
   Traffic& traffic;
 
-  Value operator()(const Survey& task) const {
+  Value operator()(const Scan& task) const {
     if (task.needs_copies) {
       const backup::Listing listed = TRY(objects.list(job.cluster.hex()));
       if (std::ranges::count(listed.folders, job.node) == 0)

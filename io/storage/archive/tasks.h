@@ -20,7 +20,7 @@
 
 namespace patronus::archive {
 
-struct Survey {
+struct Scan {
   Head known;
   // The target must have this node's copies of the database. A path that another container names may lead to
   // another disk here.
@@ -58,7 +58,7 @@ struct Probe {
   uint64_t number = 0;  // differs each time, for targets that replace no object
 };
 
-using Task = std::variant<Survey, Append, StoreBase, Prune, Merge, Inspect, SetMarker, Verify, Replay,
+using Task = std::variant<Scan, Append, StoreBase, Prune, Merge, Inspect, SetMarker, Verify, Replay,
                           ChangeQuery, Probe>;
 
 struct Job {

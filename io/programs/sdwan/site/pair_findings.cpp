@@ -14,7 +14,7 @@
 namespace patronus::ctl::agent {
 namespace {
 
-constexpr size_t kSurveyProbesPerSecond = 1'000;
+constexpr size_t kScanProbesPerSecond = 1'000;
 constexpr Duration kDiscoveryInterval = std::chrono::seconds(3);
 constexpr Duration kRecoveryTime = std::chrono::seconds(3);
 constexpr Duration kProofTimeout = std::chrono::seconds(8);
@@ -30,18 +30,18 @@ std::optional<bool> believed_state(const contract::PlannedPair& pair, const std:
 
 }  // namespace
 
-std::optional<Survey::Watch> Pairs::watch_of(size_t index, const contract::PlannedPath& path,
-                                             Instant now) const {
+std::optional<Scan::Watch> Pairs::watch_of(size_t index, const contract::PlannedPath& path,
+                                           Instant now) const {
   const Entry& entry = entries_[index];
   const contract::PlannedPair& pair = entry.planned;
-  const Duration quick = std::max<Duration>(kPeerProbeInterval, Duration(std::chrono::seconds(1)) *
-                                                                    static_cast<int64_t>(path_count_) /
-                                                                    int64_t{kSurveyProbesPerSecond});
+  const Duration quick = std::max<Duration>(
+      kPeerProbeInterval,
+      Duration(std::chrono::seconds(1)) * static_cast<int64_t>(path_count_) / int64_t{kScanProbesPerSecond});
   if (!pair.verdicts || !pair.verdicts->is_own) {
     // Another path than the selected one may have the only tunnel.
     if (entry.ways_inside == 0 || entry.has_answered_inside || carriers_.tunnel_of(pair) != nullptr)
       return std::nullopt;
-    return Survey::Watch{std::max(quick, kDiscoveryInterval), std::max(quick, kDiscoveryInterval)};
+    return Scan::Watch{std::max(quick, kDiscoveryInterval), std::max(quick, kDiscoveryInterval)};
   }
   const std::vector<contract::PlannedLine>& lines = plan_.site().lines;
   const size_t line = carriers_.line_number(path);
@@ -54,7 +54,7 @@ std::optional<Survey::Watch> Pairs::watch_of(size_t index, const contract::Plann
       (is_own_metered || path.is_peer_metered) && !is_needed && now >= entry.recovering_until;
   // Liveness probes the path in use.
   const Duration usual = is_idle ? idle : path.id == entry.path ? 2 * quick : quick;
-  return Survey::Watch{std::max(usual, quick), quick, believed_state(pair, path.id), true};
+  return Scan::Watch{std::max(usual, quick), quick, believed_state(pair, path.id), true};
 }
 
 void Pairs::survey(size_t index, Instant now) {
@@ -63,7 +63,7 @@ void Pairs::survey(size_t index, Instant now) {
   if (std::exchange(entry.paths_up, paths_up) < paths_up) entry.recovering_until = now + kRecoveryTime;
   const std::vector<contract::PlannedPath>& paths = entry.planned.paths;
   for (size_t path = 0; path < paths.size(); ++path)
-    survey_.watch(liveness_.token_of({index, path}), watch_of(index, paths[path], now), now);
+    scan_.watch(liveness_.token_of({index, path}), watch_of(index, paths[path], now), now);
 }
 
 bool Pairs::judge(size_t index, Instant now) {
@@ -153,7 +153,7 @@ Proof Pairs::proof_of(size_t index, Instant now) {
 contract::RouteReport Pairs::next_report(Instant now) {
   contract::RouteReport report =
       self_.routing.mode() == RoutingMode::kOff ? contract::RouteReport{} : reports_.next(now);
-  for (const Survey::Finding& found : survey_.findings(now, limits::kRoutesPerReportMax / 2)) {
+  for (const Scan::Finding& found : scan_.findings(now, limits::kRoutesPerReportMax / 2)) {
     const Liveness::Place place = *liveness_.find(found.token);
     const contract::PlannedPair& pair = entries_[place.pair].planned;
     report.paths.push_back({pair.policy, pair.peer, pair.paths[place.path].id, found.is_up,

@@ -94,7 +94,7 @@ void Pairs::follow_all() {
   }
   has_priorities_ = priorities.size() > 1;
   liveness_.follow(all, now);
-  survey_.keep_only([this](uint64_t token) { return liveness_.find(token).has_value(); });
+  scan_.keep_only([this](uint64_t token) { return liveness_.find(token).has_value(); });
   if (!has_begun_ || entries_.size() != before.size())
     log_line("monitoring " + std::to_string(entries_.size()) +
              (entries_.size() == 1 ? " site pair" : " site pairs"));
@@ -215,7 +215,7 @@ void Pairs::send_probe(Liveness::Place place, Instant now) {
   const Entry& entry = entries_[place.pair];
   const PeerProbes::Target target{entry.planned, entry.planned.paths[place.path], entry.key,
                                   liveness_.token_of(place)};
-  survey_.sent(target.token, now);
+  scan_.sent(target.token, now);
   // So the path counts as down, and a private one is used.
   if (carriers_.is_blocked(target.pair, target.path)) return;
   if (entry.ways_inside > 0) probes_.send(target, ProbeWay::kInside, now);
@@ -228,13 +228,13 @@ void Pairs::send_probe(Liveness::Place place, Instant now) {
 void Pairs::send_probes() {
   const Instant now = monotonic_now();
   for (const Liveness::Probe& due : liveness_.due(now)) send_probe(due.place, now);
-  for (const uint64_t token : survey_.due(now)) {
+  for (const uint64_t token : scan_.due(now)) {
     const Liveness::Place place = *liveness_.find(token);
     liveness_.note_probe(place, now);
     send_probe(place, now);
   }
   take_switches();
-  if (const Instant next = std::min(liveness_.deadline(), survey_.deadline()); next != Instant::never())
+  if (const Instant next = std::min(liveness_.deadline(), scan_.deadline()); next != Instant::never())
     next_probes_.start(std::max(next - now, limits::kProbeTurn));
 }
 
@@ -252,7 +252,7 @@ void Pairs::on_peer_answer(const probe::Head& head, std::string_view datagram) {
   if (way != ProbeWay::kInsideSecond) {
     entry.has_answered = true;
     entry.has_answered_inside = entry.has_answered_inside || way == ProbeWay::kInside;
-    survey_.answered(head.sequence, sent, now);
+    scan_.answered(head.sequence, sent, now);
     liveness_.answered(head.sequence, sent, now);
     take_switches();
   }

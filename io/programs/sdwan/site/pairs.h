@@ -84,8 +84,8 @@ class Pairs {
 
   // pair_findings.cpp
   void survey(size_t index, Instant now);
-  [[nodiscard]] std::optional<Survey::Watch> watch_of(size_t index, const contract::PlannedPath& path,
-                                                      Instant now) const;
+  [[nodiscard]] std::optional<Scan::Watch> watch_of(size_t index, const contract::PlannedPath& path,
+                                                    Instant now) const;
   // Returns whether its trouble has changed.
   [[nodiscard]] bool judge(size_t index, Instant now);
   [[nodiscard]] Proof proof_of(size_t index, Instant now);
@@ -105,7 +105,7 @@ class Pairs {
   std::set<PairId> fallen_silent_;              // whose paths the cluster may believe to be up
   std::string socket_problem_;
   Liveness liveness_;
-  Survey survey_;
+  Scan scan_;
   PeerProbes probes_;
   RouteReports reports_;
   Timer next_probes_;

@@ -24,7 +24,7 @@ bool is_noticeable(uint32_t told_us, uint32_t now_us) {
 
 }  // namespace
 
-void Survey::watch(uint64_t token, const std::optional<Watch>& how, Instant now) {
+void Scan::watch(uint64_t token, const std::optional<Watch>& how, Instant now) {
   const auto known = tracks_.find(token);
   if (known != tracks_.end() && how == known->second.how) return;
   if (!how) {
@@ -41,12 +41,12 @@ void Survey::watch(uint64_t token, const std::optional<Watch>& how, Instant now)
   schedule(token, track, now);
 }
 
-void Survey::keep_only(const std::function<bool(uint64_t)>& exists) {
+void Scan::keep_only(const std::function<bool(uint64_t)>& exists) {
   std::erase_if(tracks_, [&](const auto& track) { return !exists(track.first); });
   std::erase_if(schedule_, [&](const auto& due) { return !tracks_.contains(due.second); });
 }
 
-void Survey::schedule(uint64_t token, Track& track, Instant now) {
+void Scan::schedule(uint64_t token, Track& track, Instant now) {
   const bool is_loss_rough = track.is_up == true && track.window.loss_ppm() > 0 &&
                              (!track.window.is_full() || track.quick_probes_left > 0);
   const bool is_in_doubt = track.is_up != track.was_answered || is_loss_rough;
@@ -58,7 +58,7 @@ void Survey::schedule(uint64_t token, Track& track, Instant now) {
   schedule_.emplace(track.next, token);
 }
 
-std::vector<uint64_t> Survey::due(Instant now) {
+std::vector<uint64_t> Scan::due(Instant now) {
   for (; !sent_.empty() && sent_.front().first + limits::kProbeTimeout <= now; sent_.pop_front()) {
     const auto [at, token] = sent_.front();
     const auto known = tracks_.find(token);
@@ -73,12 +73,12 @@ std::vector<uint64_t> Survey::due(Instant now) {
   return tokens;
 }
 
-Instant Survey::deadline() const {
+Instant Scan::deadline() const {
   return std::min(schedule_.empty() ? Instant::never() : schedule_.begin()->first,
                   sent_.empty() ? Instant::never() : sent_.front().first + limits::kProbeTimeout);
 }
 
-void Survey::sent(uint64_t token, Instant now) {
+void Scan::sent(uint64_t token, Instant now) {
   const auto known = tracks_.find(token);
   if (known == tracks_.end()) return;
   known->second.under_way.push_back(now);
@@ -88,7 +88,7 @@ void Survey::sent(uint64_t token, Instant now) {
   schedule(token, known->second, now);
 }
 
-void Survey::answered(uint64_t token, Instant sent, Instant now) {
+void Scan::answered(uint64_t token, Instant sent, Instant now) {
   const auto known = tracks_.find(token);
   if (known == tracks_.end() || std::erase(known->second.under_way, sent) == 0) return;
   // What was lost before a path came up, or before its peer had the tunnel, isn't its loss.
@@ -100,7 +100,7 @@ void Survey::answered(uint64_t token, Instant sent, Instant now) {
   take_result(token, known->second, true, now);
 }
 
-void Survey::take_result(uint64_t token, Track& track, bool is_answered, Instant now) {
+void Scan::take_result(uint64_t token, Track& track, bool is_answered, Instant now) {
   track.reachability.follow(track.is_up ? track.is_up : track.how.is_up);
   track.reachability.note(is_answered);
   track.was_answered = is_answered;
@@ -111,7 +111,7 @@ void Survey::take_result(uint64_t token, Track& track, bool is_answered, Instant
   schedule(token, track, now);
 }
 
-bool Survey::is_news(const Track& track, const Finding& found, Instant now) {
+bool Scan::is_news(const Track& track, const Finding& found, Instant now) {
   if (!track.told || track.told->is_up != found.is_up) return true;
   const Duration age = now - track.told_at;
   if (track.how.is_up != found.is_up) return age >= kFindAgainAfter;
@@ -127,7 +127,7 @@ bool Survey::is_news(const Track& track, const Finding& found, Instant now) {
   return age >= (is_change ? limits::kFiguresFollowed : kFiguresRepeated);
 }
 
-std::vector<Survey::Finding> Survey::findings(Instant now, size_t most) {
+std::vector<Scan::Finding> Scan::findings(Instant now, size_t most) {
   std::vector<Finding> all;
   for (auto at = to_compare_.begin(); at != to_compare_.end() && all.size() < most;) {
     const auto known = tracks_.find(*at);
@@ -150,7 +150,7 @@ std::vector<Survey::Finding> Survey::findings(Instant now, size_t most) {
   return all;
 }
 
-std::optional<bool> Survey::is_up(uint64_t token) const {
+std::optional<bool> Scan::is_up(uint64_t token) const {
   const auto known = tracks_.find(token);
   return known == tracks_.end() ? std::nullopt : known->second.is_up;
 }

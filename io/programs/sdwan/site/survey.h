@@ -18,7 +18,7 @@
 
 namespace patronus::ctl::agent {
 
-class Survey {
+class Scan {
  public:
   struct Watch {
     Duration usual{};                // between probes while the path behaves as expected

@@ -25,10 +25,10 @@ contract::EventSubject subject_of_finding(const findings::Finding& finding) {
   return subject;
 }
 
-events::Survey survey_findings(const ClusterService& node, Now now) {
+events::Scan scan_findings(const ClusterService& node, Now now) {
   const contract::ClusterStatus status = status_without_advice(node, now);
   const ReportsById reports = all_reports(node, now);
-  events::Survey survey{.is_upgrading = status.upgrade_held};
+  events::Scan survey{.is_upgrading = status.upgrade_held};
   for (findings::Finding& finding : findings_in(node.self, status, reports, now.wall.unix_ms)) {
     survey.is_upgrading = survey.is_upgrading || finding.code == "mixed_versions";
     if ((finding.severity == findings::Severity::kOk && finding.code != kAdviceWithEvent) ||
@@ -52,10 +52,10 @@ events::Survey survey_findings(const ClusterService& node, Now now) {
 
 }  // namespace
 
-events::Surveyor surveyor_of(const ClusterService& node, Now now) {
+events::Scanner scanner_of(const ClusterService& node, Now now) {
   return {
-      [&node, now] { return survey_findings(node, now); },
-      [&node, now](const events::SubjectIds& subjects) { return node.bundled.survey_alarms(subjects, now); },
+      [&node, now] { return scan_findings(node, now); },
+      [&node, now](const events::SubjectIds& subjects) { return node.bundled.scan_alarms(subjects, now); },
       node.bundled.alarm_context(now), node.bundled.rows()};
 }
 

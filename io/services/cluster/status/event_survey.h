@@ -8,6 +8,6 @@
 namespace patronus::api {
 
 // It refers to `node`.
-[[nodiscard]] events::Surveyor surveyor_of(const ClusterService& node, Now now);
+[[nodiscard]] events::Scanner scanner_of(const ClusterService& node, Now now);
 
 }  // namespace patronus::api

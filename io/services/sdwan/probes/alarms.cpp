@@ -114,7 +114,7 @@ class AlarmSearch {
     if (compliance_of(tables_, pair) != Compliance::kOutside || silenced_.contains(pair.source) ||
         silenced_.contains(pair.destination))
       return std::nullopt;
-    return FailingPair{pair, survey_paths(tables_, pair).is_any_up, {pair.source, pair.destination}};
+    return FailingPair{pair, scan_paths(tables_, pair).is_any_up, {pair.source, pair.destination}};
   }
 
   // Adds the pair to the alarms with this code at its ends. False if there is none.

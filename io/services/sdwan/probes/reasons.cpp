@@ -126,7 +126,7 @@ std::string status_reason(const Tables& tables, const PathVerdict& path) {
 
 Compliance compliance_of(const Tables& tables, const PolicyPair& pair) {
   const Selection* selection = tables.selection(pair);
-  return selection != nullptr ? selection->compliance : survey_paths(tables, pair).compliance;
+  return selection != nullptr ? selection->compliance : scan_paths(tables, pair).compliance;
 }
 
 std::string_view compliance_text(Compliance compliance) {
@@ -145,7 +145,7 @@ std::string no_path_reason(const Tables& tables, const PolicyPair& pair) {
     if (std::ranges::all_of(site->fields.endpoints, is_down))
       return "all uplinks of site \"" + site->fields.name + "\" are unreachable";
   }
-  const PathSurvey survey = survey_paths(tables, pair);
+  const PathScan survey = scan_paths(tables, pair);
   if (survey.compliance == Compliance::kUnmeasured) return "some of its paths have not been measured yet";
   return survey.is_any_up ? "no path meets the policy's limits" : "all of its paths are down";
 }
@@ -180,7 +180,7 @@ std::string missing_cost_text(const Tables& tables, const PolicyPair& pair) {
 }
 
 PairReasons::PairReasons(const Tables& tables, const PolicyPair& pair, int64_t now_lease_ms)
-    : tables_(tables), policy_(pair.policy->fields), best_(survey_paths(tables, pair).best) {
+    : tables_(tables), policy_(pair.policy->fields), best_(scan_paths(tables, pair).best) {
   const PathKey* key = selected_path(tables, pair);
   const auto row = key == nullptr ? tables.paths().end() : tables.paths().find(*key);
   if (row != tables.paths().end() && row->second) selected_ = &row->second->verdict;

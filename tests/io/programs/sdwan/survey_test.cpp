@@ -19,18 +19,18 @@ class SurveyTest : public ::testing::Test {
  protected:
   SurveyTest() { believe(std::nullopt); }
   void believe(std::optional<bool> is_up, Duration usual = 160s) {
-    survey_.watch(1, Survey::Watch{usual, 1s, is_up, true}, now_);
+    scan_.watch(1, Scan::Watch{usual, 1s, is_up, true}, now_);
   }
   // Returns the number of probes.
   size_t run(Duration time, bool answers) {
     size_t probes = 0;
     for (const Instant end = now_ + time; now_ < end; now_ = now_ + 100ms) {
-      for (const uint64_t token : survey_.due(now_)) {
+      for (const uint64_t token : scan_.due(now_)) {
         ++probes;
-        survey_.sent(token, now_);
-        if (answers) survey_.answered(token, now_, now_ + 30ms);
+        scan_.sent(token, now_);
+        if (answers) scan_.answered(token, now_, now_ + 30ms);
       }
-      for (const Survey::Finding& found : survey_.findings(now_, 10)) {
+      for (const Scan::Finding& found : scan_.findings(now_, 10)) {
         told_.push_back(found.is_up);
         told_loss_ppm_ = found.figures.loss_ppm;
       }
@@ -38,7 +38,7 @@ class SurveyTest : public ::testing::Test {
     return probes;
   }
 
-  Survey survey_;
+  Scan scan_;
   Instant now_ = Instant{} + 1h;
   std::vector<bool> told_;
   uint32_t told_loss_ppm_ = 0;
@@ -61,7 +61,7 @@ TEST_F(SurveyTest, FollowsUpAMissAtOnce) {
   run(10s, true);
   believe(true);
   run(175s, false);
-  EXPECT_EQ(survey_.is_up(1), false);
+  EXPECT_EQ(scan_.is_up(1), false);
   EXPECT_FALSE(told_.back());
   believe(false);
   EXPECT_EQ(run(600s, false), 0U);

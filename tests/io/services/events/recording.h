@@ -37,9 +37,9 @@ class Recording : public testing::Test {
   }
   // With the node's own alarms, and its own findings besides findings_.
   std::optional<BatchOp> look(events::Recorder& recorder) {
-    events::Surveyor own = api::surveyor_of(api_.services().cluster, api_.node.now());
+    events::Scanner own = api::scanner_of(api_.services().cluster, api_.node.now());
     const auto all_findings = [&] {
-      events::Survey survey = findings_;
+      events::Scan survey = findings_;
       for (contract::ClusterEvent& one : own.findings().problems) survey.problems.push_back(std::move(one));
       return survey;
     };
@@ -79,7 +79,7 @@ class Recording : public testing::Test {
 
   ApiNode api_;
   events::Recorder recorder_;
-  events::Survey findings_;
+  events::Scan findings_;
   int writes_ = 0;
 };
 

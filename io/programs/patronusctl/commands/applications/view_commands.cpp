@@ -118,7 +118,7 @@ void add_key_rows(const char* heading, const std::vector<contract::SizedKey>& ke
 int show_application(Cluster& cluster, const AppNameOptions& given) {
   const auto application = call(cluster, to(contract::kGetApplication, given.name));
   const auto activity = attempt(cluster, to(contract::kGetApplicationActivity, given.name));
-  const auto survey = attempt(cluster, to(contract::kSurveyApplication, given.name));
+  const auto survey = attempt(cluster, to(contract::kScanApplication, given.name));
   if (cluster.printer().is_json()) {
     picojson::object all = json_of(application).get<picojson::object>();
     all["activity"] = is_success(activity) ? json_of(activity) : picojson::value();

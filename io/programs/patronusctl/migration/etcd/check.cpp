@@ -45,7 +45,7 @@ struct KeyTally {
   Difference first;
 };
 
-struct Survey {
+struct Scan {
   std::map<std::string, KeyTally> not_copied;  // by reason
   KeyTally conflicts;
   KeyTally extra;
@@ -60,8 +60,8 @@ struct Survey {
   bool has_writers = false;
 };
 
-void survey_key(const MovedKey& key, const Side& destination, const Content* present, Survey& survey,
-                CheckReport& report) {
+void scan_key(const MovedKey& key, const Side& destination, const Content* present, Scan& survey,
+              CheckReport& report) {
   const Content content(key);
   ++report.keys;
   report.bytes += content.quota_bytes;
@@ -79,15 +79,15 @@ void survey_key(const MovedKey& key, const Side& destination, const Content* pre
   survey.replaced_bytes += present->quota_bytes;
 }
 
-Survey survey_sides(Side& source, Side& destination, const MoveOptions& options, CheckReport& report) {
-  Survey survey;
+Scan scan_sides(Side& source, Side& destination, const MoveOptions& options, CheckReport& report) {
+  Scan survey;
   KeyProgress progress;
   Contents present = read_contents(destination, options.prefix);
   const auto begin = std::chrono::steady_clock::now();
   std::set<uint64_t> leases;
   source.for_each_key(options.prefix, Side::Read::kSnapshot, [&](MovedKey&& key) {
     const auto there = present.extract(key.key);
-    survey_key(key, destination, there.empty() ? nullptr : &there.mapped(), survey, report);
+    scan_key(key, destination, there.empty() ? nullptr : &there.mapped(), survey, report);
     if (key.lease != 0) leases.insert(key.lease);
     progress.tell(report.keys, "checked");
   });
@@ -112,7 +112,7 @@ Survey survey_sides(Side& source, Side& destination, const MoveOptions& options,
   return survey;
 }
 
-void judge_survey(const Survey& survey, const Side& source, const MoveOptions& options, CheckReport& report) {
+void judge_scan(const Scan& survey, const Side& source, const MoveOptions& options, CheckReport& report) {
   for (const auto& [reason, keys] : survey.not_copied)
     report.problem("not_copied", keys.text() + " can't be copied: " + reason);
   const std::string conflicts =
@@ -166,8 +166,8 @@ CheckReport check_import(Cluster& cluster, const MoveTarget& target, EtcdSide& e
                          const MoveOptions& options) {
   CheckReport report{{target.finding}};
   ClusterSide ours(cluster, target.ns);
-  const Survey survey = survey_sides(etcd, ours, options, report);
-  judge_survey(survey, etcd, options, report);
+  const Scan survey = scan_sides(etcd, ours, options, report);
+  judge_scan(survey, etcd, options, report);
   const uint64_t added = survey.written_bytes + survey.lease_seconds.size() * kLeaseQuotaBytes;
   check_quotas(cluster, MovedProtocol::kEtcd, {{target.ns, added - std::min(added, survey.replaced_bytes)}},
                report);
@@ -185,8 +185,8 @@ CheckReport check_export(Cluster& cluster, const MoveTarget& target, EtcdSide& e
                          const MoveOptions& options) {
   CheckReport report{{target.finding}};
   ClusterSide ours(cluster, target.ns);
-  const Survey survey = survey_sides(ours, etcd, options, report);
-  judge_survey(survey, ours, options, report);
+  const Scan survey = scan_sides(ours, etcd, options, report);
+  judge_scan(survey, ours, options, report);
   if (const std::optional<EtcdStatus> status = etcd.status()) {
     judge_capacity(*status, survey.written_bytes, report);
   } else {

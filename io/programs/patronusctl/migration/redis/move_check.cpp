@@ -83,7 +83,7 @@ std::string tally_text(const KeyTally& tally, const std::string& before, const s
   return before + counted(tally.count, "key") + after + ": " + tally.examples;
 }
 
-void check_keys(const SourceSurvey& survey, Copier& copier, CheckReport& report) {
+void check_keys(const SourceScan& survey, Copier& copier, CheckReport& report) {
   const size_t findings = report.findings.size();
   for (const Difference& refused : copier.report().differences)
     report.problem("database", "database " + shown(refused.database) + " can't be copied: " + refused.reason);
@@ -107,7 +107,7 @@ void check_keys(const SourceSurvey& survey, Copier& copier, CheckReport& report)
   }
 }
 
-void check_destination_keys(const SourceSurvey& survey, Copier& copier, CheckReport& report) {
+void check_destination_keys(const SourceScan& survey, Copier& copier, CheckReport& report) {
   const CopyOptions& options = copier.options();
   if (survey.existing.count + survey.extra.count == 0)
     return report.ok("destination", "the destination is empty");
@@ -142,7 +142,7 @@ void check_following(Copier& copier, CheckReport& report) {
 
 // A check can't measure writes, so it scales the reads that it has timed. The source is read twice. Writing a
 // key to the destination and comparing it costs several short reads, and so does a run of its elements.
-uint64_t estimate_seconds(const SourceSurvey& survey) {
+uint64_t estimate_seconds(const SourceScan& survey) {
   constexpr double kReadsPerKey = 12;
   constexpr double kReadsPerElement = 1;
   constexpr double kMsPerMiB = 30;
@@ -168,7 +168,7 @@ CheckReport check_move(Cluster& cluster, const MoveTarget& target, Copier& copie
   if (copier.options().follows) check_following(copier, report);
   Result<> usable = copier.check_servers();
   copier.find_databases();
-  const SourceSurvey survey = survey_source(copier, imports);
+  const SourceScan survey = scan_source(copier, imports);
   if (usable.ok()) usable = sides.from.check_current();
   if (!usable.ok()) report.problem("replication", usable.message());
   check_keys(survey, copier, report);

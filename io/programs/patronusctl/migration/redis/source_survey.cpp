@@ -69,10 +69,10 @@ std::string element_refusal(ValueType type, const Element& element) {
   return "";
 }
 
-class DatabaseSurvey {
+class DatabaseScan {
  public:
-  DatabaseSurvey(Copier& copier, int64_t database, bool imports, SourceSurvey& survey)
-      : context_(copier.context()), database_(database), imports_(imports), survey_(survey) {}
+  DatabaseScan(Copier& copier, int64_t database, bool imports, SourceScan& survey)
+      : context_(copier.context()), database_(database), imports_(imports), scan_(survey) {}
 
   void read_source() {
     CopyProgress progress("checking", database_, context_.from.key_count());
@@ -83,17 +83,17 @@ class DatabaseSurvey {
       progress.add(keys.size(), 0);
     });
     // A collection or a huge string is built beside the one that it replaces.
-    survey_.added_bytes[database_] += largest_replaced_;
+    scan_.added_bytes[database_] += largest_replaced_;
   }
 
   void note_extra(const KeyNames& keys, bool are_deleted) {
     for (size_t first = 0; first < keys.size(); first += limits::kMoveScanKeys) {
       const auto batch = std::span(keys).subspan(first, std::min(limits::kMoveScanKeys, keys.size() - first));
       for (const std::string& key : batch) {
-        if (!key.starts_with(kDraftPrefix)) survey_.extra.add(database_, key);
+        if (!key.starts_with(kDraftPrefix)) scan_.extra.add(database_, key);
       }
       if (!are_deleted) continue;
-      for (const Reply& usage : usage_at_destination(batch)) survey_.added_bytes[database_] -= usage.number;
+      for (const Reply& usage : usage_at_destination(batch)) scan_.added_bytes[database_] -= usage.number;
     }
   }
 
@@ -119,7 +119,7 @@ class DatabaseSurvey {
     }
     Reading::read_to_end(context_.from, all, [&](size_t i, std::vector<Element>&& piece) {
       progress.add(0, piece.size());
-      survey_.elements += piece.size();
+      scan_.elements += piece.size();
       for (const Element& element : piece) {
         costs[i] += element_cost(all[i].type, element);
         if (imports_ && refusals[i].empty()) refusals[i] = element_refusal(all[i].type, element);
@@ -127,15 +127,15 @@ class DatabaseSurvey {
     });
     const int64_t read_ms = steady_ms();
     const Replies usage = usage_at_destination(keys);
-    survey_.source_ms += read_ms - began_ms;
-    survey_.destination_ms += steady_ms() - read_ms;
+    scan_.source_ms += read_ms - began_ms;
+    scan_.destination_ms += steady_ms() - read_ms;
     for (size_t i = 0; i < all.size(); ++i) {
       if (!all[i].exists) continue;
-      ++survey_.keys;
+      ++scan_.keys;
       if (!refusals[i].empty()) {
-        survey_.refused.add(database_, keys[i], refusals[i]);
+        scan_.refused.add(database_, keys[i], refusals[i]);
       } else if (!all[i].fault.empty()) {
-        (all[i].is_of_module ? survey_.of_modules : survey_.unreadable).add(database_, keys[i], all[i].fault);
+        (all[i].is_of_module ? scan_.of_modules : scan_.unreadable).add(database_, keys[i], all[i].fault);
       } else {
         count_key(all[i], static_cast<int64_t>(cost_without_elements(all[i]) + costs[i]), usage[i].number);
       }
@@ -143,13 +143,13 @@ class DatabaseSurvey {
   }
 
   void count_key(const Reading& key, int64_t bytes, int64_t present_bytes) {
-    survey_.bytes += static_cast<uint64_t>(bytes);
-    if (!key.field_expiries.empty()) survey_.with_field_expiry.add(database_, key.key);
+    scan_.bytes += static_cast<uint64_t>(bytes);
+    if (!key.field_expiries.empty()) scan_.with_field_expiry.add(database_, key.key);
     if (DestinationLimits{context_.to.ttl_ms_max()}.shortens(key.expiry))
-      survey_.shortened.add(database_, key.key);
-    if (present_bytes > 0) survey_.existing.add(database_, key.key);
+      scan_.shortened.add(database_, key.key);
+    if (present_bytes > 0) scan_.existing.add(database_, key.key);
     if (present_bytes > 0 && !context_.replaces) return;
-    survey_.added_bytes[database_] += bytes - present_bytes;
+    scan_.added_bytes[database_] += bytes - present_bytes;
     if (key.type != ValueType::kBytes || key.is_read_in_ranges())
       largest_replaced_ = std::max(largest_replaced_, present_bytes);
   }
@@ -157,7 +157,7 @@ class DatabaseSurvey {
   CopyContext& context_;
   int64_t database_;
   bool imports_;
-  SourceSurvey& survey_;
+  SourceScan& scan_;
   int64_t largest_replaced_ = 0;
 };
 
@@ -177,11 +177,11 @@ void KeyTally::add(int64_t database, const std::string& key, const std::string& 
               (detail.empty() ? "" : " (" + detail + ")");
 }
 
-SourceSurvey survey_source(Copier& copier, bool imports) {
-  SourceSurvey survey;
+SourceScan scan_source(Copier& copier, bool imports) {
+  SourceScan survey;
   for (auto& [number, database] : copier.databases()) {
     if (!database.select()) continue;
-    DatabaseSurvey of_database(copier, number, imports, survey);
+    DatabaseScan of_database(copier, number, imports, survey);
     of_database.read_source();
     of_database.note_extra(database.find_extra_keys(), copier.options().mirrors);
   }

@@ -18,7 +18,7 @@ struct KeyTally {
   void add(int64_t database, const std::string& key, const std::string& detail = "");
 };
 
-struct SourceSurvey {
+struct SourceScan {
   uint64_t keys = 0;
   uint64_t elements = 0;
   uint64_t bytes = 0;  // as Patronus counts them in a quota
@@ -36,6 +36,6 @@ struct SourceSurvey {
 };
 
 // `imports`: the destination is the cluster. The copier must have found its databases.
-[[nodiscard]] SourceSurvey survey_source(Copier& copier, bool imports);
+[[nodiscard]] SourceScan scan_source(Copier& copier, bool imports);
 
 }  // namespace patronus::ctl::moving
