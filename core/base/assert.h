@@ -18,3 +18,11 @@ void set_assertion_handler(AssertionHandler handler);
 #define PATRONUS_ASSERT(expression, reason)             \
   (static_cast<bool>(expression) ? static_cast<void>(0) \
                                  : ::patronus::assertion_failed(#expression, reason, __FILE__, __LINE__))
+
+// An invariant of a data structure. Only builds with test hooks check it: the simulator, the tests and the
+// development build. The expression must have no side effect, and must not count work.
+#ifdef PATRONUS_MUTANTS
+#define PATRONUS_INVARIANT(expression, reason) PATRONUS_ASSERT(expression, reason)
+#else
+#define PATRONUS_INVARIANT(expression, reason) static_cast<void>(false && static_cast<bool>(expression))
+#endif
