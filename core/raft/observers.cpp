@@ -8,10 +8,10 @@ namespace patronus {
 
 void Raft::set_observers(Now now, const std::map<NodeId, Incarnation>& wanted, RaftOutput& out) {
   auto& leader = std::get<Leader>(role_);
-  std::erase_if(leader.observers, [&](const auto& one) {
-    const auto at = wanted.find(one.first);
-    if (at != wanted.end() && at->second == one.second) return false;
-    leader.peers.erase(one.first);
+  std::erase_if(leader.observers, [&](const auto& observer) {
+    const auto at = wanted.find(observer.first);
+    if (at != wanted.end() && at->second == observer.second) return false;
+    leader.peers.erase(observer.first);
     return true;
   });
   for (const auto& [id, incarnation] : wanted) {

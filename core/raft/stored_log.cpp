@@ -8,7 +8,8 @@
 namespace patronus {
 
 std::deque<StoredLog::Stretch>::const_iterator StoredLog::stretch_of(Index index) const {
-  return std::ranges::partition_point(stretches_, [&](const Stretch& one) { return one.last < index; });
+  return std::ranges::partition_point(stretches_,
+                                      [&](const Stretch& stretch) { return stretch.last < index; });
 }
 
 Term StoredLog::term_at(Index index) const {
@@ -45,20 +46,20 @@ void StoredLog::load(std::vector<Entry>&& entries) {
 }
 
 void StoredLog::unload_except(std::span<const Index> needed) {
-  std::erase_if(loaded_, [&](const Loaded& one) {
-    return std::ranges::none_of(needed, [&](Index index) { return one.has(index); });
+  std::erase_if(loaded_, [&](const Loaded& range) {
+    return std::ranges::none_of(needed, [&](Index index) { return range.has(index); });
   });
 }
 
 std::span<const Entry> StoredLog::loaded_from(Index first) const {
-  const auto found = std::ranges::find_if(loaded_, [&](const Loaded& one) { return one.has(first); });
+  const auto found = std::ranges::find_if(loaded_, [&](const Loaded& range) { return range.has(first); });
   if (found == loaded_.end()) return {};
   return std::span(found->entries).subspan(first.value - found->entries.front().index.value);
 }
 
 size_t StoredLog::loaded_bytes() const {
   size_t bytes = 0;
-  for (const Loaded& one : loaded_) bytes += one.bytes;
+  for (const Loaded& range : loaded_) bytes += range.bytes;
   return bytes;
 }
 

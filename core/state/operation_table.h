@@ -137,7 +137,7 @@ decltype(auto) visit_operation(const Op& op, const Visit& visit) {
 }
 template <typename... Ops, typename Visit>
 decltype(auto) visit_operation(const std::variant<Ops...>& op, const Visit& visit) {
-  return std::visit([&](const auto& one) { return visit_operation(one, visit); }, op);
+  return std::visit([&](const auto& concrete) { return visit_operation(concrete, visit); }, op);
 }
 
 }  // namespace patronus

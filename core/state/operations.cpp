@@ -22,8 +22,8 @@ bool edits_named_rows(const WriteOp& op) {
 
 const std::string* namespace_of(const WriteOp& op) {
   return std::visit(
-      [](const auto& one) -> const std::string* {
-        if constexpr (requires { one.ns; }) return &one.ns;
+      [](const auto& concrete) -> const std::string* {
+        if constexpr (requires { concrete.ns; }) return &concrete.ns;
         return nullptr;
       },
       op);

@@ -56,12 +56,14 @@ void Extents::forget_before(uint64_t segment) {
 }
 
 const Extent* Extents::find(Index index) const {
-  const auto at = std::ranges::partition_point(all_, [&](const Extent& one) { return one.last < index; });
+  const auto at =
+      std::ranges::partition_point(all_, [&](const Extent& extent) { return extent.last < index; });
   return at != all_.end() && at->first <= index ? &*at : nullptr;
 }
 
 StoredLog Extents::stored_before(Index checkpointed, size_t tail_bytes) const {
-  auto end = std::ranges::partition_point(all_, [&](const Extent& one) { return one.last < checkpointed; });
+  auto end =
+      std::ranges::partition_point(all_, [&](const Extent& extent) { return extent.last < checkpointed; });
   for (size_t tail = 0; end != all_.begin() && tail < tail_bytes;) tail += (--end)->bytes;
   if (end == all_.begin()) return {};
   // The term before the first entry is unknown, so that entry becomes the base.

@@ -170,7 +170,7 @@ Router::Outlook Router::look_around() {
       std::ranges::copy(member_endpoints(*this, reply), std::back_inserter(more));
     if (more.empty()) more = fallback_members();
     std::set<std::string> named(endpoints.begin(), endpoints.end());
-    std::erase_if(more, [&](const std::string& one) { return !named.insert(one).second; });
+    std::erase_if(more, [&](const std::string& endpoint) { return !named.insert(endpoint).second; });
     std::vector<HttpReply> others = ask_for_status(more);
     std::move(others.begin(), others.end(), std::back_inserter(replies));
     endpoints.insert(endpoints.end(), more.begin(), more.end());

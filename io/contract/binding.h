@@ -83,10 +83,10 @@ constexpr Binding bind_container(const Binding& item) {
   Binding to{.item = &item};
   if constexpr (requires(T optional) { optional.has_value(); }) {
     to.kind = Binding::Kind::kMaybe;
-    to.size = [](const void* one) -> size_t { return static_cast<const T*>(one)->has_value(); };
-    to.at = [](const void* one, size_t) -> const void* { return &**static_cast<const T*>(one); };
-    to.add = [](void* one, const std::string&) -> void* { return &static_cast<T*>(one)->emplace(); };
-    to.reset = [](void* one) { static_cast<T*>(one)->reset(); };
+    to.size = [](const void* member) -> size_t { return static_cast<const T*>(member)->has_value(); };
+    to.at = [](const void* member, size_t) -> const void* { return &**static_cast<const T*>(member); };
+    to.add = [](void* member, const std::string&) -> void* { return &static_cast<T*>(member)->emplace(); };
+    to.reset = [](void* member) { static_cast<T*>(member)->reset(); };
   } else if constexpr (requires { typename T::mapped_type; }) {
     to.kind = Binding::Kind::kMap;
     to.size = [](const void* map) { return static_cast<const T*>(map)->size(); };

@@ -90,11 +90,11 @@ void take_value(const picojson::value& value, const Schema& schema, const Bindin
   } else if (binding.kind == Kind::kObject) {
     take_fields(value, binding.object(), member);
   } else if (binding.kind == Kind::kList && value.is<picojson::array>()) {
-    for (const picojson::value& one : value.get<picojson::array>())
-      take_value(one, schema, *binding.item, binding.add(member, {}));
+    for (const picojson::value& item : value.get<picojson::array>())
+      take_value(item, schema, *binding.item, binding.add(member, {}));
   } else if (binding.kind == Kind::kMap && value.is<picojson::object>()) {
-    for (const auto& [key, one] : value.get<picojson::object>())
-      take_value(one, schema, *binding.item, binding.add(member, key));
+    for (const auto& [key, item] : value.get<picojson::object>())
+      take_value(item, schema, *binding.item, binding.add(member, key));
   } else if (binding.kind == Kind::kDouble && value.is<double>()) {
     // get<double>() would turn a stored integer into a double for good.
     *static_cast<double*>(member) =
@@ -127,13 +127,13 @@ void check_value(json::Fields& in, std::string_view name, const Schema& schema, 
   json::StringLimits bytes{static_cast<size_t>(schema.min.value_or(0))};
   if (schema.max) bytes.bytes_max = static_cast<size_t>(*schema.max);
   if (schema.is_list && schema.type == Type::kText) {
-    for (const std::string& one : in.required_strings(name, items_max, bytes))
-      check_text(in, name, schema, one);
+    for (const std::string& text : in.required_strings(name, items_max, bytes))
+      check_text(in, name, schema, text);
   } else if (schema.is_list) {
     (void)in.required_array(name, items_max);
   } else if (schema.type == Type::kText) {
-    if (const std::optional<std::string> one = in.optional_string(name, bytes))
-      check_text(in, name, schema, *one);
+    if (const std::optional<std::string> text = in.optional_string(name, bytes))
+      check_text(in, name, schema, *text);
   } else if (schema.type == Type::kInteger) {
     (void)in.required_int(name, schema.min.value_or(INT64_MIN), schema.max.value_or(INT64_MAX));
   } else if (schema.type == Type::kNumber) {

@@ -141,17 +141,17 @@ void ArchiveChecker::check_merge(const archive::Job& job, const archive::Merge& 
   archive::Archive archive(target_.objects(), job.cluster, keys_);
   const std::vector<archive::SegmentName> all = segments_in(archive);
   std::map<archive::SegmentName, bool> is_sound;
-  const auto can_be_read = [&](const archive::SegmentName& one) {
-    return (is_sound.contains(one) ? is_sound.at(one) : is_sound[one] = archive.load(one).ok());
+  const auto can_be_read = [&](const archive::SegmentName& name) {
+    return (is_sound.contains(name) ? is_sound.at(name) : is_sound[name] = archive.load(name).ok());
   };
   for (const ArchiveTarget::Operation& operation : operations) {
     ++counts_[operation.bytes ? "archive segments merged" : "archive segment removed after a merge"];
     const auto removed =
-        std::ranges::find_if(all, [&](const auto& one) { return operation.name.ends_with(one.path()); });
+        std::ranges::find_if(all, [&](const auto& name) { return operation.name.ends_with(name.path()); });
     if (operation.bytes || removed == all.end()) continue;
-    const auto replaces_it = [&](const archive::SegmentName& one) {
-      return one.merged_ms() && one.first <= removed->first && one.last >= removed->last &&
-             step.now.lease_ms - *one.merged_ms() >= in_ms(step.rules.originals_kept) && can_be_read(one);
+    const auto replaces_it = [&](const archive::SegmentName& name) {
+      return name.merged_ms() && name.first <= removed->first && name.last >= removed->last &&
+             step.now.lease_ms - *name.merged_ms() >= in_ms(step.rules.originals_kept) && can_be_read(name);
     };
     if (removed->merged_ms() ? can_be_read(*removed) : std::ranges::none_of(all, replaces_it))
       throw Violation("archive", job.node + " removes " + operation.name +
@@ -164,13 +164,14 @@ void ArchiveChecker::check_merge(const archive::Job& job, const archive::Merge& 
 void ArchiveChecker::demand_no_false_alarm(const Host& host) {
   archive::Archive archive(target_.objects(), host.node().raft().hard_state().cluster_id);
   const auto is_archived = [&](Index index) {
-    return std::ranges::any_of(segments_in(archive),
-                               [&](const auto& one) { return one.first <= index && index <= one.last; });
+    return std::ranges::any_of(segments_in(archive), [&](const auto& segment) {
+      return segment.first <= index && index <= segment.last;
+    });
   };
   const std::string end = end_of_prefix(api::kArchiveRecordPrefix);
   host.node().store().kv().for_each(
-      kArchiveNamespace, {api::kArchiveRecordPrefix, end}, SIZE_MAX, [&](const KeyView& one) {
-        const api::ArchiveRecord record = deserialized<api::ArchiveRecord>(one.value).value();
+      kArchiveNamespace, {api::kArchiveRecordPrefix, end}, SIZE_MAX, [&](const KeyView& key) {
+        const api::ArchiveRecord record = deserialized<api::ArchiveRecord>(key.value).value();
         const bool is_true = (may_have_gaps_ || profile_.uncapped) &&
                              record.alarm.contains("the log after") && !record.damaged.empty() &&
                              std::ranges::none_of(record.damaged, is_archived);
@@ -191,8 +192,8 @@ bool ArchiveChecker::is_covered(const Cluster& cluster, Index revision) {
   }
   if (!reached || reached < cluster.promised_from) return false;
   archive::Archive archive(target_.objects(), cluster.id);
-  for (const archive::SegmentName& one : segments_in(archive)) {
-    if (one.first <= reached.next()) reached = std::max(reached, one.last);
+  for (const archive::SegmentName& name : segments_in(archive)) {
+    if (name.first <= reached.next()) reached = std::max(reached, name.last);
   }
   return reached >= revision;
 }
@@ -204,7 +205,7 @@ std::optional<archive::Replayed> ArchiveChecker::restore(const Cluster& cluster,
       .prepare = [&](Store& store) { store.set_response_limits(profile_.responses); }};
   const auto result = archive::replay(archive, point, hooks, [](std::string_view) { return Result<>(); });
   const std::string asked = point.revision ? "revision " + std::to_string(point.revision->value)
-                                           : "the time " + std::to_string(point.at_ms.value_or(0));
+                                            : "the time " + std::to_string(point.at_ms.value_or(0));
   if (!result.ok()) {
     if (must_succeed) throw Violation("archive", asked + " can't be restored: " + result.message());
     ++counts_["archive replay refused"];
@@ -267,7 +268,8 @@ void ArchiveChecker::replay_somewhere(const Cluster& cluster) {
   if (replayed->snapshot.index < revision)
     throw Violation("archive", "a replay to the time of revision " + std::to_string(revision.value) +
                                    " ends at revision " + std::to_string(replayed->snapshot.index.value));
-  if (!std::ranges::is_sorted(cluster.states, {}, [](const auto& one) { return one.second.stamp.wall_ms; }))
+  if (!std::ranges::is_sorted(cluster.states, {},
+                              [](const auto& entry) { return entry.second.stamp.wall_ms; }))
     ++counts_["archive replayed across a correction of the clock"];
 }
 

@@ -33,7 +33,7 @@ bool is_entry_of(const WriteOp& request, const WriteOp& logged) {
   const auto* asked = std::get_if<RedisOp>(&request);
   const auto* done = std::get_if<RedisOp>(&logged);
   return asked != nullptr && asked->has_scripts ? done != nullptr && done->request_hash != 0
-                                                : request == logged;
+                                                      : request == logged;
 }
 
 model::Json planned_settings(const NamespaceSettings& own) {
@@ -148,8 +148,8 @@ void Auditor::describe_namespaces(const Store& state, model::LogEntry& to) {
     model::Usage& usage =
         to.usage[space] = {bytes, bytes, static_cast<int64_t>(state.change_log().bytes(space)),
                            static_cast<int64_t>(state.change_log().of(space).oldest().value)};
-    state.kv().for_each(space, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
-      usage.held_bytes -= static_cast<int64_t>(cost_of(one));
+    state.kv().for_each(space, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& key) {
+      usage.held_bytes -= static_cast<int64_t>(cost_of(key));
       return true;
     });
     // The count is deleted with the settings.
@@ -230,7 +230,8 @@ void Auditor::after_commit(const Entry& entry, const Applied& applied, const Sto
       restored && restored->revision == entry.index) {
     result.restored = static_cast<int64_t>(restored->begun.snapshot.value);
     if (!restored->begun.selection.empty()) result.restored_spaces.emplace();
-    for (const RestoredNamespace& one : restored->begun.selection) result.restored_spaces->insert(one.to);
+    for (const RestoredNamespace& selected : restored->begun.selection)
+      result.restored_spaces->insert(selected.to);
     result.restore_began_ms = restored->began_lease_ms;
   }
   describe_namespaces(state, result);

@@ -61,8 +61,9 @@ void ConsumerChecker::follow_read(const redis::Unit& unit, const std::string& co
                                   const model::Json& reply, const Keys& keys) {
   const std::vector<std::string> ids = delivered_ids(reply);
   if (unit.waiter && !ids.empty()) {
-    std::erase_if(waiting_, [&](const auto& one) { return !redis::is_holding(keys, one.holder); });
-    const auto place = std::ranges::find(waiting_, redis::Waiter{unit.waiter->holder, unit.waiter->ticket});
+    std::erase_if(waiting_, [&](const auto& queued) { return !redis::is_holding(keys, queued.holder); });
+    const auto place =
+        std::ranges::find(waiting_, redis::Waiter{unit.waiter->holder, unit.waiter->ticket});
     woken_ += place != waiting_.end() ? 1U : 0U;
     if (place - waiting_.begin() >= std::ssize(undelivered_) && !unit.waiter->overtakes)
       throw Violation("group", consumer + " gets " + ids.front() + " although others have waited longer");
@@ -78,7 +79,7 @@ void ConsumerChecker::follow_read(const redis::Unit& unit, const std::string& co
 }
 
 void ConsumerChecker::after_commit(const Keys& keys) {
-  std::erase_if(waiting_, [&](const auto& one) { return !redis::is_waiting(keys, one); });
+  std::erase_if(waiting_, [&](const auto& queued) { return !redis::is_waiting(keys, queued); });
   if (std::exchange(has_changed_, false) && stored_pending_entries(keys) != pending_)
     throw Violation("group", "the pending entries are not those that were delivered and not acknowledged");
 }

@@ -15,14 +15,14 @@ uint64_t key_of_entry(Index index, Term term, const Stamp& stamp) {
 
 }  // namespace
 
-bool LossChecker::contradict(EntryKey one, EntryKey other) const {
-  while (one != other) {
-    const auto first = tree_.find(one);
+bool LossChecker::contradict(EntryKey entry, EntryKey other) const {
+  while (entry != other) {
+    const auto first = tree_.find(entry);
     const auto second = tree_.find(other);
     if (first == tree_.end() || second == tree_.end()) return false;
     if (first->second.index == second->second.index) return true;
     if (first->second.index > second->second.index) {
-      one = first->second.parent;
+      entry = first->second.parent;
     } else {
       other = second->second.parent;
     }

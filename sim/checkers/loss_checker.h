@@ -38,7 +38,7 @@ class LossChecker {
   };
 
   void follow(const Host& host, Seen& seen);
-  [[nodiscard]] bool contradict(EntryKey one, EntryKey other) const;
+  [[nodiscard]] bool contradict(EntryKey entry, EntryKey other) const;
   // The machine whose process this node's link to `id` leads to; null if it isn't running.
   [[nodiscard]] const Seen* linked(const Host& from, const NodeId& id) const;
 

@@ -26,7 +26,7 @@ std::multiset<std::string> queued_elements(const Keys& keys) {
 
 void WorkerChecker::after_commit(const Entry& entry, const Applied& applied, const Keys& keys) {
   // The end of a holder comes first in an entry.
-  std::erase_if(waiting_, [&](const Ticket& one) { return !redis::is_holding(keys, one.first); });
+  std::erase_if(waiting_, [&](const Ticket& ticket) { return !redis::is_holding(keys, ticket.first); });
   if (applied.origin) {
     const WriteOp op = decode_command(entry.payload.view()).value().op;
     if (const auto* holder = std::get_if<RedisHolderOp>(&op)) follow_holder(*holder, keys);
@@ -81,8 +81,8 @@ void WorkerChecker::follow_pop(const redis::Waiter& waiter, const std::string& e
                                  " clients have waited longer, and too few elements are left for them");
   woken_ += std::erase(waiting_, ticket);
   // It may have returned in this entry.
-  const size_t returned = std::erase_if(held_, [&](const auto& one) {
-    return one.second == element && !redis::is_holding(keys, one.first.first);
+  const size_t returned = std::erase_if(held_, [&](const auto& held) {
+    return held.second == element && !redis::is_holding(keys, held.first.first);
   });
   if (listed_.erase(element) + returned == 0) throw Violation("queue", element + " is popped twice");
   if (!held_.emplace(ticket, element).second) throw Violation("queue", "one pop takes two elements");
@@ -105,17 +105,18 @@ void WorkerChecker::follow_holder(const RedisHolderOp& op, const Keys& keys) {
 }
 
 void WorkerChecker::account_for_elements(const Keys& keys) {
-  returned_ += std::erase_if(held_, [&](const auto& one) {
-    if (redis::is_waiting(keys, {one.first.first, one.first.second})) return false;
-    listed_.insert(one.second);
+  returned_ += std::erase_if(held_, [&](const auto& held) {
+    if (redis::is_waiting(keys, {held.first.first, held.first.second})) return false;
+    listed_.insert(held.second);
     return true;
   });
   const std::multiset<std::string> found = queued_elements(keys);
   const auto [wanted, got] = std::ranges::mismatch(listed_, found);
   if (wanted == listed_.end() && got == found.end()) return;
   const bool is_lost = wanted != listed_.end() && !found.contains(*wanted);
-  throw Violation("queue", is_lost ? *wanted + " is lost: it is not in the list, and no node has delivered it"
-                                   : *got + " is in the list once too often");
+  throw Violation("queue", is_lost
+                               ? *wanted + " is lost: it is not in the list, and no node has delivered it"
+                               : *got + " is in the list once too often");
 }
 
 void WorkerChecker::popped(const std::string& element) {
@@ -140,7 +141,7 @@ void WorkerChecker::heard(const std::string& before, const std::string& message)
 
 void WorkerChecker::at_end() const {
   const auto unseen = static_cast<uint64_t>(
-      std::ranges::count_if(delivered_, [&](const std::string& one) { return !receipts_.contains(one); }));
+      std::ranges::count_if(delivered_, [&](const std::string& job) { return !receipts_.contains(job); }));
   if (unseen > missed_pops_)
     throw Violation("queue", "nodes have delivered " + std::to_string(unseen) +
                                  " elements that no client got, but " + std::to_string(missed_pops_) +

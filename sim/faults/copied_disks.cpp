@@ -85,10 +85,11 @@ void World::roll_back_any() {
     if (host->disk().copied_epochs() && troubles_.chance(600)) {
       count("any disk rolled back");
       put_image_back(*host);
-      events_.after(troubles_.between(1ms, profile_.election_timeout), [one = host.get()] { one->start(); });
+      events_.after(troubles_.between(1ms, profile_.election_timeout),
+                    [restarted = host.get()] { restarted->start(); });
     } else if (host->is_up() && troubles_.chance(600)) {
       host->crash(troubles_.chance(300));
-      events_.after(2 * spell(), [one = host.get()] { one->start(); });
+      events_.after(2 * spell(), [restarted = host.get()] { restarted->start(); });
     }
   }
 }

@@ -130,9 +130,9 @@ Response invite_again(Execution& run) {
 Json check_inviter(const State& state, const Request& request) {
   const auto invited = state.users.find(request.args.at("_user"));
   const std::string id = invited == state.users.end() ? "" : text_of(invited->second.fields, "inviter");
-  const auto may_invite = [&](const std::string& one) {
-    return state.tokens.contains(one) ? text_of(state.tokens.at(one).fields, "role") == "admin"
-                                      : is_administrator(state, one);
+  const auto may_invite = [&](const std::string& inviter) {
+    return state.tokens.contains(inviter) ? text_of(state.tokens.at(inviter).fields, "role") == "admin"
+                                          : is_administrator(state, inviter);
   };
   // One that names nobody is from before the upgrade.
   if (id.empty() ? !std::ranges::all_of(state.earlier_administrators, may_invite) : !may_invite(id))
@@ -182,8 +182,8 @@ Response list_users(Execution& run) {
 // A login that is under way while its user gets another address may still succeed.
 Response log_in(Execution& run) {
   const std::string email = in_lower_case(text_of(run.request.body, "email"));
-  const auto user = std::find_if(run.state.users.begin(), run.state.users.end(), [&](const auto& one) {
-    const Json& fields = one.second.fields;
+  const auto user = std::find_if(run.state.users.begin(), run.state.users.end(), [&](const auto& entry) {
+    const Json& fields = entry.second.fields;
     const bool has_email = text_of(fields, "email") == email ||
                            (run.is_entry && number_of(fields, "until " + email) > run.began);
     return has_email && !flag_of(fields, "disabled") &&
@@ -283,8 +283,8 @@ Response create_token(Execution& run) {
       run.state.is_closed ? user_behind(run.state, run.credential.principal) : creator_of_new_token(run);
   run.put_row(run.state.tokens, run.chosen_id,
               with(wanted, {{"created_by", creator},
-                            {"created_ms", run.chosen_number},
-                            {"expires_ms", run.number_arg("_expires_ms")}}));
+                             {"created_ms", run.chosen_number},
+                             {"expires_ms", run.number_arg("_expires_ms")}}));
   close_namespaces_of(run, run.chosen_id);
   run.audit("token.create", run.chosen_id, beginning_with(token_words(wanted)));
   // The response is made before the entry, so a creator may be named who has just handed the caller's token
@@ -403,7 +403,7 @@ Response user_response(int status, const std::string& id) {
 
 size_t end_sessions(Execution& run, const std::string& user, const std::string& except) {
   return std::erase_if(run.state.sessions,
-                       [&](const auto& one) { return one.second == user && one.first != except; });
+                       [&](const auto& entry) { return entry.second == user && entry.first != except; });
 }
 
 Response open_session(Execution& run, const std::string& user) {

@@ -18,7 +18,7 @@ constexpr int64_t kOverlapSeconds = 86'400;
 
 Rows tokens_of(const State& state, const std::string& name) {
   Rows tokens = state.tokens;
-  std::erase_if(tokens, [&](const auto& one) { return application_of(state, one.second) != name; });
+  std::erase_if(tokens, [&](const auto& entry) { return application_of(state, entry.second) != name; });
   return tokens;
 }
 
@@ -40,9 +40,9 @@ Rows all_applications(const State& state) {
     if (name.empty() || all.contains(name)) continue;
     bool has_redis = false;
     std::set<std::string> of_etcd;
-    for (const auto& [other, one] : tokens_of(state, name)) {
-      has_redis = has_redis || has(one.fields, "redis_namespace");
-      const std::string space = text_of(one.fields, "etcd_namespace");
+    for (const auto& [other, other_token] : tokens_of(state, name)) {
+      has_redis = has_redis || has(other_token.fields, "redis_namespace");
+      const std::string space = text_of(other_token.fields, "etcd_namespace");
       if (!space.empty() && owner_of(state, space).empty()) of_etcd.insert(space);
     }
     const std::string etcd_space = of_etcd.size() == 1 ? *of_etcd.begin() : "";
@@ -168,10 +168,10 @@ const Row& stored_application(const State& state, const Request& request) {
 
 bool is_used_by_others(const State& state, const std::string& name, const std::string& space) {
   return !state.spaces.at(space).empty() || state.settings.contains(space) ||
-         std::ranges::any_of(state.tokens, [&](const auto& one) {
-           const Credential token{Credential::Kind::kToken, one.first, one.first};
+         std::ranges::any_of(state.tokens, [&](const auto& entry) {
+           const Credential token{Credential::Kind::kToken, entry.first, entry.first};
            return rights_of(state, token).namespaces.contains(space) &&
-                  application_of(state, one.second) != name;
+                  application_of(state, entry.second) != name;
          });
 }
 
@@ -369,7 +369,7 @@ Response remove_application(Execution& run) {
   for (const std::string& space : owned_spaces(name, row.fields)) {
     deleted += std::exchange(run.state.spaces.at(space), {}).size();
     run.state.settings.erase(space);
-    std::erase_if(run.state.locks, [&](const auto& one) { return one.first.starts_with(space + "/"); });
+    std::erase_if(run.state.locks, [&](const auto& lock) { return lock.first.starts_with(space + "/"); });
     run.done.clearings.emplace(space, run.revision);
   }
   keep_closed(run.state, name, {flag_of(row.fields, "redis")});

@@ -30,8 +30,8 @@ int64_t key_bytes(const State& state, const std::string& space) {
 // The locks and leases that count in the namespace.
 int64_t count_held(const State& state, const std::string& space) {
   return std::ranges::count_if(state.locks,
-                               [&](const auto& one) { return one.first.starts_with(space + "/"); }) +
-         std::ranges::count_if(state.leases, [&](const auto& one) { return one.second.home == space; });
+                               [&](const auto& lock) { return lock.first.starts_with(space + "/"); }) +
+         std::ranges::count_if(state.leases, [&](const auto& lease) { return lease.second.home == space; });
 }
 
 int64_t sum_over(const Budget& budget, const auto& of_space) {
@@ -80,8 +80,8 @@ bool evict_one(Execution& run, const Budget& budget) {
 // True if all that has grown in the budget has only got a TTL.
 bool only_adds_ttls(const Execution& run, const State& before, const Budget& budget) {
   return std::ranges::all_of(budget.spaces, [&](const std::string& space) {
-    return std::ranges::all_of(run.state.spaces.at(space), [&](const auto& one) {
-      const auto& [name, key] = one;
+    return std::ranges::all_of(run.state.spaces.at(space), [&](const auto& entry) {
+      const auto& [name, key] = entry;
       if (key.modified != run.revision) return true;
       const auto old = before.spaces.at(space).find(name);
       return old != before.spaces.at(space).end() && old->second.expires_ms == 0 && key.expires_ms != 0 &&
@@ -132,11 +132,12 @@ bool Model::make_room(const LogEntry& entry, Execution& run, const State& before
       return false;
     const int64_t had = key_bytes(before, budget);
     if (bytes() <= had) continue;
-    const bool has_lease = sum_over(budget, [&](const std::string& space) {
-                             return std::ranges::count_if(run.state.spaces.at(space), [&](const auto& one) {
-                               return one.second.modified == run.revision && one.second.lease != 0;
-                             });
-                           }) > 0;
+    const bool has_lease =
+        sum_over(budget, [&](const std::string& space) {
+          return std::ranges::count_if(run.state.spaces.at(space), [&](const auto& stored) {
+            return stored.second.modified == run.revision && stored.second.lease != 0;
+          });
+        }) > 0;
     const int64_t room = quota - held;
     const bool delivers =
         run.request.action == "redis XREADGROUP" || run.request.action == "redis XAUTOCLAIM";
@@ -190,8 +191,8 @@ void Model::take_usage(const LogEntry& entry, State& next) const {
     demand(usage.held_bytes >= held * kItemBytes && is_small_enough,
            "a wrong size of its locks and leases: ", usage.held_bytes);
     const Usage& was = state().usage.at(space);
-    const auto lacks_budget = [&, &name = space](const State& one) {
-      const Json budget = one.setting(name, "history_bytes");
+    const auto lacks_budget = [&, &name = space](const State& candidate) {
+      const Json budget = candidate.setting(name, "history_bytes");
       return !budget.is<picojson::null>()
                  ? history_bytes(history_, name, was.stored).second > whole_number(budget.to_str()).value()
                  : entry.desired_history_bytes > rules_.history_bytes;

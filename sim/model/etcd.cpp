@@ -60,16 +60,16 @@ Json etcd_range(const Execution& run, const Json& request) {
     const int64_t most = number_of(request, "max_" + what);
     return revision < number_of(request, "min_" + what) || (most != 0 && revision > most);
   };
-  std::erase_if(keys, [&](const auto& one) {
-    return is_outside("mod_revision", one.second.modified) ||
-           is_outside("create_revision", one.second.created);
+  std::erase_if(keys, [&](const auto& entry) {
+    return is_outside("mod_revision", entry.second.modified) ||
+           is_outside("create_revision", entry.second.created);
   });
   const auto rank =
-      [target = text_of(request, "sort_target")](const auto& one) -> std::pair<int64_t, std::string> {
-    if (target == "VERSION") return {one.second.version, ""};
-    if (target == "CREATE") return {one.second.created, ""};
-    if (target == "MOD") return {one.second.modified, ""};
-    return {0, target == "VALUE" ? one.second.value : one.first};
+      [target = text_of(request, "sort_target")](const auto& entry) -> std::pair<int64_t, std::string> {
+    if (target == "VERSION") return {entry.second.version, ""};
+    if (target == "CREATE") return {entry.second.created, ""};
+    if (target == "MOD") return {entry.second.modified, ""};
+    return {0, target == "VALUE" ? entry.second.value : entry.first};
   };
   const bool descends = text_of(request, "sort_order") == "DESCEND";
   std::stable_sort(keys.begin(), keys.end(), [&](const auto& a, const auto& b) {
@@ -144,14 +144,15 @@ bool etcd_comparison_holds(const Keys& all, const Json& compare) {
   };
   const auto keys = keys_in_range(all, compare);
   if (keys.empty()) return target != "VALUE" && holds(Key());
-  return std::all_of(keys.begin(), keys.end(), [&](const auto& one) { return holds(one.second); });
+  return std::all_of(keys.begin(), keys.end(), [&](const auto& entry) { return holds(entry.second); });
 }
 
 // All comparisons, also those of inner transactions, see the state from `before`.
 Json etcd_txn(Execution& run, const Json& request, const Keys& before) {
   const List& compares = list_of(request, "compare");
-  const bool succeeded = std::all_of(compares.begin(), compares.end(),
-                                     [&](const Json& one) { return etcd_comparison_holds(before, one); });
+  const bool succeeded = std::all_of(compares.begin(), compares.end(), [&](const Json& comparison) {
+    return etcd_comparison_holds(before, comparison);
+  });
   List responses;
   for (const Json& step : list_of(request, succeeded ? "success" : "failure")) {
     const auto& [kind, inner] = *step.get<picojson::object>().begin();
@@ -258,7 +259,8 @@ Json etcd_leader(Execution& run, const Json& request) {
   const std::string name = text_of(request, "name");
   const auto keys = keys_in_range(shown_keys(run), object({{"key", name + "/"}, {"range_end", name + "0"}}));
   if (keys.empty()) refuse_election("no leader");
-  const auto oldest = std::ranges::min_element(keys, {}, [](const auto& one) { return one.second.created; });
+  const auto oldest =
+      std::ranges::min_element(keys, {}, [](const auto& entry) { return entry.second.created; });
   return message({{"kv", etcd_item(oldest->first, oldest->second)}});
 }
 

@@ -60,7 +60,7 @@ bool matches(const Json& pattern, const Json& value) {
   if (pattern == anything()) return true;
   if (has(pattern, "(one of)"))
     return std::ranges::any_of(list_of(pattern, "(one of)"),
-                               [&](const Json& one) { return matches(one, value); });
+                               [&](const Json& alternative) { return matches(alternative, value); });
   if (has(pattern, "(beginning)"))
     return value.is<std::string>() && value.get<std::string>().starts_with(text_of(pattern, "(beginning)"));
   if (has(pattern, "(least)")) {

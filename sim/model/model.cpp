@@ -67,8 +67,9 @@ void audit_keys(Execution& run, size_t first) {
     return;
   const std::string& space = run.done.changes[first].space;
   const auto latest =
-      std::find_if(run.past.audit.rbegin(), run.past.audit.rend(), [&](const AuditRecord& one) {
-        return one.action == "keys.write" && one.user == run.credential.principal && one.object == space;
+      std::find_if(run.past.audit.rbegin(), run.past.audit.rend(), [&](const AuditRecord& record) {
+        return record.action == "keys.write" && record.user == run.credential.principal &&
+               record.object == space;
       });
   if (latest == run.past.audit.rend() || std::abs(run.wall_ms - latest->wall_ms) >= 60'000)
     run.audit("keys.write", space);
@@ -120,9 +121,10 @@ bool may_add_bytes(const Request& request) {
 // A lease ends with the first entry after its time, unless it needs a long write or waits for one.
 void check_overdue_leases(const LogEntry& entry, const Execution& run) {
   for (const int64_t id : entry.overdue_leases) {
-    int64_t count = std::ranges::count(run.state.locks, id, [](const auto& one) { return one.second.lease; });
+    int64_t count =
+        std::ranges::count(run.state.locks, id, [](const auto& lock) { return lock.second.lease; });
     for (const auto& [space, keys] : run.state.spaces)
-      count += std::ranges::count(keys, id, [](const auto& one) { return one.second.lease; });
+      count += std::ranges::count(keys, id, [](const auto& key) { return key.second.lease; });
     if (entry.cleared_lease_keys.contains(id)) count += entry.cleared_lease_keys.at(id);
     if (!entry.follows_long_write && count <= run.rules.deleted_at_once)
       throw Violation("model", "the lease " + lease_text(id) + " lives beyond its time at revision " +
@@ -157,7 +159,7 @@ bool writes(const Request& request) { return refusal_of({Rank::kViewer}, request
 
 bool may_be_logged(const Request& request) {
   return writes(request) ||
-         std::ranges::any_of(request.commands, [](const Words& one) { return one[0] == "EVAL"; });
+         std::ranges::any_of(request.commands, [](const Words& args) { return args[0] == "EVAL"; });
 }
 
 std::vector<std::string> modelled_actions() {
@@ -394,7 +396,7 @@ void Model::check_not_done(Call& call) {
 
 void Model::check_admission(const Call& call, int status, int64_t now_ms) const {
   const std::set<int> statuses = admissions(call, now_ms);
-  const auto text = [](int one) { return one == 0 ? "admitted" : "refused with " + std::to_string(one); };
+  const auto text = [](int code) { return code == 0 ? "admitted" : "refused with " + std::to_string(code); };
   if (!statuses.contains(status))
     mismatch(call, "is " + text(status) + ", but must be " + text(*statuses.begin()));
 }
@@ -431,7 +433,8 @@ void Model::check(Call& call, const Response& response, int64_t now_ms) const {
                         flag_of(call.request.body, "serializable") ||
                         (consistency.empty() && operation_of(call.request).is_stale);
   const int64_t wanted = whole_number(arg_of(call.request, "min_revision")).value_or(0);
-  const int64_t first = is_stale ? std::max({oldest_known(call), wanted, oldest_in_bound(call)}) : call.began;
+  const int64_t first =
+      is_stale ? std::max({oldest_known(call), wanted, oldest_in_bound(call)}) : call.began;
   // What expires while the request is under way may count as valid or as expired.
   for (const int64_t node_wall_ms : {latest_wall_ms(now_ms), earliest_wall_ms(call)}) {
     for (int64_t candidate = revision(); candidate >= first; --candidate) {

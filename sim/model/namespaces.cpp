@@ -123,7 +123,7 @@ Json plan_settings(const State& state, const Request& request) {
           : own_value("eviction", is_none ? Json("never") : eviction, !has(stored, "quota_bytes"));
   const List grants = living(state, body);
   for (const Json& grant : grants) {
-    const auto names_it = [&](const Json& one) { return one.get("group") == grant.get("group"); };
+    const auto names_it = [&](const Json& candidate) { return candidate.get("group") == grant.get("group"); };
     if (has(grant, "group") && !state.groups.contains(text_of(grant, "group")) &&
         std::ranges::none_of(list_of(stored, "grants"), names_it))
       refuse(422, "invalid_fields");

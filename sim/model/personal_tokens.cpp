@@ -54,14 +54,14 @@ Response create_personal_token(Execution& run) {
 
 Response list_personal_tokens(Execution& run) {
   std::vector<const Rows::value_type*> own;
-  for (const auto& one : run.state.personal_tokens) {
-    if (text_of(one.second.fields, "user") == run.credential.principal) own.push_back(&one);
+  for (const auto& entry : run.state.personal_tokens) {
+    if (text_of(entry.second.fields, "user") == run.credential.principal) own.push_back(&entry);
   }
-  std::ranges::sort(own, {}, [](const auto* one) { return one->second.created; });
+  std::ranges::sort(own, {}, [](const auto* entry) { return entry->second.created; });
   List items;
-  for (const auto* one : own) {
-    const Json& token = one->second.fields;
-    items.push_back(personal_token_item(one->first, token, applications_of(run.state, token)));
+  for (const auto* entry : own) {
+    const Json& token = entry->second.fields;
+    items.push_back(personal_token_item(entry->first, token, applications_of(run.state, token)));
   }
   List open;
   for (const auto& [name, application] : run.state.applications) {
@@ -92,7 +92,7 @@ constexpr Operation kPersonalTokenOperations[] = {
 void end_logins(Execution& run, const std::string& user) {
   end_sessions(run, user);
   std::erase_if(run.state.personal_tokens,
-                [&](const auto& one) { return text_of(one.second.fields, "user") == user; });
+                [&](const auto& entry) { return text_of(entry.second.fields, "user") == user; });
 }
 
 std::span<const Operation> personal_token_operations() { return kPersonalTokenOperations; }

@@ -22,8 +22,8 @@ Key collection_of(const Redis& r, const std::string& kind) {
 }
 
 void store_collection(const Redis& r, Key key) {
-  const auto place = [by_name = key.kind() == "set" || key.kind() == "zset"](const Element& one) {
-    return std::pair(one.number, by_name ? one.name : "");
+  const auto place = [by_name = key.kind() == "set" || key.kind() == "zset"](const Element& element) {
+    return std::pair(element.number, by_name ? element.name : "");
   };
   std::ranges::stable_sort(key.elements, {}, place);
   if (key.elements.empty() && key.kind() != "stream") {
@@ -40,21 +40,24 @@ Element* element_named(Key& key, const std::string& name) {
 
 Json remove_element(const Redis& r, const char* kind) {
   Key key = collection_of(r, kind);
-  const size_t removed = std::erase_if(key.elements, [&](const auto& one) { return one.name == r.words[2]; });
+  const size_t removed =
+      std::erase_if(key.elements, [&](const auto& element) { return element.name == r.words[2]; });
   if (removed > 0) store_collection(r, key);
   return to_json(removed);
 }
 
 Json list_elements(const Redis& r, const char* kind, List (*shown_as)(const Element&)) {
   List all;
-  for (const Element& one : collection_of(r, kind).elements) {
-    for (Json& part : shown_as(one)) all.push_back(std::move(part));
+  for (const Element& element : collection_of(r, kind).elements) {
+    for (Json& part : shown_as(element)) all.push_back(std::move(part));
   }
   return to_json(all);
 }
 
 Json bulk(const std::string& text) { return Json("$" + text); }
-List with_its_score(const Element& one) { return {bulk(one.name), bulk(std::to_string(one.number))}; }
+List with_its_score(const Element& element) {
+  return {bulk(element.name), bulk(std::to_string(element.number))};
+}
 
 Json redis_hset(const Redis& r) {
   Key key = collection_of(r, "hash");
@@ -78,7 +81,8 @@ Json redis_field_time(const Redis& r) {
   if (!r.permits_end(old, wanted)) return to_json(0);
   field->expires_ms = wanted;
   const bool is_past = wanted != 0 && wanted <= r.now_ms();
-  if (is_past) std::erase_if(key.elements, [&](const Element& one) { return one.name == r.words.back(); });
+  if (is_past)
+    std::erase_if(key.elements, [&](const Element& element) { return element.name == r.words.back(); });
   store_collection(r, key);
   return to_json(is_past ? 2 : 1);
 }
@@ -135,21 +139,21 @@ std::vector<int64_t> steps_of_trim(const Execution& run, const Key& stream, int6
   };
   std::vector<int64_t> bytes;
   bytes.reserve(stream.elements.size());
-  for (const Element& one : stream.elements)
-    bytes.push_back(element_bytes({.type = stream.type, .elements = {one}}) - kElementOverheadBytes);
+  for (const Element& element : stream.elements)
+    bytes.push_back(element_bytes({.type = stream.type, .elements = {element}}) - kElementOverheadBytes);
   const int64_t size = std::ssize(bytes);
   // It is as good to copy the entries that stay.
   if (work_of(std::min(count, size - count), std::reduce(bytes.begin(), bytes.end()) / size) <= enough)
     return {count};
   std::vector<int64_t> steps;
   int64_t left = 0;
-  for (const int64_t one : std::span(bytes).first(static_cast<size_t>(count))) {
+  for (const int64_t byte : std::span(bytes).first(static_cast<size_t>(count))) {
     if (left <= 0) {
       steps.push_back(0);
       left = enough;
     }
     ++steps.back();
-    left -= work_of(1, one);
+    left -= work_of(1, byte);
   }
   return steps;
 }
@@ -170,9 +174,9 @@ Json redis_xadd(const Redis& r) {
   return bulk(r.words[4]);
 }
 
-List as_stream_entry(const Element& one) {
-  return {
-      to_json(List{bulk(std::to_string(one.number) + "-1"), to_json(List{bulk(one.name), bulk(one.value)})})};
+List as_stream_entry(const Element& element) {
+  return {to_json(List{bulk(std::to_string(element.number) + "-1"),
+                       to_json(List{bulk(element.name), bulk(element.value)})})};
 }
 
 // The new key gets the time of a lease, but not the lease.
@@ -225,17 +229,17 @@ int64_t element_bytes(const Key& key) {
   const auto counted = [](int64_t number) { return std::max<int64_t>(bytes_for(number, 7), 1); };
   if (key.is_long()) return long_string_bytes(key.bytes());
   int64_t bytes = 0;
-  for (const Element& one : key.elements) {
-    const int64_t name = std::ssize(one.name);
-    const int64_t value = std::ssize(one.value);
+  for (const Element& element : key.elements) {
+    const int64_t name = std::ssize(element.name);
+    const int64_t value = std::ssize(element.value);
     const std::string kind = key.kind();
     bytes += kElementOverheadBytes + name + value +
-             (kind == "hash"   ? 4 + counted(one.number)
+             (kind == "hash"   ? 4 + counted(element.number)
               : kind == "set"  ? 4
               : kind == "zset" ? 20 + name
-              : kind == "list" ? 1 + bytes_for(one.number, 8)
-                               : 4 + bytes_for(one.number, 8) + counted(name) + counted(value));
-    if (one.expires_ms != 0) bytes += 22 + name;
+              : kind == "list" ? 1 + bytes_for(element.number, 8)
+                               : 4 + bytes_for(element.number, 8) + counted(name) + counted(value));
+    if (element.expires_ms != 0) bytes += 22 + name;
   }
   for (const auto& [name, group] : key.groups) {
     bytes += 106 + std::ssize(name);

@@ -78,8 +78,8 @@ Json redis_xgroup(const Redis& r) {
   }
   if (!in.has_group()) return no_group();
   if (in.group().consumers.erase(r.words[4]) == 0) return to_json(0);
-  const size_t removed =
-      std::erase_if(in.group().pending, [&](const auto& one) { return one.second.consumer == r.words[4]; });
+  const size_t removed = std::erase_if(
+      in.group().pending, [&](const auto& pending) { return pending.second.consumer == r.words[4]; });
   in.store();
   return to_json(removed);
 }
@@ -92,12 +92,12 @@ Json redis_xreadgroup(const Redis& r) {
   const std::string& consumer = r.words[3];
   List entries;
   if (r.words.back() == ">") {
-    for (const Element& one : in.key.elements) {
-      if (one.number <= group.last_delivered || std::ssize(entries) == r.number(5)) continue;
-      group.last_delivered = one.number;
+    for (const Element& element : in.key.elements) {
+      if (element.number <= group.last_delivered || std::ssize(entries) == r.number(5)) continue;
+      group.last_delivered = element.number;
       ++group.entries_read;
-      if (!r.has("NOACK")) group.pending[one.number] = {consumer, r.run.wall_ms, 1};
-      entries.push_back(in.entry(one.number));
+      if (!r.has("NOACK")) group.pending[element.number] = {consumer, r.run.wall_ms, 1};
+      entries.push_back(in.entry(element.number));
     }
     if (entries.empty() && in.note_poll(consumer)) in.store();
     if (entries.empty()) return {};

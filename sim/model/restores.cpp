@@ -28,9 +28,9 @@ void Model::restore(const LogEntry& entry, Execution& run) const {
         has_expiry = has_expiry || field.expires_ms != 0;
       }
       const Key* now = run.find(space, name);
-      const auto content = [](const Key& one) {
-        return std::tie(one.value, one.type, one.expires_ms, one.lease, one.elements, one.added, one.last_id,
-                        one.groups);
+      const auto content = [](const Key& stored) {
+        return std::tie(stored.value, stored.type, stored.expires_ms, stored.lease, stored.elements,
+                        stored.added, stored.last_id, stored.groups);
       };
       const bool is_equal = now != nullptr && content(*now) == content(key) && !has_expiry;
       restored[name] = is_equal ? *now : run.put(space, name, key);

@@ -67,7 +67,7 @@ Rights rights_of(const State& state, const Credential& credential) {
           ? Rights()
           : rights_of(state, {Credential::Kind::kSession, "", text_of(fields, "created_by")});
   for (auto& [space, granted] : rights.grants) granted = std::min(granted, rank_in(creator, space));
-  std::erase_if(rights.grants, [](const auto& one) { return one.second < Rank::kViewer; });
+  std::erase_if(rights.grants, [](const auto& grant) { return grant.second < Rank::kViewer; });
   return rights;
 }
 

@@ -38,13 +38,13 @@ Json Execution::plan(Json (*prepare)(const State&, const Request&)) const {
   std::optional<picojson::object> common;
   for (int64_t seen = began; seen < revision; ++seen) {
     try {
-      const picojson::object one = prepare(state_at(seen), request).get<picojson::object>();
-      if (!std::ranges::all_of(one, [&](const auto& field) {
+      const picojson::object prepared = prepare(state_at(seen), request).get<picojson::object>();
+      if (!std::ranges::all_of(prepared, [&](const auto& field) {
             return !has(planned, field.first) || planned.get(field.first) == field.second;
           }))
         continue;
-      if (!common) common = one;
-      for (auto& [name, value] : *common) value = value == one.at(name) ? value : anything();
+      if (!common) common = prepared;
+      for (auto& [name, value] : *common) value = value == prepared.at(name) ? value : anything();
     } catch (const Refusal&) {
       continue;
     }

@@ -23,13 +23,14 @@ auto key_of_passkeys() {
       EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nullptr, raw_bytes(seed), seed.size()), EVP_PKEY_free);
 }
 
-std::string client_data(const Authenticator& one, const char* type, const std::string& challenge) {
-  return model::object({{"type", type}, {"challenge", challenge}, {"origin", one.origin}}).serialize();
+std::string client_data(const Authenticator& authenticator, const char* type, const std::string& challenge) {
+  return model::object({{"type", type}, {"challenge", challenge}, {"origin", authenticator.origin}})
+      .serialize();
 }
 
-std::string authenticator_data(const Authenticator& one, uint8_t more_flags) {
-  return auth::sha256(one.site) + static_cast<char>(one.flags | more_flags) +
-         row_name(uint64_t{one.uses}).substr(4);
+std::string authenticator_data(const Authenticator& authenticator, uint8_t more_flags) {
+  return auth::sha256(authenticator.site) + static_cast<char>(authenticator.flags | more_flags) +
+         row_name(uint64_t{authenticator.uses}).substr(4);
 }
 
 }  // namespace

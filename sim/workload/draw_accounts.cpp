@@ -270,9 +270,10 @@ std::string draw_user_id(const Draw& d) {
 
 Request as_a_user(Draw& d, Request request, bool needs_fixed_role) {
   std::vector<model::Credential> sessions;
-  for (const model::Credential& one : d.credentials) {
-    const bool fits = needs_fixed_role ? d.has_fixed_role(one.principal) : one.principal != d.model.founder();
-    if (one.kind == model::Credential::Kind::kSession && fits) sessions.push_back(one);
+  for (const model::Credential& credential : d.credentials) {
+    const bool fits =
+        needs_fixed_role ? d.has_fixed_role(credential.principal) : credential.principal != d.model.founder();
+    if (credential.kind == model::Credential::Kind::kSession && fits) sessions.push_back(credential);
   }
   if (sessions.empty()) return draw_login(d);
   d.caller = d.pick_of(sessions);
@@ -297,9 +298,10 @@ Request draw_token(Draw& draw) {
         with(request.body, {{"namespaces", model::List{Json("redis"), Json("redis-1"), Json("etcd")}}});
   }
   // Tokens of the first administrator never lose their rights.
-  for (const model::Credential& one : draw.credentials) {
-    if (one.principal != draw.model.founder() && draw.model.permits_now(request, one) && draw.chance(500))
-      draw.caller = one;
+  for (const model::Credential& credential : draw.credentials) {
+    if (credential.principal != draw.model.founder() && draw.model.permits_now(request, credential) &&
+        draw.chance(500))
+      draw.caller = credential;
   }
   if (draw.chance(200)) request.body = with(request.body, {{"redis_namespace", "shop"}});
   if (draw.chance(100)) request.body = with(request.body, {{"etcd_namespace", "shop"}});

@@ -49,8 +49,8 @@ Json draw_application_settings(const Draw& d, const std::string& name, bool is_n
 Request draw_addition(Draw& d) {
   const std::string name = d.pick({"shop", "shop", "shop", "shop", "shop", "blog", "blog", "shop-1"});
   if (d.chance(20)) return {"POST /api/v1/applications", {}, object({{"name", d.pick({"redis-1", "etcd"})}})};
-  const auto is_its_token = [&](const auto& one) {
-    return model::application_of(d.state(), one.second) == name;
+  const auto is_its_token = [&](const auto& entry) {
+    return model::application_of(d.state(), entry.second) == name;
   };
   const bool may_be_adopted =
       !d.state().applications.contains(name) && std::ranges::any_of(d.state().tokens, is_its_token);
@@ -104,11 +104,11 @@ Request draw_filling(const Draw& d, const std::string& name) {
 
 Request draw_as_an_application(Draw& d) {
   std::vector<model::Credential> tokens;
-  for (const model::Credential& one : d.credentials) {
-    const auto token = d.state().tokens.find(one.id);
+  for (const model::Credential& credential : d.credentials) {
+    const auto token = d.state().tokens.find(credential.id);
     if (token != d.state().tokens.end() &&
         d.state().applications.contains(model::application_of(d.state(), token->second)))
-      tokens.push_back(one);
+      tokens.push_back(credential);
   }
   if (tokens.empty())
     return d.state().applications.empty() || d.chance(300) ? draw_addition(d) : draw_rotation(d);

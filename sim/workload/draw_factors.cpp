@@ -36,8 +36,9 @@ std::string code_at(const Draw& d, const std::string& challenge, const std::stri
 // Mostly with a session that lasts; without one, the next step towards it.
 Request as_somebody(Draw& d, Request request) {
   std::vector<model::Credential> sessions;
-  for (const model::Credential& one : d.credentials) {
-    if (d.state().sessions.contains(one.id) && one.principal != d.model.founder()) sessions.push_back(one);
+  for (const model::Credential& credential : d.credentials) {
+    if (d.state().sessions.contains(credential.id) && credential.principal != d.model.founder())
+      sessions.push_back(credential);
   }
   if (sessions.empty() || d.chance(100)) return sessions.empty() ? draw_login(d) : as_a_user(d, request);
   d.caller = d.pick_of(sessions);

@@ -116,17 +116,17 @@ void Generator::rest(Client& client) {
 }
 
 const model::Credential* Generator::founder_session() const {
-  const auto found =
-      std::find_if(credentials_.begin(), credentials_.end(),
-                   [&](const model::Credential& one) { return one.principal == model_.founder(); });
+  const auto found = std::find_if(
+      credentials_.begin(), credentials_.end(),
+      [&](const model::Credential& candidate) { return candidate.principal == model_.founder(); });
   return found == credentials_.end() ? nullptr : &*found;
 }
 
 const model::Credential* Generator::token_for(const std::string& space) const {
-  const auto found = std::ranges::find_if(credentials_, [&](const model::Credential& one) {
-    return one.kind == model::Credential::Kind::kToken && space.starts_with(one.redis_space) &&
-           model::permits(model::rights_of(model_.state(), one), "redis SET", space) &&
-           model::number_of(model_.state().tokens.at(one.id).fields, "expires_ms") == 0;
+  const auto found = std::ranges::find_if(credentials_, [&](const model::Credential& candidate) {
+    return candidate.kind == model::Credential::Kind::kToken && space.starts_with(candidate.redis_space) &&
+           model::permits(model::rights_of(model_.state(), candidate), "redis SET", space) &&
+           model::number_of(model_.state().tokens.at(candidate.id).fields, "expires_ms") == 0;
   });
   return found == credentials_.end() ? nullptr : &*found;
 }
@@ -177,7 +177,7 @@ model::Request Generator::draw_request(Draw& draw) const {
     if (model_.halfway().contains(space) && draw.chance(500)) return draw_read_of_all(draw, space);
   }
   const model::Request request = draw_from(draw, draw.pick_of(families_));
-  const auto may = [&](const model::Credential& one) { return model_.permits_now(request, one); };
+  const auto may = [&](const model::Credential& candidate) { return model_.permits_now(request, candidate); };
   // Only tokens can use Redis.
   const bool lacks_token =
       request.is_redis() && !draw.caller && std::none_of(credentials_.begin(), credentials_.end(), may);
@@ -188,12 +188,12 @@ model::Credential Generator::draw_caller(const Draw& draw, const model::Request&
   if (draw.caller) return *draw.caller;
   std::vector<model::Credential> permitted;
   std::copy_if(credentials_.begin(), credentials_.end(), std::back_inserter(permitted),
-               [&](const model::Credential& one) { return model_.permits_now(request, one); });
+               [&](const model::Credential& candidate) { return model_.permits_now(request, candidate); });
   model::Credential caller = draw.pick_of(permitted.empty() || draw.chance(250) ? credentials_ : permitted);
   // A change of rights races with requests of the caller that it concerns.
   const auto changed =
-      std::find_if(credentials_.rbegin(), credentials_.rend(), [&](const model::Credential& one) {
-        return one.principal == changed_last_ || one.id == changed_last_;
+      std::find_if(credentials_.rbegin(), credentials_.rend(), [&](const model::Credential& candidate) {
+        return candidate.principal == changed_last_ || candidate.id == changed_last_;
       });
   if (changed != credentials_.rend() && draw.chance(200)) caller = *changed;
   if (draw.chance(10)) return {};
@@ -209,8 +209,8 @@ void Generator::send(Client& client, const model::Request& request, const model:
     if (!model_.is_free(label)) return rest(client);
   }
   const std::shared_ptr<model::Call> call = model_.begin(label, request, credential, now_ms());
-  const auto is_changed = [&](const model::Credential& one) {
-    return one.principal == request.args.at("id") || one.id == request.args.at("id");
+  const auto is_changed = [&](const model::Credential& candidate) {
+    return candidate.principal == request.args.at("id") || candidate.id == request.args.at("id");
   };
   if (request.args.contains("id") && std::any_of(credentials_.begin(), credentials_.end(), is_changed))
     changed_last_ = request.args.at("id");
@@ -267,7 +267,8 @@ void Generator::take_http(Client& client, model::Call& call, const std::optional
       (call.request.is_etcd() ? response->status == 401 && profile_.time_may_be_corrected()
                               : must_refresh(profile_, *response));
   if (is_outdated)
-    std::erase_if(credentials_, [&](const model::Credential& one) { return one.id == call.credential.id; });
+    std::erase_if(credentials_,
+                  [&](const model::Credential& candidate) { return candidate.id == call.credential.id; });
   take(client, call, response && !is_outdated ? decode_http(call.request, *response) : WireResult());
 }
 

@@ -149,17 +149,17 @@ Json from_protobuf(std::string_view type, std::string_view bytes) {
   const std::optional<grpc::Fields> fields = grpc::Fields::parse(bytes, SIZE_MAX);
   if (!fields) throw Violation("model", "a node sends malformed protobuf");
   picojson::object message;
-  for (const grpc::Fields::One& one : fields->all()) {
-    const auto field = std::ranges::find(schema_of(type), one.number, &SchemaField::number);
+  for (const grpc::Fields::One& received : fields->all()) {
+    const auto field = std::ranges::find(schema_of(type), received.number, &SchemaField::number);
     if (field == schema_of(type).end() || (!field->is_list && message.contains(field->name)))
       throw Violation("model", "a node sends an unknown or repeated field in " + std::string(type));
-    const Json value = !field->choices.empty() ? Json(field->choices.at(one.integer))
-                       : field->type == "f"    ? Json(one.integer != 0)
-                       : field->type == "i"    ? Json(std::to_string(static_cast<int64_t>(one.integer)))
-                       : field->type == "u"    ? Json(std::to_string(one.integer))
-                       : field->type == "t"    ? Json(std::string(one.bytes))
-                       : field->type == "b"    ? Json(json::base64_encode(one.bytes))
-                                               : from_protobuf(field->type, one.bytes);
+    const Json value = !field->choices.empty() ? Json(field->choices.at(received.integer))
+                       : field->type == "f"    ? Json(received.integer != 0)
+                       : field->type == "i"    ? Json(std::to_string(static_cast<int64_t>(received.integer)))
+                       : field->type == "u"    ? Json(std::to_string(received.integer))
+                       : field->type == "t"    ? Json(std::string(received.bytes))
+                       : field->type == "b"    ? Json(json::base64_encode(received.bytes))
+                                               : from_protobuf(field->type, received.bytes);
     if (field->is_list) {
       message.try_emplace(field->name, model::List()).first->second.get<model::List>().push_back(value);
     } else {

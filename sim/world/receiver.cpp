@@ -22,8 +22,8 @@ void Receiver::take(const WebRequest& request, std::function<void(const WebAnswe
       last_timestamp_ = std::stoll(header.substr(header.find(' ')));
   }
   const auto body = *json::parse(request.form, {.bytes_max = 1U << 20U, .members_max = 10'000});
-  for (const picojson::value& one : body.get("notifications").get<picojson::array>()) {
-    const auto text = [&](const char* name) { return one.get(name).to_str(); };
+  for (const picojson::value& notification : body.get("notifications").get<picojson::array>()) {
+    const auto text = [&](const char* name) { return notification.get(name).to_str(); };
     attempts_.push_back({text("id"), text("key"), text("event"), text("code"), text("state"), is_taken});
   }
   WebAnswer answer{.ticket = request.ticket, .status = is_taken ? 200 : 503};

@@ -83,9 +83,10 @@ class ApiPage {
     page += "\n## Objects\n";
     // An object may name further ones.
     for (size_t done = 0; done < named_.size();) {
-      const Object& one = *named_[done++];
-      subject_ = "the object " + code(one.name);
-      page += "\n### " + std::string(one.name) + "\n" + heading({"field", "type", "meaning"}) + rows(one, "");
+      const Object& table = *named_[done++];
+      subject_ = "the object " + code(table.name);
+      page +=
+          "\n### " + std::string(table.name) + "\n" + heading({"field", "type", "meaning"}) + rows(table, "");
     }
     return page;
   }
@@ -147,9 +148,10 @@ class ApiPage {
     text += "\n";
     if (!operation.description.empty()) text += std::string(operation.description) + "\n";
     if (operation.query.size() > 0) text += heading({"parameter", "type", "meaning"});
-    for (const Parameter& one : operation.query)
+    for (const Parameter& parameter : operation.query)
       text +=
-          row({code(one.name), type_of(one.schema) + (one.is_required ? "; required" : ""), one.description});
+          row({code(parameter.name), type_of(parameter.schema) + (parameter.is_required ? "; required" : ""),
+               parameter.description});
     text += body("request", operation.body.schema, operation.body.media_type);
     for (const DeclaredResponse& result : operation.results)
       text +=
@@ -169,15 +171,15 @@ std::string settings_page(VersionsPage& versions) {
       "choose their values.\n\n## Settings of a node\n\nEach node reads these settings from its options, its "
       "environment or its configuration file.\n" +
       heading({"variable", "default", "limits", "meaning"});
-  for (const Setting& one : settings())
-    page += row({code(one.variable()), one.default_text, one.member.limits, one.help});
+  for (const Setting& setting : settings())
+    page += row({code(setting.variable()), setting.default_text, setting.member.limits, setting.help});
   page +=
       "\n## Settings of the cluster\n\n`patronusctl config set` changes these settings for all nodes, while "
       "they run.\n" +
       heading({"name", "default", "meaning"});
-  for (const contract::SharedSetting& one : contract::shared_settings()) {
-    page += row({code(one.name), one.default_text, one.description});
-    versions.add(one.since, "setting", code(one.name));
+  for (const contract::SharedSetting& setting : contract::shared_settings()) {
+    page += row({code(setting.name), setting.default_text, setting.description});
+    versions.add(setting.since, "setting", code(setting.name));
   }
   return page;
 }

@@ -39,11 +39,11 @@ std::optional<Index> first_contradiction(const Raft& raft, const AppendRequest& 
 
 }  // namespace
 
-std::optional<Index> first_contradiction(const LogReport& one, Term term, const LogReport& other,
+std::optional<Index> first_contradiction(const LogReport& own, Term term, const LogReport& other,
                                          Term other_term) {
-  if (one.terms.empty() || other.terms.empty()) return std::nullopt;
-  const Index begin = std::max(one.terms.front().index, other.terms.front().index);
-  const Index end = std::min(certain_until(one, term, other_term), certain_until(other, other_term, term));
+  if (own.terms.empty() || other.terms.empty()) return std::nullopt;
+  const Index begin = std::max(own.terms.front().index, other.terms.front().index);
+  const Index end = std::min(certain_until(own, term, other_term), certain_until(other, other_term, term));
   std::optional<Index> first;
   const auto compare = [&](const std::vector<TermStart>& starts, const std::vector<TermStart>& with) {
     for (const TermStart& start : starts) {
@@ -55,8 +55,8 @@ std::optional<Index> first_contradiction(const LogReport& one, Term term, const 
       if (differs) first = std::min(start.index, first.value_or(start.index));
     }
   };
-  compare(one.terms, other.terms);
-  compare(other.terms, one.terms);
+  compare(own.terms, other.terms);
+  compare(other.terms, own.terms);
   return first;
 }
 
@@ -80,9 +80,9 @@ LogReport LogComparison::own_report() const {
 
 void LogComparison::linked(const PeerIdentity& peer) {
   report_soon();
-  std::erase_if(committed_, [&](const auto& one) { return !node_.links.contains(one.first); });
-  std::erase_if(node_.contradictions, [&](const auto& one) {
-    return one.first == peer.id && (one.second.incarnation != peer.incarnation || !one.second.is_reported);
+  std::erase_if(committed_, [&](const auto& pair) { return !node_.links.contains(pair.first); });
+  std::erase_if(node_.contradictions, [&](const auto& pair) {
+    return pair.first == peer.id && (pair.second.incarnation != peer.incarnation || !pair.second.is_reported);
   });
 }
 
@@ -93,7 +93,7 @@ void LogComparison::on_report(Now now, const PeerMessage& event, const LogReport
   if (!first) {
     committed_[event.from] = {event.incarnation, report.commit, report.commit_term};
     std::erase_if(node_.contradictions,
-                  [&](const auto& one) { return one.first == event.from && one.second.is_reported; });
+                  [&](const auto& pair) { return pair.first == event.from && pair.second.is_reported; });
     return;
   }
   note(now, event.from, {event.incarnation, *first, std::max(*first, report.commit), true, now.wall}, out);
@@ -131,8 +131,8 @@ void LogComparison::note(Now now, const NodeId& id, const Contradiction& found, 
 // Only a majority with rolled-back disks could elect such a node. The voter that has the entry can win too.
 bool LogComparison::lacks_committed() const {
   const Log& log = raft_.log();
-  return std::ranges::any_of(committed_, [&](const auto& one) {
-    const auto& [id, last] = one;
+  return std::ranges::any_of(committed_, [&](const auto& pair) {
+    const auto& [id, last] = pair;
     return !at_least_as_new(log.last_term(), log.last_index(), last.term, last.index) &&
            node_.reaches(id, last.incarnation) && log.configuration().is_voter(id, last.incarnation);
   });
@@ -159,8 +159,8 @@ void LogComparison::step(Now now, Effects& out) {
   const bool begins_to_lead = raft_.is_leader() && reported_as_leader_ != raft_.term();
   if ((now.mono < next_report_ && !begins_to_lead) || raft_.log().configuration().empty()) return;
   if (begins_to_lead) reported_as_leader_ = raft_.term();
-  std::erase_if(node_.contradictions, [&](const auto& one) {
-    return !raft_.is_member(one.first, one.second.incarnation) && !node_.links.contains(one.first);
+  std::erase_if(node_.contradictions, [&](const auto& pair) {
+    return !raft_.is_member(pair.first, pair.second.incarnation) && !node_.links.contains(pair.first);
   });
   next_report_ =
       now.mono + (node_.contradictions.empty() ? boot_.comparison_interval : limits::kContradictionInterval);

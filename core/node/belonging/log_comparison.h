@@ -17,7 +17,7 @@ namespace patronus {
 
 // The first index at which two logs can't both be right; nullopt if there is none. `term` and `other_term`
 // are the terms of the two nodes when they made their reports.
-[[nodiscard]] std::optional<Index> first_contradiction(const LogReport& one, Term term,
+[[nodiscard]] std::optional<Index> first_contradiction(const LogReport& own, Term term,
                                                        const LogReport& other, Term other_term);
 
 class LogComparison : public Duty {

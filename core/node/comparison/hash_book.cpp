@@ -18,8 +18,8 @@ void HashBook::note(const MemberName& member, std::vector<StateHash> hashes) {
 std::optional<uint64_t> HashBook::hash_at(const NodeId& id, const StateHash& own) const {
   const auto page = pages_.find(id);
   if (page == pages_.end()) return std::nullopt;
-  const auto at = std::ranges::find_if(page->second.hashes, [&](const StateHash& one) {
-    return (one.index == own.index || MUTANT(kCompareAnyIndex)) && one.term == own.term;
+  const auto at = std::ranges::find_if(page->second.hashes, [&](const StateHash& reported) {
+    return (reported.index == own.index || MUTANT(kCompareAnyIndex)) && reported.term == own.term;
   });
   return at == page->second.hashes.end() ? std::nullopt : std::optional(at->hash);
 }
@@ -35,8 +35,8 @@ std::optional<uint64_t> HashBook::of_majority(const Configuration& configuration
 }
 
 void HashBook::judge(const Configuration& configuration, const NodeId& self) {
-  std::erase_if(pages_, [&](const auto& one) {
-    return one.first != self && !configuration.is_member(one.first, one.second.incarnation);
+  std::erase_if(pages_, [&](const auto& page) {
+    return page.first != self && !configuration.is_member(page.first, page.second.incarnation);
   });
   others_.clear();
   for (const StateHash& own : pages_.at(self).hashes) {

@@ -19,7 +19,7 @@ StateHash present_hash(const Store& store) { return {store.applied(), store.base
 
 bool have_same_names(const std::map<NodeId, Index>& a, const std::map<NodeId, Index>& b) {
   return std::ranges::equal(a, b,
-                            [](const auto& one, const auto& other) { return one.first == other.first; });
+                            [](const auto& node, const auto& other) { return node.first == other.first; });
 }
 
 }  // namespace
@@ -65,7 +65,7 @@ void StateComparison::judge(Now now, Effects& out) {
   book_.judge(configuration, boot_.id);
   // The others need this node's hash to tell who is right.
   if (!have_same_names(before, book_.others())) report_soon();
-  std::erase_if(differs_since_, [&](const auto& one) { return !standing(one.first).differs; });
+  std::erase_if(differs_since_, [&](const auto& node) { return !standing(node.first).differs; });
   for (const Member& member : configuration.members) {
     const HashBook::Standing found = standing(member.id);
     if (!found.differs || !differs_since_.try_emplace(member.id, now.mono).second) continue;
@@ -131,8 +131,8 @@ bool StateComparison::is_settled() const {
 Healing StateComparison::healing(const NodeId& id) const {
   const Member* member = raft_.log().configuration().find(id);
   if (member == nullptr || store_.members().rebuilds_now(id, member->incarnation)) return Healing::kRebuilds;
-  for (const Divergence& one : divergences_in(store_)) {
-    if (one.node == id && one.incarnation != member->incarnation && one.has_majority &&
+  for (const Divergence& past : divergences_in(store_)) {
+    if (past.node == id && past.incarnation != member->incarnation && past.has_majority &&
         !MUTANT(kRebuildAgain))
       return Healing::kAgain;
   }

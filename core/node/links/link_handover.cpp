@@ -22,12 +22,12 @@ std::optional<TransferPolicy::Choice> LinkHandover::review(Instant now, const Le
   const auto is_in_preferred_zone = [](uint8_t priority) { return priority >= limits::kLeaderZonePriority; };
   const Contender* best = nullptr;
   Duration best_time = *own / 2;
-  for (const Contender& one : contenders) {
-    const std::optional<Duration> time = links.time_to_majority(one.id);
-    if (!time || *time >= best_time || one.has_bad_links || one.room < self.room) continue;
-    if (is_in_preferred_zone(self.priority) && !is_in_preferred_zone(one.priority)) continue;
-    if (links.row(one.id)->has_slow_disk) continue;
-    best = &one;
+  for (const Contender& candidate : contenders) {
+    const std::optional<Duration> time = links.time_to_majority(candidate.id);
+    if (!time || *time >= best_time || candidate.has_bad_links || candidate.room < self.room) continue;
+    if (is_in_preferred_zone(self.priority) && !is_in_preferred_zone(candidate.priority)) continue;
+    if (links.row(candidate.id)->has_slow_disk) continue;
+    best = &candidate;
     best_time = *time;
   }
   if (best == nullptr) return std::nullopt;

@@ -11,8 +11,8 @@
 namespace patronus {
 
 const LinkRow* LinkMatrix::row(const NodeId& id) const {
-  const auto found =
-      std::ranges::find_if(rows_, [&](const LinkRow* one) { return one != nullptr && one->node == id; });
+  const auto found = std::ranges::find_if(
+      rows_, [&](const LinkRow* known) { return known != nullptr && known->node == id; });
   return found == rows_.end() ? nullptr : *found;
 }
 
@@ -79,7 +79,7 @@ LinkMatrix::Set LinkMatrix::set_of(const Selection& holds) const {
 
 bool LinkMatrix::is_majority(Set members) const {
   return quorum::has_majority(configuration_,
-                              [&](const Member& one) { return (members & bit_of(one)) != 0; });
+                              [&](const Member& member) { return (members & bit_of(member)) != 0; });
 }
 
 LinkMatrix::Neighbours LinkMatrix::neighbours() const {
@@ -116,7 +116,7 @@ bool LinkMatrix::keeps_a_leader(const NodeId& leader, const Selection& is_left) 
 size_t LinkMatrix::spare(const NodeId& leader, const Selection& is_left) const {
   size_t most = quorum::spare(configuration_, is_left);
   if (std::ranges::none_of(configuration_.members,
-                           [&](const Member& one) { return has_broken_link(one.id); }))
+                           [&](const Member& member) { return has_broken_link(member.id); }))
     return most;
   const Set left = set_of(is_left);
   const Neighbours linked = neighbours();

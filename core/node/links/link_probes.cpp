@@ -74,7 +74,8 @@ bool LinkProbes::has_handed_over(const NodeId& id, Now now) const {
 }
 
 bool LinkProbes::has_any_handed_over(Now now) const {
-  return std::ranges::any_of(handover_pause_ends_, [&](const auto& one) { return now.mono < one.second; });
+  return std::ranges::any_of(handover_pause_ends_,
+                             [&](const auto& pause) { return now.mono < pause.second; });
 }
 
 LinkRow LinkProbes::own_row(Instant now) {
@@ -100,9 +101,9 @@ void LinkProbes::step(Now now, Effects& out) {
   probed_at_ = now.mono;
   next_probe_ = now.mono + limits::kLinkProbeInterval;
   const Configuration& configuration = raft_.log().configuration();
-  std::erase_if(meters_, [&](const auto& one) { return !configuration.has(one.first); });
-  std::erase_if(rows_, [&](const auto& one) { return now.mono - one.second.at > silence(); });
-  std::erase_if(handover_pause_ends_, [&](const auto& one) { return now.mono >= one.second; });
+  std::erase_if(meters_, [&](const auto& meter) { return !configuration.has(meter.first); });
+  std::erase_if(rows_, [&](const auto& row) { return now.mono - row.second.at > silence(); });
+  std::erase_if(handover_pause_ends_, [&](const auto& pause) { return now.mono >= pause.second; });
   if (!node_.is_member()) return;
   rows_[boot_.id] = {own_row(now.mono), now.mono};
   for (const Member& member : configuration.members) {

@@ -26,8 +26,8 @@ Work work_of_batch(const BatchOp& batch) {
   Work for_key_in_range = 0;
   const auto count_compares = [&](const std::vector<Compare>& all) {
     parts += all.size();
-    for (const Compare& one : all) {
-      if (!one.end.empty()) for_key_in_range = std::max(for_key_in_range, limits::kLookedKeyWork);
+    for (const Compare& compare : all) {
+      if (!compare.end.empty()) for_key_in_range = std::max(for_key_in_range, limits::kLookedKeyWork);
     }
   };
   const auto count_steps = [&](const std::vector<BatchStep>& all) {

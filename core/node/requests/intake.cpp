@@ -62,7 +62,7 @@ void Intake::add_debt(size_t bytes) {
 }
 
 void Intake::age_debts() {
-  std::erase_if(debts_, [](const auto& one) { return one.second.recent == 0; });
+  std::erase_if(debts_, [](const auto& debt) { return debt.second.recent == 0; });
   for (auto& [application, debt] : debts_) debt = {debt.recent, 0};
 }
 
@@ -140,9 +140,9 @@ void Intake::step(Now now, Effects& out) {
   if (queues_.empty()) return;
   follow_term();
   while (!queues_.empty()) {
-    const auto next = std::ranges::min_element(queues_, {}, [&](const auto& one) {
-      return std::pair(must_wait(now.mono, {one.first, one.second.writes.front().work}),
-                       one.second.next_ends());
+    const auto next = std::ranges::min_element(queues_, {}, [&](const auto& pair) {
+      return std::pair(must_wait(now.mono, {pair.first, pair.second.writes.front().work}),
+                       pair.second.next_ends());
     });
     auto& [application, queue] = *next;
     const Waiting& write = queue.writes.front();

@@ -21,8 +21,8 @@ namespace {
 constexpr size_t kDeclaringCommandsMax = 1'024;
 constexpr size_t kChangesWorthDropping = 1'024;
 
-KnownKey head_copy(const KeyView& one) {
-  return {std::string(one.key), one.expires_lease_ms, std::string(1, static_cast<char>(one.type)), true};
+KnownKey head_copy(const KeyView& view) {
+  return {std::string(view.key), view.expires_lease_ms, std::string(1, static_cast<char>(view.type)), true};
 }
 
 // Only the state knows when a key with a lease ends.
@@ -30,11 +30,11 @@ std::optional<KnownKey> whole_copy(const redis::Overlay& keys, std::string_view 
   keys.state().meter().add(limits::kRedisFindWork);
   const redis::Value value = keys.find(ns, key);
   if (!value) return KnownKey{std::string(key)};
-  const KeyView one = value.item.view();
-  if (one.lease || string_size(one) + value.elements.rows.bytes() > limits::kScriptValueBytesMax ||
+  const KeyView view = value.item.view();
+  if (view.lease || string_size(view) + value.elements.rows.bytes() > limits::kScriptValueBytesMax ||
       BUGGIFY(kLargeScriptKey))
     return std::nullopt;
-  KnownKey copy{std::string(key), one.expires_lease_ms, redis::dump_value(value)};
+  KnownKey copy{std::string(key), view.expires_lease_ms, redis::dump_value(value)};
   keys.state().meter().add(value.elements.size() * limits::kRedisVisitWork + work_of_bytes(copy.dump.size()));
   return copy;
 }
@@ -44,12 +44,12 @@ bool copy_children(const redis::Overlay& keys, std::string_view parent, Job& job
   const std::string prefix = std::string(parent) + kChildSeparator;
   size_t seen = 0;
   bool has_all = true;
-  keys.for_each(job.open_space, prefix, [&](const KeyView& one, bool exists) {
+  keys.for_each(job.open_space, prefix, [&](const KeyView& child, bool exists) {
     keys.state().meter().add(limits::kRedisFindWork);
-    if (!one.key.starts_with(prefix)) return false;
+    if (!child.key.starts_with(prefix)) return false;
     has_all = ++seen <= limits::kScriptChildrenMax;
     if (!has_all || !exists) return has_all;
-    std::optional<KnownKey> copy = whole_copy(keys, job.open_space, one.key);
+    std::optional<KnownKey> copy = whole_copy(keys, job.open_space, child.key);
     if (copy) job.keys.push_back(std::move(*copy));
     return has_all = copy.has_value();
   });
@@ -88,14 +88,14 @@ std::vector<KnownKey> copy_wanted_keys(const redis::Overlay& keys, std::string_v
   }
   size_t seen = 0;
   size_t bytes = 0;
-  keys.for_each(ns, question.key, [&](const KeyView& one, bool exists) {
-    keys.state().meter().add(limits::kLookedKeyWork + work_of_bytes(one.key.size()));
+  keys.for_each(ns, question.key, [&](const KeyView& view, bool exists) {
+    keys.state().meter().add(limits::kLookedKeyWork + work_of_bytes(view.key.size()));
     // Only its fields tell whether a hash has expired with them.
-    if (exists && !one.lease && first_field_end(one) == 0) {
+    if (exists && !view.lease && first_field_end(view) == 0) {
       std::optional<KnownKey> whole =
-          question.wanted == Wanted::kValues ? whole_copy(keys, ns, one.key) : std::nullopt;
-      copies.push_back(whole ? std::move(*whole) : head_copy(one));
-      bytes += one.key.size() + copies.back().dump.size();
+          question.wanted == Wanted::kValues ? whole_copy(keys, ns, view.key) : std::nullopt;
+      copies.push_back(whole ? std::move(*whole) : head_copy(view));
+      bytes += view.key.size() + copies.back().dump.size();
     }
     return ++seen < limits::kScriptKeysAhead && bytes < limits::kScriptBytesAhead;
   });

@@ -82,7 +82,7 @@ bool Lane::delays_writers() const {
 }
 
 void Lane::pass_readers_to(Lane& other) {
-  const auto stays = [](const Request& one) { return !one.is_readers || one.in_job > 0; };
+  const auto stays = [](const Request& queued) { return !queued.is_readers || queued.in_job > 0; };
   const auto first = std::stable_partition(requests_.begin(), requests_.end(), stays);
   for (auto request = first; request != requests_.end(); ++request) {
     forget(*request);

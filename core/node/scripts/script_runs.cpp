@@ -61,8 +61,8 @@ ScriptRuns::Process* ScriptRuns::process_numbered(uint64_t number) {
 ScriptRuns::Process* ScriptRuns::free_process_for(std::string_view application) {
   const auto busy = std::ranges::count_if(processes_, &Process::is_busy);
   if (std::cmp_greater_equal(busy, node_.memory.script_jobs_max())) return nullptr;
-  return &*std::ranges::min_element(processes_, {}, [&](const Process& one) {
-    return std::tuple(one.is_busy(), one.application != application, one.number != 0, one.job_ends);
+  return &*std::ranges::min_element(processes_, {}, [&](const Process& slot) {
+    return std::tuple(slot.is_busy(), slot.application != application, slot.number != 0, slot.job_ends);
   });
 }
 
@@ -176,7 +176,7 @@ void ScriptRuns::step(Now now, Effects& out) {
     if (lane == lanes_.end()) lane = lanes_.begin();
     begin_job(now, lane->first, lane->second, out);
   }
-  std::erase_if(lanes_, [](const auto& one) { return one.second.is_idle(); });
+  std::erase_if(lanes_, [](const auto& pair) { return pair.second.is_idle(); });
 }
 
 std::vector<ClientWrite> ScriptRuns::take_pieces(Now now) {

@@ -48,7 +48,7 @@ WriteResult Accounts::execute(const AddPersonalTokenOp& op, Index, const Stamp& 
   User changed = *found;
   std::vector<PersonalToken>& tokens = changed.access.tokens;
   if (tokens.size() >= limits::kPersonalTokensMax)
-    std::erase_if(tokens, [&](const PersonalToken& one) { return one.expires_wall_ms <= stamp.wall_ms; });
+    std::erase_if(tokens, [&](const PersonalToken& token) { return token.expires_wall_ms <= stamp.wall_ms; });
   if (tokens.size() >= limits::kPersonalTokensMax) return refused(Outcome::kLimitReached);
   tokens.push_back(op.token);
   put(std::move(changed));
@@ -60,7 +60,7 @@ WriteResult Accounts::execute(const RevokePersonalTokensOp& op, Index, const Sta
   if (found == nullptr) return refused(Outcome::kNotFound);
   User changed = *found;
   const size_t count = std::erase_if(
-      changed.access.tokens, [&](const PersonalToken& one) { return op.id.empty() || one.id == op.id; });
+      changed.access.tokens, [&](const PersonalToken& token) { return op.id.empty() || token.id == op.id; });
   if (count == 0) return refused(Outcome::kNotFound);
   put(std::move(changed));
   return done(op.id, count);
@@ -72,7 +72,7 @@ WriteResult Accounts::execute(const UseApplicationOp& op, Index, const Stamp& st
   User changed = *found;
   std::vector<ApplicationUse>& uses = changed.access.uses;
   if (!op.application.empty()) {
-    std::erase_if(uses, [&](const ApplicationUse& one) { return one.application == op.application; });
+    std::erase_if(uses, [&](const ApplicationUse& use) { return use.application == op.application; });
     if (uses.size() >= limits::kApplicationUsesMax) uses.erase(uses.begin());
     uses.push_back({op.application, stamp.wall_ms});
   }

@@ -9,7 +9,7 @@
 namespace patronus {
 
 Outcome use_up(LoginState& state, const Challenge& challenge, int64_t lease_ms) {
-  std::erase_if(state.answered, [&](const Challenge& one) { return one.expires_lease_ms <= lease_ms; });
+  std::erase_if(state.answered, [&](const Challenge& used) { return used.expires_lease_ms <= lease_ms; });
   if (challenge.expires_lease_ms <= lease_ms || std::ranges::count(state.answered, challenge) > 0)
     return Outcome::kUnauthorized;
   if (state.answered.size() >= limits::kChallengesMax) return Outcome::kLimitReached;
@@ -66,7 +66,7 @@ WriteResult Accounts::execute(const ChangeFactorsOp& op, Index at, const Stamp& 
     factors.passkeys.back().created_wall_ms = stamp.wall_ms;
   }
   if (op.drops_totp && !std::exchange(factors.totp, std::nullopt)) return refused(Outcome::kNotFound);
-  const auto is_dropped = [&](const Passkey& one) { return one.id == op.drops_passkey; };
+  const auto is_dropped = [&](const Passkey& passkey) { return passkey.id == op.drops_passkey; };
   if (!op.drops_passkey.empty() && std::erase_if(factors.passkeys, is_dropped) == 0)
     return refused(Outcome::kNotFound);
   if (!had_any && !factors.any()) return refused(Outcome::kNotFound);

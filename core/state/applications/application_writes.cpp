@@ -30,17 +30,17 @@ Outcome check_names(const PutApplicationOp& op, const Registry& registry) {
     if (namespace_fault(ns)) return Outcome::kRefused;
     if (is_anothers(registry.owner_of(ns))) return Outcome::kNameTaken;
   }
-  for (const LoginHost& one : op.application.hosts) {
-    if (is_anothers(registry.application_at(one.host))) return Outcome::kNameTaken;
+  for (const LoginHost& login : op.application.hosts) {
+    if (is_anothers(registry.application_at(login.host))) return Outcome::kNameTaken;
   }
   return Outcome::kOk;
 }
 
-Outcome add_token(const NamedToken& one, Transaction& keys) {
+Outcome add_token(const NamedToken& named, Transaction& keys) {
   const Registry& registry = keys.keys().registry();
-  if (key_fault(one.id) || registry.token(one.id) != nullptr) return Outcome::kRefused;
+  if (key_fault(named.id) || registry.token(named.id) != nullptr) return Outcome::kRefused;
   if (registry.tokens().size() >= limits::kApiTokensMax) return Outcome::kLimitReached;
-  keys.put(kApiTokenNamespace, {one.id, encode(one.token)});
+  keys.put(kApiTokenNamespace, {named.id, encode(named.token)});
   return Outcome::kOk;
 }
 
@@ -139,7 +139,7 @@ WriteResult change(const ConfirmTokenOp& op, Transaction& keys) {
 }  // namespace
 
 WriteResult run(const ApplicationOp& op, Transaction& keys) {
-  return std::visit([&](const auto& one) { return change(one, keys); }, op);
+  return std::visit([&](const auto& concrete) { return change(concrete, keys); }, op);
 }
 
 }  // namespace patronus

@@ -57,7 +57,7 @@ Words without(const Words& all, const Words& others) {
   const std::set<std::string_view> left_out(others.begin(), others.end());
   Words rest;
   std::ranges::copy_if(all, std::back_inserter(rest),
-                       [&](const std::string& one) { return !left_out.contains(one); });
+                       [&](const std::string& item) { return !left_out.contains(item); });
   return rest;
 }
 
@@ -79,21 +79,21 @@ std::string rule_words(const LoginHost& host, const LoginRule& rule) {
          (rule.is_widened ? " (widened)" : "");
 }
 
-Words application_words(const Application& one) {
+Words application_words(const Application& application) {
   Words words;
   const auto add_number = [&](const char* name, const std::optional<uint64_t>& number, const char* unit) {
     if (number) words.push_back(name + std::to_string(*number) + unit);
   };
-  if (one.has_redis) words.emplace_back("redis");
-  if (!one.etcd_namespace.empty()) words.push_back("etcd " + one.etcd_namespace);
-  add_number("quota ", one.quota_bytes, "");
-  add_number("history ", one.history_bytes, "");
-  if (one.eviction != Eviction::kNone)
-    words.push_back("eviction " + std::string(eviction_text(one.eviction)));
-  add_number("connections ", one.connections_max, "");
-  add_number("work ", one.work_percent, " %");
-  add_number("scripts ", one.script_seconds, " s");
-  for (const LoginHost& host : one.hosts) {
+  if (application.has_redis) words.emplace_back("redis");
+  if (!application.etcd_namespace.empty()) words.push_back("etcd " + application.etcd_namespace);
+  add_number("quota ", application.quota_bytes, "");
+  add_number("history ", application.history_bytes, "");
+  if (application.eviction != Eviction::kNone)
+    words.push_back("eviction " + std::string(eviction_text(application.eviction)));
+  add_number("connections ", application.connections_max, "");
+  add_number("work ", application.work_percent, " %");
+  add_number("scripts ", application.script_seconds, " s");
+  for (const LoginHost& host : application.hosts) {
     words.push_back("host " + host.host);
     for (const LoginRule& rule : host.rules) words.push_back(rule_words(host, rule));
     for (const std::string& upstream : host.upstreams) words.push_back(host.host + " to " + upstream);
@@ -192,7 +192,7 @@ class Describer {
 
   std::string operator()(const AddPersonalTokenOp& op) const {
     Words applications;
-    for (const ChosenApplication& one : op.token.applications) applications.push_back(one.name);
+    for (const ChosenApplication& chosen : op.token.applications) applications.push_back(chosen.name);
     return Detail(op.token.name)
         .add("valid for", {lifetime_words(op.token.created_wall_ms, op.token.expires_wall_ms)})
         .add("applications", applications)

@@ -38,15 +38,16 @@ struct Stored {
 };
 
 Stored stored_of(const KeyChange& change) {
-  Stored one{change.revision, static_cast<bool>(change.after), Replaced::kNothing,
-             change.before ? change.before.view() : KeyView{change.after.key()}};
-  if (!change.before) return one;
-  one.replaced = one.before.version == 0 ? Replaced::kUnknown : Replaced::kRecord;
-  if (one.before.blob != nullptr && change.after && has_same_large_value(one.before, change.after.view())) {
-    one.replaced = Replaced::kRecordWithoutValue;
-    one.before.share_value_of({});
+  Stored stored{change.revision, static_cast<bool>(change.after), Replaced::kNothing,
+                change.before ? change.before.view() : KeyView{change.after.key()}};
+  if (!change.before) return stored;
+  stored.replaced = stored.before.version == 0 ? Replaced::kUnknown : Replaced::kRecord;
+  if (stored.before.blob != nullptr && change.after &&
+      has_same_large_value(stored.before, change.after.view())) {
+    stored.replaced = Replaced::kRecordWithoutValue;
+    stored.before.share_value_of({});
   }
-  return one;
+  return stored;
 }
 
 void put_text(BufferWriter& out, std::string_view text) {
@@ -61,13 +62,13 @@ std::string_view take_text(Reader& in, size_t size_max) {
 }
 
 // All but the value.
-void put_head(BufferWriter& out, const Stored& one) {
-  out.varint(one.revision.value);
-  out.boolean(one.is_put);
-  out.u8(static_cast<uint8_t>(one.replaced));
-  put_text(out, one.before.key);
-  if (one.replaced < Replaced::kRecord) return;
-  const KeyView& old = one.before;
+void put_head(BufferWriter& out, const Stored& stored) {
+  out.varint(stored.revision.value);
+  out.boolean(stored.is_put);
+  out.u8(static_cast<uint8_t>(stored.replaced));
+  put_text(out, stored.before.key);
+  if (stored.replaced < Replaced::kRecord) return;
+  const KeyView& old = stored.before;
   for (const uint64_t number : {old.create_revision.value, old.mod_revision.value, old.version,
                                 static_cast<uint64_t>(old.expires_lease_ms), old.lease.value})
     out.varint(number);
@@ -76,14 +77,15 @@ void put_head(BufferWriter& out, const Stored& one) {
 }
 
 Stored take_change(Reader& in) {
-  Stored one{Index{in.varint()},
-             in.boolean(),
-             in.enumerated<Replaced>(static_cast<uint8_t>(Replaced::kRecordWithoutValue)),
-             {take_text(in, limits::kWideKeyBytesMax)}};
-  KeyView& old = one.before;
-  const bool needs_put = one.replaced == Replaced::kNothing || one.replaced == Replaced::kRecordWithoutValue;
-  if (old.key.empty() || (needs_put && !one.is_put)) in.fail();
-  if (one.replaced < Replaced::kRecord) return one;
+  Stored stored{Index{in.varint()},
+                in.boolean(),
+                in.enumerated<Replaced>(static_cast<uint8_t>(Replaced::kRecordWithoutValue)),
+                {take_text(in, limits::kWideKeyBytesMax)}};
+  KeyView& old = stored.before;
+  const bool needs_put =
+      stored.replaced == Replaced::kNothing || stored.replaced == Replaced::kRecordWithoutValue;
+  if (old.key.empty() || (needs_put && !stored.is_put)) in.fail();
+  if (stored.replaced < Replaced::kRecord) return stored;
   old.create_revision = Index{in.varint()};
   old.mod_revision = Index{in.varint()};
   old.version = in.varint();
@@ -91,27 +93,27 @@ Stored take_change(Reader& in) {
   old.lease = LeaseId{in.varint()};
   old.type = static_cast<ValueType>(in.u8());
   old.content_type = take_text(in, limits::kContentTypeBytesMax);
-  if (one.replaced == Replaced::kRecord) old.set_stored(take_text(in, limits::kEntryBytesMax));
+  if (stored.replaced == Replaced::kRecord) old.set_stored(take_text(in, limits::kEntryBytesMax));
   if (old.type > kLastValueType || (old.is_collection() && CollectionHead::of(old.head).id == 0)) in.fail();
-  if (old.version == 0 || old.create_revision > old.mod_revision || old.mod_revision > one.revision)
+  if (old.version == 0 || old.create_revision > old.mod_revision || old.mod_revision > stored.revision)
     in.fail();
-  return one;
+  return stored;
 }
 
-uint64_t chained(uint64_t hash, const Stored& one, ByteBuffer& scratch) {
+uint64_t chained(uint64_t hash, const Stored& stored, ByteBuffer& scratch) {
   scratch.clear();
   BufferWriter out(scratch);
-  put_head(out, one);
-  return hash64(scratch.view(), hash + one.before.value_hash());
+  put_head(out, stored);
+  return hash64(scratch.view(), hash + stored.before.value_hash());
 }
 
 // Until finish_loading(), the `after` of a put is a mere mark. Its version says whether it has kept the
 // value.
-KeyChange unfinished_change(const Stored& one) {
-  const KeyView mark{.key = one.before.key,
-                     .version = one.replaced == Replaced::kRecordWithoutValue ? 1U : 0U};
-  return {one.revision, one.replaced == Replaced::kNothing ? Item() : Item(one.before),
-          one.is_put ? Item(mark) : Item()};
+KeyChange unfinished_change(const Stored& stored) {
+  const KeyView mark{.key = stored.before.key,
+                     .version = stored.replaced == Replaced::kRecordWithoutValue ? 1U : 0U};
+  return {stored.revision, stored.replaced == Replaced::kNothing ? Item() : Item(stored.before),
+          stored.is_put ? Item(mark) : Item()};
 }
 
 // False if `after` can't be the result of the change.
@@ -144,12 +146,12 @@ uint64_t Histories::head_hash(std::string_view ns, const History& own) {
 uint64_t Histories::first_hash(std::string_view ns, uint64_t number) { return hash64(ns, number); }
 
 size_t Histories::count_in(Chunk& chunk, const KeyChange& change, std::optional<uint64_t> before_hash) {
-  Stored one = stored_of(change);
-  if (before_hash && one.replaced == Replaced::kRecord) one.before.known_hash = before_hash;
-  chunk.hash = chained(chunk.hash, one, scratch_);
-  chunk.bytes += one.cost();
+  Stored stored = stored_of(change);
+  if (before_hash && stored.replaced == Replaced::kRecord) stored.before.known_hash = before_hash;
+  chunk.hash = chained(chunk.hash, stored, scratch_);
+  chunk.bytes += stored.cost();
   ++chunk.count;
-  return one.cost();
+  return stored.cost();
 }
 
 namespace {
@@ -181,9 +183,9 @@ std::optional<RowValue> Histories::row(std::string_view key) const {
   for (auto change = first; change != end; ++change)
     (change->before ? change->before : change->after).prefetch();
   for (auto change = first; change != end; ++change) {
-    const Stored one = stored_of(*change);
-    put_head(out, one);
-    if (one.replaced == Replaced::kRecord) put_text(out, one.before.stored());
+    const Stored stored = stored_of(*change);
+    put_head(out, stored);
+    if (stored.replaced == Replaced::kRecord) put_text(out, stored.before.stored());
   }
   return RowValue{std::move(value).text(), {}};
 }
@@ -227,12 +229,12 @@ std::optional<std::string> Histories::load_row(std::string_view key, std::string
   if (!own.chunks.empty() && number != own.chunks.back().number + 1) return kFault;
   Chunk chunk{number, own.changes.size(), 0, 0, first_hash(name.ns, number)};
   for (Reader in(value); in.remaining() > 0; ++chunk.count) {
-    const Stored one = take_change(in);
-    if (!in.ok() || one.revision < own.latest || one.revision > how.applied) return kFault;
-    own.latest = one.revision;
-    chunk.hash = chained(chunk.hash, one, scratch_);
-    chunk.bytes += one.cost();
-    if (how.keeps_rows) own.changes.push_back(unfinished_change(one));
+    const Stored stored = take_change(in);
+    if (!in.ok() || stored.revision < own.latest || stored.revision > how.applied) return kFault;
+    own.latest = stored.revision;
+    chunk.hash = chained(chunk.hash, stored, scratch_);
+    chunk.bytes += stored.cost();
+    if (how.keeps_rows) own.changes.push_back(unfinished_change(stored));
   }
   own.chunks.push_back(chunk);
   own.bytes += chunk.bytes;

@@ -62,10 +62,10 @@ void KeysAt::merge(Order order, const auto& visit) const {
       replaced.pop_back();
       goes_on = visit(old, old.view(), true);
     } else if (present != nullptr) {
-      const KeyView one = present->view();
-      goes_on = visit(*present, one,
-                      revision_ ? one.mod_revision <= revision_ && !space_.is_cleared(one)
-                                : keys_.is_visible(space_, one));
+      const KeyView view = present->view();
+      goes_on = visit(*present, view,
+                      revision_ ? view.mod_revision <= revision_ && !space_.is_cleared(view)
+                                : keys_.is_visible(space_, view));
       present = take_present();
     } else {
       return;
@@ -73,8 +73,9 @@ void KeysAt::merge(Order order, const auto& visit) const {
   }
 }
 
-void KeysAt::scan(const std::function<bool(const KeyView& one, bool exists)>& visit) const {
-  merge(Order::kAscending, [&](const Item&, const KeyView& one, bool exists) { return visit(one, exists); });
+void KeysAt::scan(const std::function<bool(const KeyView& view, bool exists)>& visit) const {
+  merge(Order::kAscending,
+        [&](const Item&, const KeyView& view, bool exists) { return visit(view, exists); });
 }
 
 void KeysAt::scan(Order order, const ItemVisitor& visit) const { merge(order, visit); }
@@ -88,7 +89,7 @@ std::optional<size_t> KeysAt::count_stored() const {
 
 bool KeysAt::for_each(size_t looked_max, const Keys::KeyVisitor& visit) const {
   size_t looked = 0;
-  scan([&](const KeyView& one, bool exists) { return ++looked <= looked_max && (!exists || visit(one)); });
+  scan([&](const KeyView& view, bool exists) { return ++looked <= looked_max && (!exists || visit(view)); });
   return looked <= looked_max;
 }
 
@@ -96,16 +97,16 @@ ListPage KeysAt::list(const ListQuery& query) const {
   ListPage page;
   size_t bytes = 0;
   size_t skipped = 0;
-  scan([&](KeyView one, bool exists) {
+  scan([&](KeyView view, bool exists) {
     if (!exists) {
       page.more = ++skipped == limits::kListSkippedMax;
-      if (page.more) page.stopped_at = one.key;
+      if (page.more) page.stopped_at = view.key;
       return !page.more;
     }
-    if (query.keys_only) one.share_value_of({});
-    bytes += one.key.size() + one.value.size();
+    if (query.keys_only) view.share_value_of({});
+    bytes += view.key.size() + view.value.size();
     page.more = !page.items.empty() && (page.items.size() >= query.limit || bytes > limits::kListBytesMax);
-    if (!page.more) page.items.push_back({std::string(one.key), one.record()});
+    if (!page.more) page.items.push_back({std::string(view.key), view.record()});
     return !page.more;
   });
   return page;

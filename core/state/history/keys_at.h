@@ -34,10 +34,10 @@ class KeysAt {
   // The range must be the ListRange of the query.
   [[nodiscard]] ListPage list(const ListQuery& query) const;
   // Visits the keys in order, also those that didn't exist, until `visit` returns false.
-  void scan(const std::function<bool(const KeyView& one, bool exists)>& visit) const;
+  void scan(const std::function<bool(const KeyView& view, bool exists)>& visit) const;
   // The same in either order, with the item, which the visitor may keep.
   enum class Order : uint8_t { kAscending, kDescending };
-  using ItemVisitor = std::function<bool(const Item& item, const KeyView& one, bool exists)>;
+  using ItemVisitor = std::function<bool(const Item& item, const KeyView& view, bool exists)>;
   void scan(Order order, const ItemVisitor& visit) const;
   // How many keys the range has, without a pass over them. It includes those that had expired and were not
   // removed yet. nullopt while the namespace is being cleared.

@@ -57,7 +57,7 @@ void choose_victims(const Keys& keys, const Budget& budget, SortedList<Item, Ord
   std::vector<Cursor> cursors;
   // Its changes have an earlier revision, which only the histories of its own namespaces can take.
   const bool is_long_write = std::ranges::any_of(
-      keys.holds(), [&](const auto& one) { return one.second.revision == wanted.spared; });
+      keys.holds(), [&](const auto& held) { return held.second.revision == wanted.spared; });
   keys.for_each_space(budget, [&](std::string_view ns, const Space& space) {
     const auto& all = space.*list;
     const bool is_others = space.hold ? space.hold->revision != wanted.spared : is_long_write;
@@ -70,18 +70,18 @@ void choose_victims(const Keys& keys, const Budget& budget, SortedList<Item, Ord
   });
   while (!cursors.empty() && wanted.bytes > 0 && chosen.size() < wanted.count_max) {
     const auto next =
-        std::ranges::min_element(cursors, {}, [](const Cursor& one) { return Order::of(*one.at); });
+        std::ranges::min_element(cursors, {}, [](const Cursor& cursor) { return Order::of(*cursor.at); });
     const auto& all = next->space->*list;
     const Item& item = MUTANT(kEvictLatest) && chosen.empty() ? all.back() : *next->at;
-    const KeyView one = item.view();
+    const KeyView entry = item.view();
     keys.meter().add(cursors.size() * limits::kLookedKeyWork);
     const bool is_chosen =
-        !chosen.empty() && chosen.front().ns == next->ns && chosen.front().item.key() == one.key;
+        !chosen.empty() && chosen.front().ns == next->ns && chosen.front().item.key() == entry.key;
     const bool is_in_pass =
         ttls == Ttls::kAll || next->space->has_short_ttl(item, keys.lease_ms()) == (ttls == Ttls::kShort);
-    if (one.mod_revision != wanted.spared && !is_chosen && is_in_pass) {
+    if (entry.mod_revision != wanted.spared && !is_chosen && is_in_pass) {
       chosen.push_back({next->ns, item});
-      wanted.bytes -= next->space->is_cleared(one) ? 0 : std::min(wanted.bytes, cost_of(one));
+      wanted.bytes -= next->space->is_cleared(entry) ? 0 : std::min(wanted.bytes, cost_of(entry));
     }
     if (++next->at == all.end()) cursors.erase(next);
   }

@@ -80,21 +80,21 @@ size_t end_expired_lease(LeaseId id, size_t left, bool& may_exceed, Transaction&
 // Removes the fields of a hash that have expired, and the key with its last field. Returns how much of
 // `count_max` that takes: at least 1, and more for a large field.
 size_t remove_fields(const std::string& ns, const Item& item, size_t count_max, Transaction& keys) {
-  KeyView one = item.view();
-  if (!keys.keys().get(ns, one.key)) {
-    keys.remove(ns, one.key);
+  KeyView entry = item.view();
+  if (!keys.keys().get(ns, entry.key)) {
+    keys.remove(ns, entry.key);
     return 1;
   }
-  CollectionHead head = CollectionHead::of(one.head);
+  CollectionHead head = CollectionHead::of(entry.head);
   const Collection before = keys.keys().elements().of(head.id);
   const size_t ended = before.ended_by(keys.keys().lease_ms() - head.epoch_ms);
   const auto tell = [&](char group, const char* event) {
     if (keys.terms().news != nullptr && wants_key_events(keys.keys()))
-      keys.terms().news->push_back({News::Kind::kKeyEvent, ns, std::string(one.key), event, group});
+      keys.terms().news->push_back({News::Kind::kKeyEvent, ns, std::string(entry.key), event, group});
   };
   if (ended > 0) tell('h', "hexpired");
   if (ended == before.size()) {
-    keys.remove(ns, one.key);
+    keys.remove(ns, entry.key);
     tell('g', "del");
     return 1;
   }
@@ -111,9 +111,9 @@ size_t remove_fields(const std::string& ns, const Item& item, size_t count_max, 
   head.bytes = after.cost();
   head.note_field_times(after);
   const std::string encoded = head.encoded();
-  one.head = encoded;
+  entry.head = encoded;
   keys.put_elements(head.id, std::move(after));
-  keys.put_shortened(ns, one);
+  keys.put_shortened(ns, entry);
   return std::clamp<size_t>(taken, 1, count_max);
 }
 

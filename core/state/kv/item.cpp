@@ -74,11 +74,11 @@ KeyView view_of(std::string_view key, const Record& record) {
           record.lease, record.create_revision, record.mod_revision, record.version};
 }
 
-KeyView Moment::relative(KeyView one) const {
-  if (one.create_revision == revision) one.create_revision = {};
-  if (one.expires_lease_ms != 0) one.expires_lease_ms -= lease_ms;
-  one.mod_revision = {};
-  return one;
+KeyView Moment::relative(KeyView entry) const {
+  if (entry.create_revision == revision) entry.create_revision = {};
+  if (entry.expires_lease_ms != 0) entry.expires_lease_ms -= lease_ms;
+  entry.mod_revision = {};
+  return entry;
 }
 
 Item::Item(const KeyView& content, std::shared_ptr<const Moment> shared)

@@ -75,7 +75,7 @@ struct Moment {
   int64_t lease_ms = 0;
 
   // Of a key that was written then: what doesn't depend on when that is. Its revision becomes 0.
-  [[nodiscard]] KeyView relative(KeyView one) const;
+  [[nodiscard]] KeyView relative(KeyView entry) const;
   void serialize(auto& ar) {
     ar(revision);
     ar.check(static_cast<bool>(revision));

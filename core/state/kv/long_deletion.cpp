@@ -23,8 +23,8 @@ bool LongDeletion::fits_response(const Keys& keys) const {
   size_t bytes = 0;
   for (const Deletion& deletion : deletions_) {
     if (!deletion.returns_old) continue;
-    KeysAt(keys, ns_, {deletion.first, deletion.end}).scan([&](const KeyView& one, bool) {
-      bytes += limits::kDeletedResultKeyBytes + one.key.size() + one.value.size();
+    KeysAt(keys, ns_, {deletion.first, deletion.end}).scan([&](const KeyView& entry, bool) {
+      bytes += limits::kDeletedResultKeyBytes + entry.key.size() + entry.value.size();
       return bytes <= limits::kDeletedResultBytesMax;
     });
   }
@@ -37,9 +37,9 @@ std::optional<WriteResult> LongDeletion::delete_some(Transaction& keys) {
     std::vector<Item> found;
     std::optional<std::string> rest;
     KeysAt(keys.keys(), ns_, {deletion.first, deletion.end})
-        .scan(KeysAt::Order::kAscending, [&](const Item& item, const KeyView& one, bool exists) {
+        .scan(KeysAt::Order::kAscending, [&](const Item& item, const KeyView& entry, bool exists) {
           if (left == 0) {
-            rest = one.key;
+            rest = entry.key;
             return false;
           }
           --left;

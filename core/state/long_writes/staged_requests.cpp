@@ -107,8 +107,8 @@ void StagedRequests::drop(std::string_view application, uint64_t request) {
 }
 
 void StagedRequests::expire(const Stamp& stamp) {
-  const auto idle = std::ranges::find_if(requests_.rows(), [&](const auto& one) {
-    return one.second.used_lease_ms + limits::kStagedRequestIdleMs <= stamp.lease_ms;
+  const auto idle = std::ranges::find_if(requests_.rows(), [&](const auto& row) {
+    return row.second.used_lease_ms + limits::kStagedRequestIdleMs <= stamp.lease_ms;
   });
   if (idle != requests_.rows().end()) drop(std::string(idle->second.application), idle->first);
 }

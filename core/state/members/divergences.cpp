@@ -12,8 +12,9 @@
 namespace patronus {
 namespace {
 
-std::string key_of_divergence(const Divergence& one) {
-  return one.node + "/" + to_hex(one.incarnation.value) + (one.has_majority ? "" : "/disputed");
+std::string key_of_divergence(const Divergence& divergence) {
+  return divergence.node + "/" + to_hex(divergence.incarnation.value) +
+         (divergence.has_majority ? "" : "/disputed");
 }
 
 }  // namespace
@@ -32,8 +33,8 @@ BatchOp record(const Divergence& divergence) {
 std::vector<Divergence> divergences_in(const StateView& store) {
   std::vector<Divergence> all;
   store.kv().for_each(kDivergenceNamespace, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& stored) {
-    if (std::optional<Divergence> one = deserialized<Divergence>(stored.value))
-      all.push_back(std::move(*one));
+    if (std::optional<Divergence> decoded = deserialized<Divergence>(stored.value))
+      all.push_back(std::move(*decoded));
     return true;
   });
   std::ranges::stable_sort(all, std::greater<>(), &Divergence::index);

@@ -157,10 +157,11 @@ int64_t Call::ended_ms(const Value& value) const {
 // script runs again. The hashes that it has written itself were checked then.
 void Call::check_time_of_script(std::string_view ns, const Value& value) const {
   if (!context.is_in_log || !keys.has_state()) return;
-  const KeyView one = value.item.view();
+  const KeyView entry = value.item.view();
   const std::optional<Hold>& hold = keys.state().space(ns).hold;
-  const CollectionHead head = CollectionHead::of(one.head);
-  if (head.first_time_ms == 0 || !one.mod_revision || (hold && hold->revision == one.mod_revision)) return;
+  const CollectionHead head = CollectionHead::of(entry.head);
+  if (head.first_time_ms == 0 || !entry.mod_revision || (hold && hold->revision == entry.mod_revision))
+    return;
   const int64_t state_ms = hold ? hold->lease_ms : keys.state().lease_ms();
   if (value.elements.ended_by(state_ms - head.epoch_ms) > value.elements.ended_by(ended_ms(value)))
     fail("TRYAGAIN a field has expired during the script");
@@ -168,12 +169,17 @@ void Call::check_time_of_script(std::string_view ns, const Value& value) const {
 
 Object Call::open(std::string_view key, ValueType type, Value value) const {
   if (!value) return {key, type};
-  const KeyView one = value.item.view();
-  if (one.type != type) fail(kWrongType);
+  const KeyView entry = value.item.view();
+  if (entry.type != type) fail(kWrongType);
   const int64_t ended = ended_ms(value);
-  return {
-      key,       type, true, CollectionHead::of(one.head), std::move(value.elements), one.expires_lease_ms,
-      one.lease, ended};
+  return {key,
+          type,
+          true,
+          CollectionHead::of(entry.head),
+          std::move(value.elements),
+          entry.expires_lease_ms,
+          entry.lease,
+          ended};
 }
 
 size_t Call::length(const Object& object) const {
@@ -181,8 +187,8 @@ size_t Call::length(const Object& object) const {
                                                       : object.size();
 }
 
-int64_t Call::end_of(const KeyView& one) const {
-  return one.lease ? Leases(keys.state()).end_of(one) : one.expires_lease_ms;
+int64_t Call::end_of(const KeyView& entry) const {
+  return entry.lease ? Leases(keys.state()).end_of(entry) : entry.expires_lease_ms;
 }
 
 void Call::put(std::string_view ns, const KeyView& content, Collection elements) {

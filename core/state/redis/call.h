@@ -145,7 +145,7 @@ class Call {
   // Its size for clients: a stream also has the rows of its consumer groups.
   [[nodiscard]] size_t length(const Object& object) const;
   // When the key expires or its lease ends, in lease time; 0: never.
-  [[nodiscard]] int64_t end_of(const KeyView& one) const;
+  [[nodiscard]] int64_t end_of(const KeyView& entry) const;
 
   // They fail if the key or value can't be stored.
   void put(const KeyView& content, Collection elements = {}) { put(ns_, content, std::move(elements)); }

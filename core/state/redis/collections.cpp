@@ -88,7 +88,8 @@ std::vector<Named> all_named(Call& c, const Object& object) {
   std::vector<Named> all;
   all.reserve(object.size());
   object.elements.rows.for_each(0, object.elements.size(), false, [&](const Tree::Entry& row) {
-    if (const Named one = Collection::named(row); !object.has_ended(one.payload)) all.push_back(one);
+    if (const Named element = Collection::named(row); !object.has_ended(element.payload))
+      all.push_back(element);
     return true;
   });
   return all;

@@ -173,10 +173,10 @@ std::span<const Family> families() {
 }
 
 const CommandInfo* find_command(Words words) {
-  for (const NamedCommand& one : by_first_word()[bucket_of(words[0])]) {
-    if (is_word(words[0], one.first) &&
-        (one.second.empty() || (words.size() > 1 && is_word(words[1], one.second))))
-      return one.info;
+  for (const NamedCommand& command : by_first_word()[bucket_of(words[0])]) {
+    if (is_word(words[0], command.first) &&
+        (command.second.empty() || (words.size() > 1 && is_word(words[1], command.second))))
+      return command.info;
   }
   return nullptr;
 }

@@ -180,11 +180,11 @@ void for_each_subscription(Call& call, ChannelKind kind, const std::string_view*
   const std::string prefix = subscriptions_of(call.context.application, kind, name);
   const std::string end = end_of_prefix(prefix);
   const size_t name_at = subscriptions_of(call.context.application, kind, nullptr).size();
-  keys.for_each(kIndexNamespace, {prefix, end}, SIZE_MAX, [&](const KeyView& one) {
+  keys.for_each(kIndexNamespace, {prefix, end}, SIZE_MAX, [&](const KeyView& entry) {
     call.spend(limits::kRedisFindWork);
-    Reader in(one.key.substr(name_at));
+    Reader in(entry.key.substr(name_at));
     const std::string_view found = in.bytes(limits::kRedisChannelBytesMax);
-    if (is_holding(keys, number_of(in.raw(kHolderBytes)))) visit(found, number_of(one.value));
+    if (is_holding(keys, number_of(in.raw(kHolderBytes)))) visit(found, number_of(entry.value));
     return true;
   });
 }

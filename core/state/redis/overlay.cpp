@@ -8,11 +8,11 @@
 namespace patronus::redis {
 
 std::string dump_value(const Value& value, int64_t clock_ms) {
-  const KeyView one = value.item.view();
-  std::string bytes(1, static_cast<char>(one.type));
-  if (!one.is_collection()) return bytes.append(one.value);
+  const KeyView entry = value.item.view();
+  std::string bytes(1, static_cast<char>(entry.type));
+  if (!entry.is_collection()) return bytes.append(entry.value);
   // Ids differ between an overlay and the state.
-  CollectionHead head = CollectionHead::of(one.head);
+  CollectionHead head = CollectionHead::of(entry.head);
   head.id = 1;
   head.delay_fields(clock_ms);
   head.size = value.elements.size();  // as undump_value() sets it
@@ -95,8 +95,8 @@ size_t Overlay::latest(std::string_view ns, std::string_view key, bool or_cleari
   constexpr size_t kStepsWithoutIndex = 24;
   if (steps_.size() <= kStepsWithoutIndex) {
     for (size_t step = steps_.size(); step > 0; --step) {
-      const Change one = change(step - 1);
-      if ((one.key == key || (or_clearing && one.key.empty())) && one.ns == ns) return step;
+      const Change earlier = change(step - 1);
+      if ((earlier.key == key || (or_clearing && earlier.key.empty())) && earlier.ns == ns) return step;
     }
     return 0;
   }
@@ -114,9 +114,10 @@ Value Overlay::find(std::string_view ns, std::string_view key) const {
   const Space& space = state().space(ns);
   const Item* item = state_->find_item(space, key);
   if (item == nullptr || is_over(*item)) return {};
-  const KeyView one = item->view();
-  if (!state_->is_visible(space, one)) return {};
-  return {*item, one.is_collection() ? state_->elements().of(CollectionHead::id_of(one.head)) : Collection()};
+  const KeyView entry = item->view();
+  if (!state_->is_visible(space, entry)) return {};
+  return {*item,
+          entry.is_collection() ? state_->elements().of(CollectionHead::id_of(entry.head)) : Collection()};
 }
 
 void Overlay::for_each(std::string_view ns, std::string_view first, const Visitor& visit) const {
@@ -133,8 +134,8 @@ void Overlay::for_each(std::string_view ns, std::string_view first, const Visito
       const Item& item = steps_[step - 1].value.item;
       if (step > cleared) goes_on = visit(item ? item.view() : KeyView{name}, item && !is_over(item));
     } else if (stored != space.items.end()) {
-      const KeyView one = stored->view();
-      goes_on = visit(one, cleared == 0 && !is_over(*stored) && state_->is_visible(space, one));
+      const KeyView entry = stored->view();
+      goes_on = visit(entry, cleared == 0 && !is_over(*stored) && state_->is_visible(space, entry));
       ++stored;
     } else {
       return;

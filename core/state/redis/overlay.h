@@ -54,7 +54,7 @@ class Overlay {
     const Value& value;
   };
   // `exists` is false for a key that is stored but that nobody sees.
-  using Visitor = std::function<bool(const KeyView& one, bool exists)>;
+  using Visitor = std::function<bool(const KeyView& entry, bool exists)>;
 
   // The state may be null.
   explicit Overlay(const Keys* state) : state_(state) {}

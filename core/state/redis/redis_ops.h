@@ -120,7 +120,7 @@ struct Unit {
   // An upper bound of its encoding.
   [[nodiscard]] size_t bytes() const {
     size_t all = 64 + commands.size() + (ran ? ran->reply.size() : 0);
-    for (const Watched& one : watched) all += 16 + one.key.size();
+    for (const Watched& watch : watched) all += 16 + watch.key.size();
     return all;
   }
   void serialize(auto& ar) {

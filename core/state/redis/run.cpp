@@ -123,8 +123,8 @@ std::vector<KeyView> EntryRun::written_in(std::string_view ns) const {
   }
   std::vector<KeyView> found;
   for (const std::string_view name : names) {
-    const std::optional<KeyView> one = keys_.keys().find(ns, name);
-    if (one && one->mod_revision == keys_.terms().at) found.push_back(*one);
+    const std::optional<KeyView> entry = keys_.keys().find(ns, name);
+    if (entry && entry->mod_revision == keys_.terms().at) found.push_back(*entry);
   }
   return found;
 }
@@ -142,7 +142,7 @@ bool EntryRun::commit_keys(Share share) {
     if (change.key.empty()) {
       if (cleared.at(change.ns) != i) continue;
       keys_.keys().meter().add(written_.size() * limits::kLookedKeyWork);
-      for (const KeyView& one : written_in(change.ns)) keys_.remove(change.ns, one.key);
+      for (const KeyView& entry : written_in(change.ns)) keys_.remove(change.ns, entry.key);
       continue;
     }
     if (change.value && cleared.contains(change.ns)) {
@@ -163,7 +163,9 @@ bool EntryRun::commit_keys(Share share) {
     keys_.clear_earlier(ns, later);
   }
   if (!cleared.empty())
-    std::erase_if(written_, [&](const auto& one) { return !keys_.keys().find(one.first, one.second.key()); });
+    std::erase_if(written_, [&](const auto& written) {
+      return !keys_.keys().find(written.first, written.second.key());
+    });
   return true;
 }
 
@@ -215,7 +217,7 @@ Ran run_unit(Overlay& keys, Context context, const Unit& unit, Index at) {
   std::string& reply = ran.result.reply;
   Call call(keys, context, reply);
   try {
-    const auto is_broken = [&](const Watched& one) { return has_changed(call, one); };
+    const auto is_broken = [&](const Watched& watched) { return has_changed(call, watched); };
     if (std::ranges::any_of(unit.watched, is_broken) && !MUTANT(kIgnoreWatched)) {
       call.out.null_array();
     } else if (unit.ran) {

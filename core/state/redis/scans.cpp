@@ -108,21 +108,21 @@ void scan(Call& c) {
   uint64_t next = 0;
   const uint64_t enough = c.work() + limits::kRedisEntryWork;
   c.keys.for_each(c.ns(), std::max(pattern.prefix(), std::string(last) + '\0'),
-                  [&](const KeyView& one, bool exists) {
-                    if (!one.key.starts_with(pattern.prefix())) return false;
+                  [&](const KeyView& entry, bool exists) {
+                    if (!entry.key.starts_with(pattern.prefix())) return false;
                     // The cursor names a key that exists, if possible, so that other nodes find it for
                     // longer.
                     if (c.work() >= enough || (exists && listed == options.count)) {
-                      next = cursor_of(c.ns(), one.key);
+                      next = cursor_of(c.ns(), entry.key);
                       c.scanned = ScanPlace{next, std::string(last)};
                       return false;
                     }
-                    c.spend(limits::kRedisFindWork + pattern.work_for(one.key));
-                    last = one.key;
+                    c.spend(limits::kRedisFindWork + pattern.work_for(entry.key));
+                    last = entry.key;
                     listed += exists ? 1 : 0;
-                    if (exists && pattern.matches(one.key) &&
-                        (!options.type || is_word(*options.type, type_name(one.type))))
-                      found.push_back(one.key);
+                    if (exists && pattern.matches(entry.key) &&
+                        (!options.type || is_word(*options.type, type_name(entry.type))))
+                      found.push_back(entry.key);
                     return true;
                   });
   c.out.array(2);
@@ -134,10 +134,10 @@ void scan(Call& c) {
 void all_keys(Call& c) {
   const Pattern pattern(c[1]);
   std::vector<std::string_view> found;
-  c.keys.for_each(c.ns(), pattern.prefix(), [&](const KeyView& one, bool exists) {
-    if (!one.key.starts_with(pattern.prefix())) return false;
-    c.spend(pattern.work_for(one.key));
-    if (exists && pattern.matches(one.key)) found.push_back(one.key);
+  c.keys.for_each(c.ns(), pattern.prefix(), [&](const KeyView& entry, bool exists) {
+    if (!entry.key.starts_with(pattern.prefix())) return false;
+    c.spend(pattern.work_for(entry.key));
+    if (exists && pattern.matches(entry.key)) found.push_back(entry.key);
     return true;
   });
   reply_names(c, found);
@@ -153,7 +153,8 @@ constexpr CommandInfo kScanCommands[] = {
 std::span<const CommandInfo> scan_commands() { return kScanCommands; }
 
 void ScanCursors::remember(ScanPlace place) {
-  if (places_.insert_or_assign(place.cursor, std::move(place.after)).second) oldest_.push_back(place.cursor);
+  if (places_.insert_or_assign(place.cursor, std::move(place.after)).second)
+    oldest_.push_back(place.cursor);
   if (oldest_.size() > limits::kRedisCursorsMax) {
     places_.erase(oldest_.front());
     oldest_.pop_front();
@@ -252,17 +253,17 @@ void scan_collection(Call& c, ValueType type, std::vector<Named> (*in_order)(Cal
       return true;
     });
   }
-  std::erase_if(found, [&](const Named& one) {
-    c.spend(options.pattern.work_for(one.name));
-    return !options.pattern.matches(one.name);
+  std::erase_if(found, [&](const Named& element) {
+    c.spend(options.pattern.work_for(element.name));
+    return !options.pattern.matches(element.name);
   });
   c.out.array(2);
   c.text(std::to_string(next));
   const bool has_payloads = reply_payload != nullptr && options.has_values;
   c.out.array(found.size() * (has_payloads ? 2 : 1));
-  for (const Named& one : found) {
-    c.text(one.name);
-    if (has_payloads) reply_payload(c, one.payload);
+  for (const Named& element : found) {
+    c.text(element.name);
+    if (has_payloads) reply_payload(c, element.payload);
   }
 }
 

@@ -34,7 +34,7 @@ std::string_view packed_word(Reader& in) { return in.raw(in.varint()); }
 
 const Slicing* slicing_of(std::string_view name) {
   const auto* found =
-      std::ranges::find_if(kSlicings, [&](const Slicing& one) { return is_word(name, one.name); });
+      std::ranges::find_if(kSlicings, [&](const Slicing& slicing) { return is_word(name, slicing.name); });
   return found == kSlicings.end() ? nullptr : found;
 }
 
@@ -64,7 +64,8 @@ void Slices::begin_command(std::string_view packed) {
     const std::string_view word = packed_word(after);
     // INCR takes a single pair, and its reply is no count.
     if (is_word(word, "incr")) return;
-    if (std::ranges::none_of(kSlicedZaddOptions, [&](std::string_view one) { return is_word(word, one); }))
+    if (std::ranges::none_of(kSlicedZaddOptions,
+                             [&](std::string_view option) { return is_word(word, option); }))
       break;
     if (head.size() == how->head + kSlicedZaddOptions.size()) return;  // an option is repeated
     head.emplace_back(word);
@@ -86,8 +87,7 @@ Slices::Step Slices::run_whole(std::string_view packed, Call& call) {
   const Words words = commands.next();
   at_ = words.empty() ? packed.size() : packed.size() - commands.remaining();
   if (words.empty()) return Step::kCommand;
-  call.context.step_work =
-      may_slice_ && can_step(words[0], call.context.version) ? work_of_command_step() : 0;
+  call.context.step_work = may_slice_ && can_step(words[0], call.context.version) ? work_of_command_step() : 0;
   call.execute(words);
   rest_ = std::exchange(call.rest, nullptr);
   has_stepped_ = has_stepped_ || rest_;

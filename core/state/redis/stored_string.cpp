@@ -54,10 +54,10 @@ void put_parts(Call& c, const KeyView& old, size_t size, const Collection& parts
 StoredString::StoredString(Call& c, std::string_view key, Value value)
     : c_(c), key_(key), value_(std::move(value)) {
   if (!value_) return;
-  const KeyView one = value_.item.view();
-  if (!one.is_string()) fail(kWrongType);
-  size_ = string_size(one);
-  is_long_ = one.type == ValueType::kLongString;
+  const KeyView entry = value_.item.view();
+  if (!entry.is_string()) fail(kWrongType);
+  size_ = string_size(entry);
+  is_long_ = entry.type == ValueType::kLongString;
 }
 
 std::string_view StoredString::plain() const {

@@ -34,7 +34,7 @@ bool set_has(std::string_view pattern, size_t& at, char c) {
   const bool excludes = at < pattern.size() && pattern[at] == '^';
   if (excludes) ++at;
   bool has = false;
-  const auto code = [](char one) { return static_cast<unsigned char>(one); };
+  const auto code = [](char byte) { return static_cast<unsigned char>(byte); };
   while (at < pattern.size() && pattern[at] != ']') {
     if (pattern[at] == '\\' && at + 1 < pattern.size()) ++at;
     unsigned char first = code(pattern[at]);

@@ -13,15 +13,15 @@ namespace patronus {
 namespace {
 
 // A key that expires, or whose fields do, gets its time anew, so it is never the same.
-bool has_same_content(const KeyView& old, const Elements& old_elements, const KeyView& one,
+bool has_same_content(const KeyView& old, const Elements& old_elements, const KeyView& next,
                       const Elements& elements) {
-  if (old.type != one.type || old.content_type != one.content_type || old.lease != one.lease ||
-      old.expires_lease_ms != 0 || one.expires_lease_ms != 0 || first_field_end(one) != 0)
+  if (old.type != next.type || old.content_type != next.content_type || old.lease != next.lease ||
+      old.expires_lease_ms != 0 || next.expires_lease_ms != 0 || first_field_end(next) != 0)
     return false;
-  if (!one.is_collection()) return old.value == one.value;
+  if (!next.is_collection()) return old.value == next.value;
   CollectionHead head = CollectionHead::of(old.head);
-  const uint64_t old_id = std::exchange(head.id, CollectionHead::of(one.head).id);
-  return head.encoded() == one.head && old_elements.content_of(old_id) == elements.content_of(head.id);
+  const uint64_t old_id = std::exchange(head.id, CollectionHead::of(next.head).id);
+  return head.encoded() == next.head && old_elements.content_of(old_id) == elements.content_of(head.id);
 }
 
 }  // namespace
@@ -99,21 +99,22 @@ void NextKeys::add_key(const StagedRow& row, const Keys& present) {
   is_faulty_ = !destinations_.empty() && destination == destinations_.end();
   if (is_faulty_) return;
   const std::string_view ns = destinations_.empty() ? row.ns : destination->second;
-  KeyView one{row.key, {}, row.content_type, row.ttl_ms == 0 ? 0 : moment_->lease_ms + row.ttl_ms, row.lease};
-  one.type = row.type;
-  one.set_stored(row.value);
-  if (!one.is_collection()) return void(put(ns, one, present));
-  CollectionHead head = CollectionHead::of(one.head);
+  KeyView view{
+      row.key, {}, row.content_type, row.ttl_ms == 0 ? 0 : moment_->lease_ms + row.ttl_ms, row.lease};
+  view.type = row.type;
+  view.set_stored(row.value);
+  if (!view.is_collection()) return void(put(ns, view, present));
+  CollectionHead head = CollectionHead::of(view.head);
   const uint64_t staged_id = head.id;
   if (next_collection_) head.id = (*next_collection_)++;
   head.delay_fields(began_lease_ms_);
   const std::string encoded_head = head.encoded();
-  one.head = encoded_head;
-  const Item item = put(ns, one, present);
+  view.head = encoded_head;
+  const Item item = put(ns, view, present);
   // Later collections need higher ids.
   is_faulty_ = head.id > limits::kCounterMax / 2 ||
                !unfilled_.emplace(staged_id, Keys::Changed{std::string(ns), item}).second;
-  if (!may_have_no_elements(one.type)) ++empty_collections_;
+  if (!may_have_no_elements(view.type)) ++empty_collections_;
 }
 
 void NextKeys::add_element(const StagedRow& row, const Keys& present) {
@@ -184,27 +185,27 @@ void NextKeys::carry(std::string_view ns, std::string_view key, const Keys& pres
   }
 }
 
-Item NextKeys::put(std::string_view ns, KeyView one, const Keys& present) {
+Item NextKeys::put(std::string_view ns, KeyView view, const Keys& present) {
   std::string encoded_head;
-  if (one.is_collection()) {
-    CollectionHead head = CollectionHead::of(one.head);
+  if (view.is_collection()) {
+    CollectionHead head = CollectionHead::of(view.head);
     const Collection& elements = keys_.elements().of(head.id);
-    head.size = length_of(one.type, elements);
+    head.size = length_of(view.type, elements);
     head.bytes = elements.cost();
     // The elements come after the key.
     if (head.first_time_ms != 0 && !elements.empty()) head.note_field_times(elements);
-    one.head = encoded_head = head.encoded();
+    view.head = encoded_head = head.encoded();
   }
   const Space& space = present.space(ns);
-  const Item* stored = space.items.find(one.key);
+  const Item* stored = space.items.find(view.key);
   if (stored != nullptr && space.is_cleared(stored->view())) stored = nullptr;
   const KeyView old =
       stored != nullptr ? stored->view() : KeyView{.key = {}, .create_revision = moment_->revision};
-  const bool is_same = stored != nullptr && has_same_content(old, present.elements(), one, keys_.elements());
-  one.create_revision = old.create_revision;
-  one.mod_revision = is_same ? old.mod_revision : moment_->revision;
-  one.version = is_same ? old.version : old.version + 1;
-  Item item = !is_same ? Item(one, moment_) : old.head == one.head ? *stored : Item(one);
+  const bool is_same = stored != nullptr && has_same_content(old, present.elements(), view, keys_.elements());
+  view.create_revision = old.create_revision;
+  view.mod_revision = is_same ? old.mod_revision : moment_->revision;
+  view.version = is_same ? old.version : old.version + 1;
+  Item item = !is_same ? Item(view, moment_) : old.head == view.head ? *stored : Item(view);
   exchange(ns, item.key(), item, present);
   return item;
 }

@@ -62,7 +62,7 @@ class NextKeys {
   void follow_key(std::string_view ns, std::string_view key, const Keys& present);
   void carry(std::string_view ns, std::string_view key, const Keys& present);
   // Stores staged content with the revisions that follow from the present key.
-  Item put(std::string_view ns, KeyView one, const Keys& present);
+  Item put(std::string_view ns, KeyView view, const Keys& present);
   void exchange(std::string_view ns, std::string_view key, const Item& after, const Keys& present);
   void remove_orphans(const Keys& present);
 

@@ -23,8 +23,8 @@ std::optional<std::string> selection_fault(const RestoreSelection& selection) {
 
 std::string selection_text(const RestoreSelection& selection) {
   std::string text;
-  for (const RestoredNamespace& one : selection)
-    text += (text.empty() ? "" : ", ") + one.from + (one.is_copy() ? " as " + one.to : "");
+  for (const RestoredNamespace& names : selection)
+    text += (text.empty() ? "" : ", ") + names.from + (names.is_copy() ? " as " + names.to : "");
   return text;
 }
 

@@ -7,16 +7,17 @@ namespace {
 
 // The original's present settings, or else the snapshot's. The copy is also private if the original was so
 // in the snapshot, or if it belongs to an application: its token doesn't name the copy.
-NamespaceSettings settings_of_copy(const RestoredNamespace& one, const SavedSettings& saved,
+NamespaceSettings settings_of_copy(const RestoredNamespace& names, const SavedSettings& saved,
                                    const Keys& present) {
   const Registry& registry = present.registry();
-  const auto found = saved.find(one.from);
+  const auto found = saved.find(names.from);
   const NamespaceSettings then = found == saved.end() ? NamespaceSettings{} : found->second;
-  NamespaceSettings settings = registry.has_settings(one.from) ? registry.settings(one.from) : then;
+  NamespaceSettings settings = registry.has_settings(names.from) ? registry.settings(names.from) : then;
   present.meter().add(registry.tokens().size() * limits::kRedisFindWork);
-  settings.is_private =
-      settings.is_private || then.is_private || registry.settings(one.from).is_private ||
-      std::ranges::any_of(registry.tokens(), [&](const auto& token) { return token.second.names(one.from); });
+  settings.is_private = settings.is_private || then.is_private || registry.settings(names.from).is_private ||
+                        std::ranges::any_of(registry.tokens(), [&](const auto& token) {
+                          return token.second.names(names.from);
+                        });
   settings.admits_earlier_tokens = false;
   return settings;
 }
@@ -39,36 +40,37 @@ std::optional<NamespaceSettings> settings_in_place(std::string_view ns, Namespac
   return saved == closed ? std::nullopt : std::optional(saved);
 }
 
-std::optional<NamespaceSettings> restored_settings(const RestoredNamespace& one, const SavedSettings& saved,
+std::optional<NamespaceSettings> restored_settings(const RestoredNamespace& names, const SavedSettings& saved,
                                                    const Keys& present) {
-  if (present.registry().has_settings(one.to)) return std::nullopt;
-  if (!one.is_copy()) {
-    const auto found = saved.find(one.from);
-    return found == saved.end() ? std::nullopt : settings_in_place(one.to, found->second, present.registry());
+  if (present.registry().has_settings(names.to)) return std::nullopt;
+  if (!names.is_copy()) {
+    const auto found = saved.find(names.from);
+    return found == saved.end() ? std::nullopt
+                                : settings_in_place(names.to, found->second, present.registry());
   }
-  NamespaceSettings settings = settings_of_copy(one, saved, present);
-  settings.is_private = settings.is_private || present.registry().settings(one.to).is_private;
+  NamespaceSettings settings = settings_of_copy(names, saved, present);
+  settings.is_private = settings.is_private || present.registry().settings(names.to).is_private;
   return settings == NamespaceSettings{} ? std::nullopt : std::optional(settings);
 }
 
-std::optional<std::string> check_exposure(const RestoredNamespace& one, const SavedSettings& saved,
+std::optional<std::string> check_exposure(const RestoredNamespace& names, const SavedSettings& saved,
                                           const Keys& present) {
-  if (!one.is_copy()) return std::nullopt;
+  if (!names.is_copy()) return std::nullopt;
   const Registry& registry = present.registry();
-  const NamespaceSettings original = settings_of_copy(one, saved, present);
-  const NamespaceSettings& destination = registry.settings(one.to);
-  const bool exists = registry.has_settings(one.to) || present.count(one.to) > 0;
+  const NamespaceSettings original = settings_of_copy(names, saved, present);
+  const NamespaceSettings& destination = registry.settings(names.to);
+  const bool exists = registry.has_settings(names.to) || present.count(names.to) > 0;
   if (exists && original.is_private && !destination.is_private)
-    return one.to + " exists and is not private, but a copy of " + one.from + " must be";
+    return names.to + " exists and is not private, but a copy of " + names.from + " must be";
   for (const Grant& grant : destination.grants) {
     if (!has_grant(original, grant))
-      return one.to + " has a grant for " + std::string(grantee_text(grant.kind)) + " " + grant.name +
-             ", which " + one.from + " lacks";
+      return names.to + " has a grant for " + std::string(grantee_text(grant.kind)) + " " + grant.name +
+             ", which " + names.from + " lacks";
   }
   for (const auto& [id, token] : registry.tokens()) {
-    if (token.names(one.to) && !token.names(one.from) &&
+    if (token.names(names.to) && !token.names(names.from) &&
         !has_grant(original, {Grantee::kToken, id, Action::kRead}))
-      return "the token " + token.name + " may use " + one.to + ", but not " + one.from;
+      return "the token " + token.name + " may use " + names.to + ", but not " + names.from;
   }
   return std::nullopt;
 }

@@ -22,12 +22,12 @@ using SavedSettings = Registry::ByName<NamespaceSettings>;
                                                                  const Registry& present);
 
 // The settings to store for the destination; nullopt if it keeps what it has.
-[[nodiscard]] std::optional<NamespaceSettings> restored_settings(const RestoredNamespace& one,
+[[nodiscard]] std::optional<NamespaceSettings> restored_settings(const RestoredNamespace& names,
                                                                  const SavedSettings& saved,
                                                                  const Keys& present);
 
 // Why the destination of a copy is more open than the original, as a sentence; nullopt if it isn't.
-[[nodiscard]] std::optional<std::string> check_exposure(const RestoredNamespace& one,
+[[nodiscard]] std::optional<std::string> check_exposure(const RestoredNamespace& names,
                                                         const SavedSettings& saved, const Keys& present);
 
 }  // namespace patronus

@@ -70,7 +70,8 @@ void follow_credentials(const AccountOp& op, Accounts& accounts, const Terms& te
   CredentialLimits credentials = user.access.credentials;
   if (login == nullptr) {
     credentials.doubted_passkeys.clear();
-    for (const Passkey& one : user.login.factors.passkeys) credentials.doubted_passkeys.push_back(one.id);
+    for (const Passkey& passkey : user.login.factors.passkeys)
+      credentials.doubted_passkeys.push_back(passkey.id);
   } else if (login->proof.kind == LoginProof::Kind::kPasskey) {
     std::erase(credentials.doubted_passkeys, login->proof.id);
   } else if (login->proof.kind == LoginProof::Kind::kProvider) {

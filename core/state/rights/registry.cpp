@@ -64,7 +64,7 @@ const ApiToken* Registry::token(std::string_view id) const { return find_in(toke
 
 std::vector<std::string> Registry::tokens_created_by(std::string_view user) const {
   std::map<std::string_view, std::vector<std::string>> by_creator;
-  for (const auto& [id, one] : tokens_) by_creator[one.created_by].push_back(id);
+  for (const auto& [id, stored] : tokens_) by_creator[stored.created_by].push_back(id);
   std::vector<std::string> ids = std::exchange(by_creator[user], {});
   for (size_t at = 0; at < ids.size(); ++at) {
     const auto made = by_creator.find(ids[at]);
@@ -121,8 +121,8 @@ bool Registry::is_in_group(std::string_view user, std::string_view name) const {
 
 std::vector<std::string_view> Registry::groups_of(std::string_view user) const {
   std::vector<std::string_view> names;
-  for (const auto& [name, one] : groups_) {
-    if (std::binary_search(one.users.begin(), one.users.end(), user)) names.emplace_back(name);
+  for (const auto& [name, members] : groups_) {
+    if (std::binary_search(members.users.begin(), members.users.end(), user)) names.emplace_back(name);
   }
   return names;
 }
@@ -163,15 +163,16 @@ Permission Registry::by_role(const Principal& who, Action action, std::string_vi
 }
 
 bool Registry::permits_anywhere(const Principal& who, Action action) const {
-  return role_permits(who, action) ||
-         std::ranges::any_of(settings_, [&](const auto& one) { return is_granted(who, action, one.second); });
+  return role_permits(who, action) || std::ranges::any_of(settings_, [&](const auto& pair) {
+           return is_granted(who, action, pair.second);
+         });
 }
 
 LeaseScope Registry::scope_of(const Principal& who) const {
   LeaseScope scope{std::string(who.id), false, {}};
   if (!role_permits(who, Action::kWrite)) {
     const auto first = std::ranges::find_if(
-        settings_, [&](const auto& one) { return is_granted(who, Action::kWrite, one.second); });
+        settings_, [&](const auto& pair) { return is_granted(who, Action::kWrite, pair.second); });
     if (first != settings_.end()) scope.owner = first->first;
     return scope;
   }

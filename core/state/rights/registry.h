@@ -102,7 +102,7 @@ class Registry {
   [[nodiscard]] bool has_settings(std::string_view ns) const { return in_effect_.contains(ns); }
   // Calls `visit` with the name and the settings in effect of each such namespace.
   void for_each_settings(const auto& visit) const {
-    for (const auto& [ns, one] : in_effect_) visit(ns, one.settings);
+    for (const auto& [ns, effective] : in_effect_) visit(ns, effective.settings);
   }
   // Valid until the next entry.
   [[nodiscard]] const EtcdNumbering& etcd_numbering(std::string_view ns) const;

@@ -30,7 +30,7 @@ void Registry::note_application(std::string_view name, std::optional<std::string
   if (const auto at = applications_.find(name); at != applications_.end()) {
     const Application former = std::move(at->second);
     applications_.erase(at);
-    for (const LoginHost& one : former.hosts) release(hosts_, one.host, name);
+    for (const LoginHost& login : former.hosts) release(hosts_, login.host, name);
     for (const std::string& ns : former.namespaces(name)) {
       release(owners_, ns, name);
       if (!owners_.contains(ns)) derive(ns, nullptr, nullptr);
@@ -38,7 +38,7 @@ void Registry::note_application(std::string_view name, std::optional<std::string
   }
   std::optional<Application> decoded = value ? deserialized<Application>(*value) : std::nullopt;
   if (!decoded) return;
-  for (const LoginHost& one : decoded->hosts) hosts_[one.host] = name;
+  for (const LoginHost& login : decoded->hosts) hosts_[login.host] = name;
   for (const std::string& ns : decoded->namespaces(name)) owners_[ns] = name;
   applications_.emplace(name, std::move(*decoded));
   derive_application(name);

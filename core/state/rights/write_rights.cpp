@@ -11,9 +11,9 @@ namespace {
 // To compare with a lock's fencing token reads the lock.
 bool permits_compares(const Registry& registry, const Principal& who, const BatchOp& batch) {
   const auto permits_all = [&](const std::vector<Compare>& all) {
-    return std::ranges::all_of(all, [&](const Compare& one) {
-      return one.target != CompareTarget::kLock ||
-             registry.permits(who, Action::kRead, namespace_of_lock(one.key));
+    return std::ranges::all_of(all, [&](const Compare& compare) {
+      return compare.target != CompareTarget::kLock ||
+             registry.permits(who, Action::kRead, namespace_of_lock(compare.key));
     });
   };
   return permits_all(batch.compare) &&
@@ -22,9 +22,9 @@ bool permits_compares(const Registry& registry, const Principal& who, const Batc
 
 bool permits_lease(const Registry& registry, const Principal& who, const LeaseOp& op) {
   return std::visit(
-      [&](const auto& one) {
-        if constexpr (requires { one.lock; }) {
-          return registry.permits(who, Action::kWrite, namespace_of_lock(one.lock));
+      [&](const auto& concrete) {
+        if constexpr (requires { concrete.lock; }) {
+          return registry.permits(who, Action::kWrite, namespace_of_lock(concrete.lock));
         } else {
           return registry.permits_anywhere(who, Action::kWrite);
         }

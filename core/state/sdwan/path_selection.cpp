@@ -185,7 +185,7 @@ std::optional<double> Selection::share_within(int64_t hours, int64_t now_wall_ms
 void Selection::set_back(int64_t wall_ms) {
   since_wall_ms = std::min(since_wall_ms, wall_ms);
   first_wall_ms = std::min(first_wall_ms, wall_ms);
-  for (PathSwitch& one : switches) one.wall_ms = std::min(one.wall_ms, wall_ms);
+  for (PathSwitch& change : switches) change.wall_ms = std::min(change.wall_ms, wall_ms);
   while (!lapses.empty() && lapses.back().hour > wall_ms / kHourMs) lapses.pop_back();
   if (lapses.empty() || lapses.back().hour < wall_ms / kHourMs) return;
   const auto passed_ms = static_cast<uint32_t>(wall_ms % kHourMs);

@@ -137,7 +137,7 @@ std::string describe_change(const Tables& tables, const Policy& before, const Po
   compare("networks", &PolicyFields::networks,
           [](const auto& all) { return text_or_none(networks_text(all)); });
   compare("priority", &PolicyFields::priority,
-          [](uint16_t one) { return one == 0 ? "none" : std::to_string(one); });
+          [](uint16_t priority) { return priority == 0 ? "none" : std::to_string(priority); });
   return text;
 }
 

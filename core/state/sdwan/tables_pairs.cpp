@@ -25,8 +25,8 @@ std::string PolicyPair::key() const { return key_of_pair(policy->id, policy->fie
 std::vector<PolicyPair> Tables::pairs() const {
   std::vector<PolicyPair> all;
   all.reserve(pair_count());
-  for (const auto& [id, one] : policies()) {
-    for (const PolicyPair& found : pairs_of(one)) all.push_back(found);
+  for (const auto& [id, row] : policies()) {
+    for (const PolicyPair& found : pairs_of(row)) all.push_back(found);
   }
   return all;
 }
@@ -198,8 +198,8 @@ void Tables::reconsider(std::string key) {
 }
 
 void Tables::reconsider_pairs_of(const SiteLink& link) {
-  for (const PolicyPair& one : pairs_of(link)) {
-    reconsider(one.key());
+  for (const PolicyPair& affected : pairs_of(link)) {
+    reconsider(affected.key());
     spend(limits::kPairWork);
   }
 }
@@ -209,7 +209,7 @@ void Tables::reconsider_pairs_of(const SiteLink& link) {
 void Tables::select_paths(Index at, const Stamp& stamp) {
   if (std::exchange(reconsiders_all_, false)) {
     for (const auto& [key, known] : selections_.rows()) reconsider(key);
-    for (const PolicyPair& one : pairs()) reconsider(one.key());
+    for (const PolicyPair& affected : pairs()) reconsider(affected.key());
   }
   for (auto hold = holds_.begin(); hold != holds_.end() && hold->first <= stamp.lease_ms; ++hold)
     reconsider(hold->second);

@@ -22,9 +22,9 @@ void keep_logged_only(KeyChange& change, Index compacted) {
 
 }  // namespace
 
-size_t SharedLog::cost(const Logged& one) {
-  const KeyView view = one.item.view();
-  return kChangeOverheadBytes + one.ns.size() + view.key.size() + view.value.size() +
+size_t SharedLog::cost(const Logged& change) {
+  const KeyView view = change.item.view();
+  return kChangeOverheadBytes + change.ns.size() + view.key.size() + view.value.size() +
          view.content_type.size();
 }
 
@@ -103,17 +103,17 @@ SharedLog::Place SharedLog::place_of(std::string_view row_key) {
 std::optional<RowValue> SharedLog::row(std::string_view key) const {
   const auto at = std::ranges::lower_bound(log_, place_of(key), {}, &Logged::place);
   if (at == log_.end() || at->place != place_of(key)) return std::nullopt;
-  const KeyView one = at->item.view();
+  const KeyView view = at->item.view();
   RowValue value;
   Writer out(value.head);
   out.bytes(at->ns);
-  out.bytes(one.key);
-  out.boolean(one.version != 0);
-  if (one.version == 0) return value;
-  out.u64(one.create_revision.value);
-  put_version(out, one);
-  out.bytes(one.content_type);
-  value.tail = one.own_value();
+  out.bytes(view.key);
+  out.boolean(view.version != 0);
+  if (view.version == 0) return value;
+  out.u64(view.create_revision.value);
+  put_version(out, view);
+  out.bytes(view.content_type);
+  value.tail = view.own_value();
   return value;
 }
 
@@ -128,21 +128,21 @@ std::optional<std::string> SharedLog::load_row(std::string_view key, std::string
   Reader in(value);
   const Place place = place_of(key);
   const std::string_view ns = in.bytes(limits::kNamespaceBytesMax);
-  KeyView one{in.bytes(limits::kKeyBytesMax)};
+  KeyView view{in.bytes(limits::kKeyBytesMax)};
   const bool is_put = in.boolean();
   if (is_put) {
-    one.create_revision = Index{in.u64()};
-    one.mod_revision = place.revision;
-    get_version(in, one);
-    one.content_type = in.bytes(limits::kContentTypeBytesMax);
-    one.value = in.raw(in.remaining());
+    view.create_revision = Index{in.u64()};
+    view.mod_revision = place.revision;
+    get_version(in, view);
+    view.content_type = in.bytes(limits::kContentTypeBytesMax);
+    view.value = in.raw(in.remaining());
   }
   const bool sane = in.done() && key.size() == 13 && place.revision > compacted &&
-                    place.revision <= how.applied && !namespace_fault(ns) && !one.key.empty() &&
-                    is_put == (one.version != 0);
+                    place.revision <= how.applied && !namespace_fault(ns) && !view.key.empty() &&
+                    is_put == (view.version != 0);
   if (!sane) return "a change of a key makes no sense";
-  KeyChange change{place.revision, one.version == 1 ? Item() : Item(KeyView{one.key}),
-                   is_put ? Item(one) : Item()};
+  KeyChange change{place.revision, view.version == 1 ? Item() : Item(KeyView{view.key}),
+                   is_put ? Item(view) : Item()};
   Logged loaded = logged(place, ns, change);
   hash_ += loaded.hash;
   if (!how.keeps_rows) return std::nullopt;

@@ -61,7 +61,7 @@ class SharedLog : public CustomComponent {
   static Place place_of(std::string_view row_key);
   static std::string row_key_of(Place place);
   static Logged logged(Place place, std::string_view ns, const KeyChange& change);
-  static size_t cost(const Logged& one);
+  static size_t cost(const Logged& change);
   void remove_oldest();
 
   std::deque<Logged> log_;

@@ -27,16 +27,17 @@ void look_at_open_access(const contract::OpenAccess& open, std::vector<Finding>&
              "`, or repeat it with --widen if it is meant that way. To see the rules",
          "patronusctl app rule list " + rule.application});
   }
-  for (const contract::MissingGroup& one : open.groups) {
-    if (one.group == kDeletedGroup) {
-      add("group_missing", one.named_by + " admits nobody, because its group was deleted",
+  for (const contract::MissingGroup& missing : open.groups) {
+    if (missing.group == kDeletedGroup) {
+      add("group_missing", missing.named_by + " admits nobody, because its group was deleted",
           {"give it another group with `patronusctl app rule add NAME --path PATH --group GROUP --widen`, or "
            "remove the rule"});
     } else {
       add("group_missing",
-          one.named_by + " names group " + one.group +
+          missing.named_by + " names group " + missing.group +
               ", which does not exist; any new group of that name gets its access",
-          {"correct or remove the name, or create the group", "patronusctl group add " + one.group, true});
+          {"correct or remove the name, or create the group", "patronusctl group add " + missing.group,
+           true});
     }
   }
   for (const std::string& sites : open.unencrypted) {
@@ -48,18 +49,19 @@ void look_at_open_access(const contract::OpenAccess& open, std::vector<Finding>&
   }
 }
 
-void look_at_safeguards(const Examined& one, std::vector<Finding>& findings) {
-  if (one.report.scripts_unconfined || one.report.scripts_refused) {
+void look_at_safeguards(const Examined& member, std::vector<Finding>& findings) {
+  if (member.report.scripts_unconfined || member.report.scripts_refused) {
     findings.push_back(finding_of(
-        Severity::kWarning, one.report.scripts_refused ? "scripts_refused" : "scripts_unconfined", one.node,
-        "node " + one.node + " can't install a seccomp filter, so " +
-            (one.report.scripts_refused
+        Severity::kWarning, member.report.scripts_refused ? "scripts_refused" : "scripts_unconfined",
+        member.node,
+        "node " + member.node + " can't install a seccomp filter, so " +
+            (member.report.scripts_refused
                  ? "it refuses Lua scripts"
                  : "a script that escapes the Lua sandbox could read the node's files"),
         {"run the node on a host that supports seccomp, or set redis_scripts to off. To accept the risk",
          "patronusctl config set redis_scripts unconfined", true}));
   }
-  for (const std::string& host : one.report.outdated_proxies) {
+  for (const std::string& host : member.report.outdated_proxies) {
     const std::string text =
         "the proxy for " + host + " uses outdated configuration files, which let clients forge headers";
     if (std::ranges::count(findings, text, &Finding::text) > 0) continue;

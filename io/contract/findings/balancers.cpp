@@ -21,18 +21,18 @@ constexpr int64_t kSharedDayMs = 86'400'000;
 constexpr int64_t kSharedExpiryMs = 21 * kSharedDayMs;  // as for the nodes' certificates
 constexpr const char* kAgentLog = "`journalctl -u patronus-agent`";
 
-uint64_t silence_of(const BalancerView& one) { return one.silent_ms.value_or(UINT64_MAX); }
-bool is_silent_for(const BalancerView& one, Duration time) {
-  return silence_of(one) > static_cast<uint64_t>(in_ms(time));
+uint64_t silence_of(const BalancerView& balancer) { return balancer.silent_ms.value_or(UINT64_MAX); }
+bool is_silent_for(const BalancerView& balancer, Duration time) {
+  return silence_of(balancer) > static_cast<uint64_t>(in_ms(time));
 }
 
 // A report outweighs a silence, and a silence outweighs a node that has only begun to listen.
 void merge_balancer(BalancerView& into, const BalancerView& other) {
-  const auto rank = [](const BalancerView& one) {
-    return std::pair(one.state == BalancerState::kUp     ? 0
-                     : one.state == BalancerState::kDown ? 1
-                                                         : 2,
-                     silence_of(one));
+  const auto rank = [](const BalancerView& balancer) {
+    return std::pair(balancer.state == BalancerState::kUp     ? 0
+                     : balancer.state == BalancerState::kDown ? 1
+                                                              : 2,
+                     silence_of(balancer));
   };
   const bool checks = into.checks || other.checks;
   if (rank(other) < rank(into)) into = other;
@@ -40,8 +40,8 @@ void merge_balancer(BalancerView& into, const BalancerView& other) {
 }
 
 // HAProxy works on while its agent is down.
-bool may_serve(const BalancerView& one) {
-  return one.state == BalancerState::kUnknown || one.haproxy_runs.value_or(one.checks);
+bool may_serve(const BalancerView& balancer) {
+  return balancer.state == BalancerState::kUnknown || balancer.haproxy_runs.value_or(balancer.checks);
 }
 
 std::string listed_balancers(const std::vector<std::string>& names) {
@@ -54,33 +54,34 @@ bool lacks_host(const BalancerList& list) {
   return !list.uncovered_names.empty() && list.uncovered_names.front() == list.host;
 }
 
-void look_at_balancer(const BalancerList& list, const BalancerView& one, std::vector<Finding>& findings) {
+void look_at_balancer(const BalancerList& list, const BalancerView& balancer,
+                      std::vector<Finding>& findings) {
   const auto add = [&](const char* code, const std::string& text, Help help) {
     findings.push_back(finding_of(Severity::kWarning, code, "", text, std::move(help)));
-    findings.back().subject = {contract::SubjectKind::kBalancer, one.name};
+    findings.back().subject = {contract::SubjectKind::kBalancer, balancer.name};
   };
-  const std::string who = "load balancer " + one.name + " (" + one.address + ")";
-  if (!one.enrolled) return;
-  if (one.state == BalancerState::kDown && one.checks) {
+  const std::string who = "load balancer " + balancer.name + " (" + balancer.address + ")";
+  if (!balancer.enrolled) return;
+  if (balancer.state == BalancerState::kDown && balancer.checks) {
     add("balancer_down",
         "the agent on " + who + " is not reporting, so HAProxy receives no configuration updates",
         {"on the load balancer's host, run", "systemctl restart patronus-agent"});
-  } else if (one.state == BalancerState::kDown) {
+  } else if (balancer.state == BalancerState::kDown) {
     add("balancer_down", who + " is down or can't reach any node",
         {"start the host and its patronus-agent service. Remove the load balancer only if it is permanently "
          "gone",
-         "patronusctl balancer remove " + one.name, true});
-  } else if (one.haproxy_runs == false) {
+         "patronusctl balancer remove " + balancer.name, true});
+  } else if (balancer.haproxy_runs == false) {
     add("balancer_without_haproxy",
-        "HAProxy is not running on " + who + (one.error.empty() ? "" : ": " + one.error),
+        "HAProxy is not running on " + who + (balancer.error.empty() ? "" : ": " + balancer.error),
         {"check `journalctl -u haproxy` on that host for the cause, then start HAProxy",
          "systemctl restart haproxy"});
-  } else if (!one.error.empty()) {
-    add("balancer_impaired", who + " reported an error: " + one.error,
+  } else if (!balancer.error.empty()) {
+    add("balancer_impaired", who + " reported an error: " + balancer.error,
         {"check " + std::string(kAgentLog) + " on that host for details; the agent retries automatically"});
   }
   // For a host that the shared certificate lacks, HAProxy shows its own.
-  if (one.certificate_overdue && one.certificate_current == false && !lacks_host(list)) {
+  if (balancer.certificate_overdue && balancer.certificate_current == false && !lacks_host(list)) {
     add("balancer_certificate_outdated", who + " is serving an outdated certificate",
         {"check " + std::string(kAgentLog) +
              " on that host for the cause. If it shows no errors, reload HAProxy there",
@@ -92,11 +93,11 @@ void look_at_virtual_address(const BalancerList& list, std::vector<Finding>& fin
   if (list.virtual_address.empty() || list.settling) return;
   std::vector<std::string> holders;
   bool may_be_held = false;
-  for (const BalancerView& one : list.items) {
+  for (const BalancerView& balancer : list.items) {
     // The last report of one that has just failed still has the address.
-    if (one.holds_address == true && !is_silent_for(one, 2 * limits::kBalancerReportInterval))
-      holders.push_back(one.name);
-    may_be_held = may_be_held || (one.enrolled && one.holds_address.value_or(may_serve(one)));
+    if (balancer.holds_address == true && !is_silent_for(balancer, 2 * limits::kBalancerReportInterval))
+      holders.push_back(balancer.name);
+    may_be_held = may_be_held || (balancer.enrolled && balancer.holds_address.value_or(may_serve(balancer)));
   }
   const std::string address = "the virtual IP address " + list.virtual_address;
   if (!may_be_held) {
@@ -164,8 +165,9 @@ void look_at_shared_certificate(const BalancerList& list, std::vector<Finding>& 
 void look_at_balancer_count(const BalancerList& list, std::vector<Finding>& findings) {
   if (list.items.empty()) return;
   // One without an agent may have been retired, which nobody tells the cluster.
-  if (std::ranges::none_of(list.items,
-                           [](const BalancerView& one) { return one.enrolled || may_serve(one); })) {
+  if (std::ranges::none_of(list.items, [](const BalancerView& balancer) {
+        return balancer.enrolled || may_serve(balancer);
+      })) {
     const BalancerView& last = *std::ranges::min_element(list.items, {}, silence_of);
     findings.push_back(
         finding_of(Severity::kWarning, "no_balancer", "",
@@ -194,16 +196,16 @@ void look_at_balancer_count(const BalancerList& list, std::vector<Finding>& find
 }  // namespace
 
 void age_balancers(BalancerList& view, Duration elapsed) {
-  for (BalancerView& one : view.items) {
-    if (one.silent_ms) *one.silent_ms += static_cast<uint64_t>(in_ms(elapsed));
-    if (elapsed > limits::kBalancerCheckValid) one.checks = false;
+  for (BalancerView& balancer : view.items) {
+    if (balancer.silent_ms) *balancer.silent_ms += static_cast<uint64_t>(in_ms(elapsed));
+    if (elapsed > limits::kBalancerCheckValid) balancer.checks = false;
     // That node may have heard it since.
-    if (one.state == BalancerState::kUp && is_silent_for(one, limits::kBalancerSilence))
-      one = {one.name,      one.address, one.node, one.enrolled, BalancerState::kUnknown,
-             one.silent_ms, one.checks};
+    if (balancer.state == BalancerState::kUp && is_silent_for(balancer, limits::kBalancerSilence))
+      balancer = {balancer.name,           balancer.address,   balancer.node,  balancer.enrolled,
+                  BalancerState::kUnknown, balancer.silent_ms, balancer.checks};
   }
-  std::erase_if(view.items, [](const BalancerView& one) {
-    return !one.enrolled && one.state == BalancerState::kUnknown;
+  std::erase_if(view.items, [](const BalancerView& balancer) {
+    return !balancer.enrolled && balancer.state == BalancerState::kUnknown;
   });
 }
 
@@ -217,44 +219,45 @@ BalancerList merged_balancers(BalancerList base, const std::vector<const Balance
     base.settling = base.settling && other->settling;
     base.at.unix_ms = std::max(base.at.unix_ms, other->at.unix_ms);
   }
-  for (const BalancerView& one : all) {
+  for (const BalancerView& balancer : all) {
     const auto known = std::ranges::find_if(base.items, [&](const BalancerView& item) {
-      const bool has_name = item.name == one.name;
-      const bool has_address = item.address == one.address;
-      return item.enrolled == one.enrolled ? has_name && has_address
-                                           : item.enrolled && (has_name || has_address);
+      const bool has_name = item.name == balancer.name;
+      const bool has_address = item.address == balancer.address;
+      return item.enrolled == balancer.enrolled ? has_name && has_address
+                                                : item.enrolled && (has_name || has_address);
     });
     if (known == base.items.end()) {
-      if (!one.enrolled && base.items.size() < enrolled + limits::kBalancersMax) base.items.push_back(one);
-    } else if (known->enrolled == one.enrolled) {
-      merge_balancer(*known, one);
+      if (!balancer.enrolled && base.items.size() < enrolled + limits::kBalancersMax)
+        base.items.push_back(balancer);
+    } else if (known->enrolled == balancer.enrolled) {
+      merge_balancer(*known, balancer);
     }
   }
   // Silent ones without an agent matter only while no other one is known: containers change their addresses.
-  const auto is_gone = [](const BalancerView& one) {
-    return !one.enrolled && one.state == BalancerState::kDown;
+  const auto is_gone = [](const BalancerView& balancer) {
+    return !balancer.enrolled && balancer.state == BalancerState::kDown;
   };
   if (!std::ranges::all_of(base.items, is_gone)) std::erase_if(base.items, is_gone);
   // Another node's view may be from before the shared certificate was set.
-  for (BalancerView& one : base.items) {
-    if (one.certificate && base.certificate)
-      one.certificate_current = one.certificate->fingerprint == base.certificate->fingerprint;
+  for (BalancerView& balancer : base.items) {
+    if (balancer.certificate && base.certificate)
+      balancer.certificate_current = balancer.certificate->fingerprint == base.certificate->fingerprint;
   }
   return base;
 }
 
 void look_at_balancers(const std::vector<Examined>& examined, std::vector<Finding>& findings) {
   std::vector<const BalancerList*> views;
-  for (const Examined& one : examined) {
-    if (one.report.balancers) views.push_back(&*one.report.balancers);
+  for (const Examined& member : examined) {
+    if (member.report.balancers) views.push_back(&*member.report.balancers);
   }
   if (views.empty()) return;
   const BalancerList list =
       merged_balancers(**std::ranges::max_element(views, {}, &BalancerList::revision), views);
   look_at_balancer_count(list, findings);
   look_at_reach(list, findings);
-  for (const BalancerView& one : list.items) look_at_balancer(list, one, findings);
-  const auto serves = [](const BalancerView& one) { return one.enrolled && may_serve(one); };
+  for (const BalancerView& balancer : list.items) look_at_balancer(list, balancer, findings);
+  const auto serves = [](const BalancerView& balancer) { return balancer.enrolled && may_serve(balancer); };
   if (std::ranges::any_of(list.items, serves)) look_at_virtual_address(list, findings);
   look_at_shared_certificate(list, findings);
 }

@@ -51,9 +51,9 @@ std::optional<Traffic> traffic_between(const contract::NodeReport& before,
 
 CanaryCheck compare_errors(const Traffic& canary, const std::vector<Traffic>& others) {
   Traffic rest;
-  for (const Traffic& one : others) {
-    rest.requests += one.requests;
-    rest.errors += one.errors;
+  for (const Traffic& other : others) {
+    rest.requests += other.requests;
+    rest.errors += other.errors;
   }
   const auto share = [](const Traffic& of) {
     return static_cast<double>(of.errors) / static_cast<double>(std::max<uint64_t>(of.requests, 1));
@@ -72,7 +72,7 @@ CanaryCheck compare_errors(const Traffic& canary, const std::vector<Traffic>& ot
 CanaryCheck compare_latency(const Traffic& canary, const std::vector<Traffic>& others) {
   const std::optional<size_t> own = usual_bucket(canary);
   std::optional<size_t> slowest;
-  for (const Traffic& one : others) slowest = std::max(slowest, usual_bucket(one));
+  for (const Traffic& other : others) slowest = std::max(slowest, usual_bucket(other));
   if (!own || !slowest) return {"latency", Comparison::kUnknown, "too few requests to compare"};
   const bool is_worse = *own > *slowest + kBucketsMargin && bound_of(*own) > kLatencyIgnoredSeconds;
   return {"latency", is_worse ? Comparison::kWorse : Comparison::kGood,

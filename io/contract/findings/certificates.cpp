@@ -38,30 +38,30 @@ Help renewal_of(const contract::ClusterStatus* status, const std::string& node, 
         "patronusctl tls renew --node " + node};
   // Nobody connects to a node with an expired certificate.
   std::string other;
-  for (const contract::NodeView& one : status->nodes) {
-    const std::string& address = one.address;
-    if (one.id != node && one.healthy && !address.empty()) other = address;
+  for (const contract::NodeView& member : status->nodes) {
+    const std::string& address = member.address;
+    if (member.id != node && member.healthy && !address.empty()) other = address;
   }
   return {
       "renew the certificate on the host running node " + node,
       "patronusctl node renew --now" + (has_expired && !other.empty() ? " --endpoint https://" + other : "")};
 }
 
-void look_at_certificates(const Examined& one, const contract::ClusterStatus* status,
+void look_at_certificates(const Examined& member, const contract::ClusterStatus* status,
                           std::vector<Finding>& findings) {
-  if (!one.certificate_days || *one.certificate_days > kExpiryDays) return;
-  const bool has_expired = *one.certificate_days < 0;
+  if (!member.certificate_days || *member.certificate_days > kExpiryDays) return;
+  const bool has_expired = *member.certificate_days < 0;
   findings.push_back(
-      finding_of(Severity::kWarning, has_expired ? "certificate_expired" : "certificate_expires", one.node,
-                 "a certificate for node " + one.node +
-                     (has_expired ? " has expired" : " expires " + until(*one.certificate_days)),
-                 renewal_of(status, one.node, has_expired)));
+      finding_of(Severity::kWarning, has_expired ? "certificate_expired" : "certificate_expires", member.node,
+                 "a certificate for node " + member.node +
+                     (has_expired ? " has expired" : " expires " + until(*member.certificate_days)),
+                 renewal_of(status, member.node, has_expired)));
 }
 
 void look_at_authorities(const std::vector<Examined>& examined, std::vector<Finding>& findings) {
   const contract::AuthorityEnd* first = nullptr;
-  for (const Examined& one : examined) {
-    const std::optional<contract::AuthorityEnd>& end = one.report.authority;
+  for (const Examined& member : examined) {
+    const std::optional<contract::AuthorityEnd>& end = member.report.authority;
     if (end && (first == nullptr || end->days < first->days)) first = &*end;
   }
   if (first == nullptr || first->days > kAuthorityAdviceDays) return;
@@ -76,10 +76,10 @@ void look_at_authorities(const std::vector<Examined>& examined, std::vector<Find
 void look_at_revocations(const std::vector<Examined>& examined, std::vector<Finding>& findings) {
   std::string nodes;
   int64_t days = kExpiryDays;
-  for (const Examined& one : examined) {
-    if (!one.revocations_days || *one.revocations_days > kExpiryDays) continue;
-    nodes += (nodes.empty() ? "" : ", ") + one.node;
-    days = std::min(days, *one.revocations_days);
+  for (const Examined& member : examined) {
+    if (!member.revocations_days || *member.revocations_days > kExpiryDays) continue;
+    nodes += (nodes.empty() ? "" : ", ") + member.node;
+    days = std::min(days, *member.revocations_days);
   }
   if (nodes.empty()) return;
   findings.push_back(

@@ -76,8 +76,8 @@ ChecklistItem failover_item(const Installation& all) {
           "patronusctl config set failover fast"};
 }
 
-bool serves_clients(const contract::BalancerView& one) {
-  return one.enrolled ? one.haproxy_runs == true && one.ready_nodes > 0U : one.checks;
+bool serves_clients(const contract::BalancerView& balancer) {
+  return balancer.enrolled ? balancer.haproxy_runs == true && balancer.ready_nodes > 0U : balancer.checks;
 }
 
 ChecklistItem balancers_item(const Installation& all) {
@@ -85,17 +85,18 @@ ChecklistItem balancers_item(const Installation& all) {
     return {"", std::nullopt, "in Kubernetes, a Service routes traffic to the nodes", ""};
   const contract::BalancerList& list = all.balancers;
   const auto serving = static_cast<size_t>(std::ranges::count_if(list.items, serves_clients));
-  const auto failed = std::ranges::find_if(
-      list.items, [](const contract::BalancerView& one) { return one.enrolled && !serves_clients(one); });
+  const auto failed = std::ranges::find_if(list.items, [](const contract::BalancerView& balancer) {
+    return balancer.enrolled && !serves_clients(balancer);
+  });
   if (failed != list.items.end())
     return open_item("load balancer " + failed->name + " is not serving", "patronusctl balancer list");
   const auto is_blocked = [](const contract::Reach& reach) {
     return reach.state >= contract::ReachState::kUnreachable;
   };
-  for (const contract::BalancerView& one : list.items) {
-    if (is_blocked(one.reach))
-      return open_item("load balancer " + one.name + " is unreachable", "patronusctl doctor");
-    if (!one.without_vrrp.empty())
+  for (const contract::BalancerView& balancer : list.items) {
+    if (is_blocked(balancer.reach))
+      return open_item("load balancer " + balancer.name + " is unreachable", "patronusctl doctor");
+    if (!balancer.without_vrrp.empty())
       return open_item("VRRP is blocked between some load balancers", "patronusctl doctor");
   }
   if (is_blocked(list.address_reach))
@@ -106,8 +107,8 @@ ChecklistItem balancers_item(const Installation& all) {
             "; run this command on each node's machine to add one",
         list.host.empty() ? "patronusctl balancer setup --host NAME" : "patronusctl balancer setup");
   }
-  const bool are_reached = std::ranges::all_of(list.items, [](const contract::BalancerView& one) {
-    return one.reach.state == contract::ReachState::kReached;
+  const bool are_reached = std::ranges::all_of(list.items, [](const contract::BalancerView& balancer) {
+    return balancer.reach.state == contract::ReachState::kReached;
   });
   const std::string count = std::to_string(serving) +
                             (are_reached ? " load balancers are serving"
@@ -116,7 +117,7 @@ ChecklistItem balancers_item(const Installation& all) {
     return done_item(
         count +
         "; they have no virtual IP address, so DNS or a TCP load balancer must route clients to them");
-  const auto holds = [](const contract::BalancerView& one) { return one.holds_address == true; };
+  const auto holds = [](const contract::BalancerView& balancer) { return balancer.holds_address == true; };
   if (std::ranges::count_if(list.items, holds) != 1)
     return open_item(count + ", but " + list.virtual_address + " is not held by exactly one of them",
                      "patronusctl balancer list");
@@ -141,9 +142,9 @@ ChecklistItem certificate_item(const Installation& all) {
     return open_item("the certificate has expired", acme);
   if (!list.uncovered_names.empty())
     return open_item("the certificate does not cover " + comma_list(list.uncovered_names), acme);
-  for (const contract::BalancerView& one : list.items) {
-    if (one.enrolled && one.certificate_current != true)
-      return open_item("load balancer " + one.name + " is not serving the certificate",
+  for (const contract::BalancerView& balancer : list.items) {
+    if (balancer.enrolled && balancer.certificate_current != true)
+      return open_item("load balancer " + balancer.name + " is not serving the certificate",
                        "patronusctl balancer list");
   }
   return done_item("issued by " + list.certificate->issuer + ", valid until " +

@@ -28,10 +28,10 @@ std::string slow_sync(const contract::NodeLinks& row) {
 }
 
 // The node's own setting that keeps it from the fast election timeout; empty if there is none.
-std::string slower_setting(const Examined& one) {
+std::string slower_setting(const Examined& member) {
   for (const char* name : {"election_timeout", "heartbeat_interval"}) {
-    const auto own = one.report.own_settings.find(name);
-    if (own == one.report.own_settings.end()) continue;
+    const auto own = member.report.own_settings.find(name);
+    if (own == member.report.own_settings.end()) continue;
     const SettingTexts alone{{std::string(kFailoverSetting), "fast"}, *own};
     if (resolve_settings({}, alone).values.election_timeout > kFastElectionTimeout) return name;
   }
@@ -73,11 +73,12 @@ std::optional<std::string> doubt_about_fast_failover(const contract::ClusterStat
 
 void look_at_failover(const std::vector<Examined>& examined, const contract::ClusterStatus& status,
                       std::vector<Finding>& findings) {
-  for (const Examined& one : examined) {
-    if (const std::string name = status.fast_failover ? slower_setting(one) : ""; !name.empty()) {
+  for (const Examined& member : examined) {
+    if (const std::string name = status.fast_failover ? slower_setting(member) : ""; !name.empty()) {
       findings.push_back(finding_of(
-          Severity::kOk, "failover_overridden", one.node,
-          "node " + one.node + " has " + setting_variable(name) + "='" + one.report.own_settings.at(name) +
+          Severity::kOk, "failover_overridden", member.node,
+          "node " + member.node + " has " + setting_variable(name) + "='" +
+              member.report.own_settings.at(name) +
               "', which is too high for fast failover, so failover may take longer",
           {"remove the setting from the node's configuration file and run systemctl reload patronusd. If it "
            "is set by a flag or an environment variable, restart the node"}));

@@ -34,7 +34,7 @@ struct Help {
 
 void look_at_open_access(const contract::OpenAccess& open, std::vector<Finding>& findings);
 // By the node's report.
-void look_at_safeguards(const Examined& one, std::vector<Finding>& findings);
+void look_at_safeguards(const Examined& member, std::vector<Finding>& findings);
 
 // ---- belonging.cpp: who belongs to the cluster.
 
@@ -54,7 +54,7 @@ void look_at_removed_nodes(const contract::ClusterStatus& status, std::vector<Fi
 // `node` is empty if it isn't known.
 [[nodiscard]] Help renewal_of(const contract::ClusterStatus* status, const std::string& node,
                               bool has_expired);
-void look_at_certificates(const Examined& one, const contract::ClusterStatus* status,
+void look_at_certificates(const Examined& member, const contract::ClusterStatus* status,
                           std::vector<Finding>& findings);
 void look_at_authorities(const std::vector<Examined>& examined, std::vector<Finding>& findings);
 void look_at_revocations(const std::vector<Examined>& examined, std::vector<Finding>& findings);
@@ -85,15 +85,15 @@ inline constexpr const char* kMakeRoom =
     "free up space or expand the disk; the node detects the change automatically. The aside-N directories in "
     "its data directory contain old data and can be deleted";
 // `is_full`: there is a finding about that already.
-void look_at_files(const Examined& one, std::vector<Finding>& findings);
-void look_at_disk(const Examined& one, bool is_full, std::vector<Finding>& findings);
+void look_at_files(const Examined& member, std::vector<Finding>& findings);
+void look_at_disk(const Examined& member, bool is_full, std::vector<Finding>& findings);
 void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>& findings);
 void look_at_quota(const contract::ClusterStatus& status, std::vector<Finding>& findings);
 
 // ---- settings.cpp: settings that differ between a node and its cluster, cluster secrets, and weights.
 
 // By the node's report.
-void look_at_settings(const Examined& one, std::vector<Finding>& findings);
+void look_at_settings(const Examined& member, std::vector<Finding>& findings);
 void look_at_secrets(const std::vector<Examined>& examined, const contract::ClusterStatus& status,
                      std::vector<Finding>& findings);
 void look_at_weights(const contract::ClusterStatus& status, std::vector<Finding>& findings);

@@ -35,7 +35,7 @@ void look_at_broken_links(const ClusterStatus& status, std::vector<Finding>& fin
   }
   while (!broken.empty()) {
     const auto worst =
-        std::ranges::max_element(broken, {}, [](const auto& one) { return one.second.size(); });
+        std::ranges::max_element(broken, {}, [](const auto& entry) { return entry.second.size(); });
     const NodeId id = worst->first;
     const std::set<NodeId> peers = worst->second;
     if (peers.empty()) return;

@@ -57,7 +57,7 @@ std::optional<Finding> memory_pressure(const std::string& node, uint64_t limit,
   const std::string of_limit = " of its " + rounded_size(limit);
   if (is_quota_near(use.used_bytes(), limit) && !use.pools.empty()) {
     const auto& [pool, bytes] =
-        *std::ranges::max_element(use.pools, {}, [](const auto& one) { return one.second; });
+        *std::ranges::max_element(use.pools, {}, [](const auto& entry) { return entry.second; });
     return finding_of(Severity::kOk, "memory_full", node,
                       "node " + node + " is using " + rounded_size(use.used_bytes()) + of_limit +
                           " memory limit and may be killed; the largest pool is " + pool + " at " +
@@ -102,20 +102,20 @@ void look_at_memory(const std::vector<Examined>& examined, const contract::Clust
   const std::optional<uint64_t> quota =
       status.configured_quota_bytes ? status.configured_quota_bytes : status.state_quota_bytes;
   const std::optional<uint64_t> needed = status.memory_needed_bytes;
-  for (const Examined& one : examined) {
-    const std::optional<NodeMemory> memory = memory_in(one.report);
-    if (memory && one.report.memory) {
-      if (auto pressure = memory_pressure(one.node, memory->bytes, *one.report.memory))
+  for (const Examined& entry : examined) {
+    const std::optional<NodeMemory> memory = memory_in(entry.report);
+    if (memory && entry.report.memory) {
+      if (auto pressure = memory_pressure(entry.node, memory->bytes, *entry.report.memory))
         findings.push_back(std::move(*pressure));
     }
     if (!memory || !quota || !needed) continue;
-    std::optional<Finding> shortage = memory_shortage(one.node, *memory, *quota, *needed);
+    std::optional<Finding> shortage = memory_shortage(entry.node, *memory, *quota, *needed);
     if (!shortage) continue;
     if (status.configured_quota_bytes && status.state_quota_bytes)
       shortage->text += "; the quota in effect is " + rounded_size(*status.state_quota_bytes);
-    const auto member = std::ranges::find(status.nodes, one.node, &contract::NodeView::id);
-    if (member != status.nodes.end() && member->awaits_vote() && one.report.memory &&
-        one.report.memory->needed_bytes > memory->bytes) {
+    const auto member = std::ranges::find(status.nodes, entry.node, &contract::NodeView::id);
+    if (member != status.nodes.end() && member->awaits_vote() && entry.report.memory &&
+        entry.report.memory->needed_bytes > memory->bytes) {
       shortage->severity = Severity::kWarning;
       shortage->text += ". The node is too small to become a voter";
     }

@@ -20,28 +20,28 @@ std::string ports_of(const contract::Reach& reach) {
   return (reach.ports.size() == 1 ? "port " : "ports ") + text;
 }
 
-void add_about(const BalancerView& one, Finding finding, std::vector<Finding>& findings) {
-  finding.subject = {contract::SubjectKind::kBalancer, one.name};
+void add_about(const BalancerView& balancer, Finding finding, std::vector<Finding>& findings) {
+  finding.subject = {contract::SubjectKind::kBalancer, balancer.name};
   findings.push_back(std::move(finding));
 }
 
-void look_at_reach_of(const BalancerView& one, std::vector<Finding>& findings) {
-  const std::string who = "load balancer " + one.name + " (" + one.address + ")";
-  const bool holds = one.holds_address == true;
+void look_at_reach_of(const BalancerView& balancer, std::vector<Finding>& findings) {
+  const std::string who = "load balancer " + balancer.name + " (" + balancer.address + ")";
+  const bool holds = balancer.holds_address == true;
   const Severity severity = holds ? Severity::kCritical : Severity::kWarning;
-  if (one.reach.state == ReachState::kUnreachable) {
-    add_about(one,
+  if (balancer.reach.state == ReachState::kUnreachable) {
+    add_about(balancer,
               finding_of(severity, "balancer_unreachable", "",
-                         "the other load balancers can't connect to " + who + " on " + ports_of(one.reach) +
-                             ", and no client has connected either" +
+                         "the other load balancers can't connect to " + who + " on " +
+                             ports_of(balancer.reach) + ", and no client has connected either" +
                              (holds ? "; it holds the virtual IP address" : ""),
-                         {"allow TCP " + ports_of(one.reach) + " in the host's firewall"}),
+                         {"allow TCP " + ports_of(balancer.reach) + " in the host's firewall"}),
               findings);
-  } else if (one.reach.state == ReachState::kForeign) {
-    add_about(one,
+  } else if (balancer.reach.state == ReachState::kForeign) {
+    add_about(balancer,
               finding_of(severity, "balancer_unreachable", "",
                          "another cluster or server is responding at the address of " + who,
-                         {"check that no other host is using " + one.address}),
+                         {"check that no other host is using " + balancer.address}),
               findings);
   }
 }
@@ -69,7 +69,7 @@ void look_at_reach_of_address(const BalancerList& list, std::vector<Finding>& fi
 // Names the load balancer that lacks the most peers, which is probably where the firewall is.
 void look_at_vrrp(const BalancerList& list, std::vector<Finding>& findings) {
   const auto worst = std::ranges::max_element(
-      list.items, {}, [](const BalancerView& one) { return one.without_vrrp.size(); });
+      list.items, {}, [](const BalancerView& balancer) { return balancer.without_vrrp.size(); });
   if (worst == list.items.end() || worst->without_vrrp.empty()) return;
   std::string others;
   for (const std::string& name : worst->without_vrrp) others += (others.empty() ? "" : ", ") + name;
@@ -84,11 +84,11 @@ void look_at_vrrp(const BalancerList& list, std::vector<Finding>& findings) {
 }  // namespace
 
 void look_at_reach(const BalancerList& list, std::vector<Finding>& findings) {
-  for (const BalancerView& one : list.items) look_at_reach_of(one, findings);
+  for (const BalancerView& balancer : list.items) look_at_reach_of(balancer, findings);
   look_at_reach_of_address(list, findings);
   look_at_vrrp(list, findings);
-  const auto unverified = std::ranges::find(list.items, ReachState::kUnverified,
-                                            [](const BalancerView& one) { return one.reach.state; });
+  const auto unverified = std::ranges::find(
+      list.items, ReachState::kUnverified, [](const BalancerView& balancer) { return balancer.reach.state; });
   if (unverified == list.items.end()) return;
   findings.push_back(finding_of(Severity::kOk, "balancers_unverified", "",
                                 "the load balancers can't probe each other on " +

@@ -18,75 +18,77 @@ std::string mebibytes(uint64_t bytes) { return std::to_string(bytes >> 20U) + " 
 
 }  // namespace
 
-void look_at_files(const Examined& one, std::vector<Finding>& findings) {
-  const contract::NodeReport& report = one.report;
+void look_at_files(const Examined& member, std::vector<Finding>& findings) {
+  const contract::NodeReport& report = member.report;
   if (!report.lost_files.empty()) {
     findings.push_back(finding_of(
-        Severity::kCritical, "files_lost", one.node,
-        "node " + one.node + " has stopped accepting writes: " + report.lost_files,
+        Severity::kCritical, "files_lost", member.node,
+        "node " + member.node + " has stopped accepting writes: " + report.lost_files,
         {"if the volume was unmounted, mount it again. If the directory was deleted, the node rebuilds it as "
          "soon as it can write there. Don't restart the node: its memory may hold the only copy of the "
          "data"}));
   }
   if (!report.rebuilt_files.empty()) {
-    findings.push_back(finding_of(Severity::kWarning, "files_rebuilt", one.node,
-                                  "node " + one.node + " rebuilt its data directory " + report.rebuilt_files,
-                                  {"find out what deleted the files. This warning clears after an hour"}));
+    findings.push_back(
+        finding_of(Severity::kWarning, "files_rebuilt", member.node,
+                   "node " + member.node + " rebuilt its data directory " + report.rebuilt_files,
+                   {"find out what deleted the files. This warning clears after an hour"}));
   }
   for (const std::string& path : report.missing_files) {
-    findings.push_back(finding_of(Severity::kWarning, "file_missing", one.node,
-                                  path + " is missing on node " + one.node + ", so the node can't restart",
+    findings.push_back(finding_of(Severity::kWarning, "file_missing", member.node,
+                                  path + " is missing on node " + member.node + ", so the node can't restart",
                                   {"restore the file before the node restarts"}));
   }
 }
 
-void look_at_disk(const Examined& one, bool is_full, std::vector<Finding>& findings) {
+void look_at_disk(const Examined& member, bool is_full, std::vector<Finding>& findings) {
   // A replica always starts empty, so it has nothing to lose.
-  if (const std::optional<FileSystemRisk> risk = risk_of_file_system(one.report.file_system)) {
-    findings.push_back({risk->is_unsafe && !one.report.replica ? Severity::kWarning : Severity::kOk,
-                        "file_system", one.node, "the data directory on node " + one.node + " " + risk->text,
-                        risk->remedy, ""});
+  if (const std::optional<FileSystemRisk> risk = risk_of_file_system(member.report.file_system)) {
+    findings.push_back({risk->is_unsafe && !member.report.replica ? Severity::kWarning : Severity::kOk,
+                        "file_system", member.node,
+                        "the data directory on node " + member.node + " " + risk->text, risk->remedy, ""});
   }
-  if (is_full || !one.disk || one.disk->free_bytes >= std::min(kLowShare * one.disk->size_bytes, kLowBytes))
+  if (is_full || !member.disk ||
+      member.disk->free_bytes >= std::min(kLowShare * member.disk->size_bytes, kLowBytes))
     return;
-  findings.push_back({Severity::kWarning, "disk_fills", one.node,
-                      "the disk on node " + one.node + " is nearly full: " +
-                          mebibytes(static_cast<uint64_t>(std::max(one.disk->free_bytes, 0.0))) + " free",
+  findings.push_back({Severity::kWarning, "disk_fills", member.node,
+                      "the disk on node " + member.node + " is nearly full: " +
+                          mebibytes(static_cast<uint64_t>(std::max(member.disk->free_bytes, 0.0))) + " free",
                       kMakeRoom, ""});
 }
 
 void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>& findings) {
   const bool is_archived =
-      std::ranges::any_of(examined, [](const Examined& one) { return !one.report.uploads.empty(); });
-  for (const Examined& one : examined) {
+      std::ranges::any_of(examined, [](const Examined& member) { return !member.report.uploads.empty(); });
+  for (const Examined& member : examined) {
     // An alarm concerns the whole cluster, and has a finding of its own.
-    if (one.backup_problem.empty() || one.backup_problem == one.report.archive_alarm) continue;
-    if (!is_archived && !one.report.backup_advice.empty()) {
-      findings.push_back({Severity::kCritical, "no_archive", one.node,
+    if (member.backup_problem.empty() || member.backup_problem == member.report.archive_alarm) continue;
+    if (!is_archived && !member.report.backup_advice.empty()) {
+      findings.push_back({Severity::kCritical, "no_archive", member.node,
                           "keys are not being backed up: Litestream copies only the database, and on node " +
-                              one.node + " " + one.report.backup_advice,
+                              member.node + " " + member.report.backup_advice,
                           "give the node the same access to the target as `patronusctl backup run` and "
                           "restart it, or run `patronusctl backup set TARGET`",
                           ""});
       continue;
     }
-    findings.push_back({Severity::kWarning, "backup", one.node,
-                        "off-site backups on node " + one.node + " are failing: " + one.backup_problem,
+    findings.push_back({Severity::kWarning, "backup", member.node,
+                        "off-site backups on node " + member.node + " are failing: " + member.backup_problem,
                         "fix the problem on the node's host, then run `patronusctl backup status` to check "
                         "that each target is up to date",
                         ""});
   }
-  const auto has_alarm = [](const Examined& one) { return !one.report.archive_alarm.empty(); };
-  if (const auto one = std::ranges::find_if(examined, has_alarm); one != examined.end()) {
+  const auto has_alarm = [](const Examined& member) { return !member.report.archive_alarm.empty(); };
+  if (const auto found = std::ranges::find_if(examined, has_alarm); found != examined.end()) {
     findings.push_back(finding_of(
-        Severity::kWarning, "archive_alarm", "", one->report.archive_alarm,
+        Severity::kWarning, "archive_alarm", "", found->report.archive_alarm,
         {"check whether a lifecycle rule, a user or a copy of this cluster is modifying the target. If this "
          "cluster is the copy, run `patronusctl backup unset`. Otherwise, fix the cause and then run",
          "patronusctl backup resume", true}));
   }
-  const auto has_old_kit = [](const Examined& one) { return !one.report.outdated_kit.empty(); };
-  if (const auto one = std::ranges::find_if(examined, has_old_kit); one != examined.end()) {
-    const std::string& reason = one->report.outdated_kit;
+  const auto has_old_kit = [](const Examined& member) { return !member.report.outdated_kit.empty(); };
+  if (const auto found = std::ranges::find_if(examined, has_old_kit); found != examined.end()) {
+    const std::string& reason = found->report.outdated_kit;
     findings.push_back(reason.starts_with(contract::kDrillFailed)
                            ? finding_of(Severity::kWarning, "drill_failed", "", reason,
                                         {"fix the cause, renew the recovery kit if necessary, then run "
@@ -96,19 +98,20 @@ void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>
                                         {"run `patronusctl backup kit FILE` on the existing recovery kit, "
                                          "then store the updated file"}));
   }
-  const auto has_gap = [](const Examined& one) { return !one.report.archive_gap.empty(); };
-  if (const auto one = std::ranges::find_if(examined, has_gap); one != examined.end()) {
+  const auto has_gap = [](const Examined& member) { return !member.report.archive_gap.empty(); };
+  if (const auto found = std::ranges::find_if(examined, has_gap); found != examined.end()) {
     findings.push_back(finding_of(
         Severity::kWarning, "archive_gap", "",
-        one->report.archive_gap + ". You can restore to a point before or after the gap, but not within it",
+        found->report.archive_gap + ". You can restore to a point before or after the gap, but not within it",
         {"find out why the target was unreachable or the disks were full. To see the archive status, run",
          "patronusctl backup status"}));
   }
   // A node that is starting doesn't know the targets yet, and a replica never archives.
-  const auto serves = [](const Examined& one) { return one.status && one.status->healthy; };
-  auto voters = examined | std::views::filter(
-                               [](const Examined& one) { return !one.node.empty() && !one.report.replica; });
-  const auto has_none = [](const Examined& one) { return one.has_backups == false; };
+  const auto serves = [](const Examined& member) { return member.status && member.status->healthy; };
+  auto voters = examined | std::views::filter([](const Examined& member) {
+                  return !member.node.empty() && !member.report.replica;
+                });
+  const auto has_none = [](const Examined& member) { return member.has_backups == false; };
   if (voters.empty() || !std::ranges::all_of(voters, has_none) || std::ranges::none_of(examined, serves))
     return;
   findings.push_back(

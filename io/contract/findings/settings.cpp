@@ -16,35 +16,35 @@ std::string with_commas(const std::vector<std::string>& items) {
 
 }  // namespace
 
-void look_at_settings(const Examined& one, std::vector<Finding>& findings) {
-  const std::string node = "node " + one.node;
-  for (const std::string& name : one.report.differing_settings.value_or(std::vector<std::string>())) {
+void look_at_settings(const Examined& member, std::vector<Finding>& findings) {
+  const std::string node = "node " + member.node;
+  for (const std::string& name : member.report.differing_settings.value_or(std::vector<std::string>())) {
     const std::string variable = setting_variable(name);
-    const auto& own = one.report.own_settings;
+    const auto& own = member.report.own_settings;
     const std::string value = own.contains(name) ? own.at(name) : "";
     findings.push_back(finding_of(
-        Severity::kOk, "setting_overridden", one.node,
+        Severity::kOk, "setting_overridden", member.node,
         node + " has " + variable + "='" + value + "', which overrides the cluster setting " + name,
         {"if this is unintended, remove the setting from the node's configuration file and " +
          std::string(kReloadNode) +
          ". If it is set by a flag or an environment variable, restart the node"}));
   }
-  for (const auto& [name, reason] : one.report.ignored_settings) {
-    findings.push_back(finding_of(Severity::kWarning, "setting_ignored", one.node,
+  for (const auto& [name, reason] : member.report.ignored_settings) {
+    findings.push_back(finding_of(Severity::kWarning, "setting_ignored", member.node,
                                   node + " is ignoring the cluster setting " + name +
                                       ", which conflicts with its local settings: " + reason,
                                   {"remove the local override and " + std::string(kReloadNode)}));
   }
-  if (const std::vector<std::string>& pending = one.report.needs_restart; !pending.empty()) {
+  if (const std::vector<std::string>& pending = member.report.needs_restart; !pending.empty()) {
     findings.push_back(finding_of(
-        Severity::kOk, "restart_pending", one.node,
+        Severity::kOk, "restart_pending", member.node,
         "the configuration file on " + node + " has changes that require a restart: " + with_commas(pending),
         {"restart the node while the other nodes are healthy"}));
   }
-  if (!one.report.reload_error.empty()) {
+  if (!member.report.reload_error.empty()) {
     findings.push_back(finding_of(
-        Severity::kWarning, "reload_failed", one.node,
-        node + " failed to reload its settings and would fail to restart: " + one.report.reload_error,
+        Severity::kWarning, "reload_failed", member.node,
+        node + " failed to reload its settings and would fail to restart: " + member.report.reload_error,
         {"fix the setting and " + std::string(kReloadNode)}));
   }
 }
@@ -58,11 +58,11 @@ void look_at_secrets(const std::vector<Examined>& examined, const contract::Clus
                                    "again. Once that is acceptable, retire the previous secret",
                                    "patronusctl secret retire", true}));
   }
-  for (const Examined& one : examined) {
-    if (!one.report.has_retired_secret) continue;
+  for (const Examined& member : examined) {
+    if (!member.report.has_retired_secret) continue;
     findings.push_back(finding_of(
-        Severity::kOk, "retired_secret_kept", one.node,
-        "node " + one.node + " still has a retired cluster secret in its settings",
+        Severity::kOk, "retired_secret_kept", member.node,
+        "node " + member.node + " still has a retired cluster secret in its settings",
         {"keep a copy for backups taken before the switch, remove the secret from the settings, and " +
          std::string(kReloadNode)}));
   }

@@ -100,8 +100,8 @@ std::vector<std::string> tags_in(std::string_view text) {
 Result<std::vector<Network>> networks_in(std::string_view text) {
   std::vector<Network> networks;
   if (says_none(text)) return networks;
-  for (const std::string& one : network_texts(text)) {
-    Network read = TRY(network_in(one));
+  for (const std::string& item : network_texts(text)) {
+    Network read = TRY(network_in(item));
     if (std::ranges::count(networks, read) == 0) networks.push_back(read);
     if (networks.size() > limits::kNetworksMax)
       return Error::invalid("must not contain more than " + std::to_string(limits::kNetworksMax) +

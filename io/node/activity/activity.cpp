@@ -104,9 +104,9 @@ void Activity::end_periods(Instant now) {
   period_ends_ = period_ends_ + ended * limits::kActivityPeriod;
   const StateView& store = gateway_.store();
   // So there are no more ledgers than tokens, applications and connections.
-  std::erase_if(ledgers_, [&](const auto& one) {
-    return one.second.use_count() == 1 && store.api_token(one.second->token) == nullptr &&
-           store.registry().application(one.first) == nullptr;
+  std::erase_if(ledgers_, [&](const auto& entry) {
+    return entry.second.use_count() == 1 && store.api_token(entry.second->token) == nullptr &&
+           store.registry().application(entry.first) == nullptr;
   });
   store.meter().add(ledgers_.size() * limits::kRedisChangeWork);
   for (auto& [name, ledger] : ledgers_) follow_state(ledger);
@@ -206,7 +206,8 @@ void Activity::report_clients(const Ledger& ledger, size_t limit, Instant now, R
 
 void Activity::report_redis_counts(const Ledger& ledger, Instant now, Report& report) const {
   report.commands = ledger.commands();
-  std::erase_if(report.commands, [](const CommandCount& one) { return one.protocol != Protocol::kRedis; });
+  std::erase_if(report.commands,
+                [](const CommandCount& count) { return count.protocol != Protocol::kRedis; });
   report.redis.accepted = ledger.accepted_redis;
   report.redis.refused = ledger.refused;
   const auto time_ms = static_cast<uint64_t>(in_ms(limits::kActivityPeriod + in_period(now)));

@@ -46,7 +46,7 @@ bool Gatherer::ask(Query&& query, Done&& done, Now now) {
   Queue& queue = rounds_[application];
   // The round that is under way may have missed what the client did before it asked.
   auto round = std::find_if(queue.begin() + (queue.empty() ? 0 : 1), queue.end(),
-                            [&](const Round& one) { return one.query == query; });
+                            [&](const Round& queued) { return queued.query == query; });
   if (round == queue.end()) {
     if (queue.size() == limits::kGatherRoundsMax) return false;
     round = queue.insert(queue.end(), Round{std::move(query)});
@@ -62,7 +62,8 @@ void Gatherer::begin(Round& round, Now now) {
   round.result.in_period = host_.in_period(now.mono);
   round.result.reports.emplace_back(host_.self(), host_.report(round.query, host_.self(), now));
   const std::vector<NodeId> others = host_.others();
-  std::erase_if(late_, [&](const auto& one) { return std::ranges::find(others, one.first) == others.end(); });
+  std::erase_if(late_,
+                [&](const auto& entry) { return std::ranges::find(others, entry.first) == others.end(); });
   // A report for an earlier process of this node must fit no round.
   if (last_ticket_ == 0) last_ticket_ = host_.random_word() >> 1;
   round.ticket = ++last_ticket_;
@@ -86,7 +87,8 @@ void Gatherer::advance(const std::string& application, Now now) {
     Round& round = queue.front();
     if (round.ticket == 0) begin(round, now);
     if (!round.awaited.empty()) return;
-    std::ranges::sort(round.result.reports, {}, [](const auto& one) -> const NodeId& { return one.first; });
+    std::ranges::sort(round.result.reports, {},
+                      [](const auto& entry) -> const NodeId& { return entry.first; });
     std::ranges::sort(round.result.missing);
     const auto result = std::make_shared<const Gathered>(std::move(round.result));
     for (const Done& done : round.waiters) done(result);

@@ -78,7 +78,9 @@ void Ledger::end_period() {
   present_ = {};
   ended_.append(ended);
   past_.push_front(ended);
-  const auto is_empty = [](const Period& one) { return one.requests + one.connections + one.evictions == 0; };
+  const auto is_empty = [](const Period& period) {
+    return period.requests + period.connections + period.evictions == 0;
+  };
   while (!past_.empty() && (past_.size() >= limits::kActivityPeriods || is_empty(past_.back())))
     past_.pop_back();
 }
@@ -118,7 +120,7 @@ std::vector<CommandCount> Ledger::commands() const {
   all.reserve(commands_.size());
   for (const auto& [address, count] : commands_) all.push_back(count);
   // The order of a hash table must not influence what is sent: simulations are repeatable.
-  std::ranges::sort(all, {}, [](const CommandCount& one) { return std::tie(one.command, one.calls); });
+  std::ranges::sort(all, {}, [](const CommandCount& entry) { return std::tie(entry.command, entry.calls); });
   return all;
 }
 

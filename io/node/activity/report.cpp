@@ -69,9 +69,9 @@ void CommandCount::add(const CommandCount& other) {
 std::vector<CommandCount> Gathered::commands() const {
   std::map<std::pair<Protocol, std::string_view>, CommandCount> by_name;
   for (const auto& [node, report] : reports) {
-    for (const CommandCount& one : report.commands) {
-      const auto [at, is_new] = by_name.try_emplace({one.protocol, one.command}, one);
-      if (!is_new) at->second.add(one);
+    for (const CommandCount& count : report.commands) {
+      const auto [at, is_new] = by_name.try_emplace({count.protocol, count.command}, count);
+      if (!is_new) at->second.add(count);
     }
   }
   std::vector<CommandCount> all;
@@ -85,7 +85,7 @@ std::vector<std::pair<const NodeId*, const SlowEntry*>> Gathered::slow() const {
   for (const auto& [node, report] : reports) {
     for (const SlowEntry& entry : report.slow) all.emplace_back(&node, &entry);
   }
-  std::ranges::stable_sort(all, std::greater<>(), [](const auto& one) { return one.second->id; });
+  std::ranges::stable_sort(all, std::greater<>(), [](const auto& item) { return item.second->id; });
   all.resize(std::min(all.size(), limits::kSlowShown));
   return all;
 }

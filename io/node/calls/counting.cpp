@@ -14,7 +14,7 @@ bool is_for_keys(const api::Operation& operation) {
   constexpr std::array<std::string_view, 5> kBeginnings{"/api/v1/state/", "/v3/", "/api/v1/locks/",
                                                         "/api/v1/leases", "/api/v1/redis/"};
   return std::ranges::any_of(kBeginnings,
-                             [&](std::string_view one) { return operation.path.starts_with(one); });
+                             [&](std::string_view prefix) { return operation.path.starts_with(prefix); });
 }
 
 bool names_key(const api::Operation& operation) { return operation.path.ends_with("/{key}"); }
@@ -42,8 +42,8 @@ void Dispatcher::begin_counting(Waiting& waiting, const api::Call& call, std::st
   ++client.requests;
   // A proxy passes on the requests of many clients over one connection. Its own header is the last.
   const auto& headers = call.request.headers;
-  const auto forwarded = std::find_if(headers.rbegin(), headers.rend(), [](const http::Header& one) {
-    return one.name == std::string_view("x-forwarded-for");
+  const auto forwarded = std::find_if(headers.rbegin(), headers.rend(), [](const http::Header& header) {
+    return header.name == std::string_view("x-forwarded-for");
   });
   if (forwarded != headers.rend() && forwarded->value != client.forwarded_for) {
     client.forwarded_for = forwarded->value;

@@ -26,9 +26,9 @@ bool LargeInputs::may_read(ConnId conn, std::string_view client, Instant active_
 
 void LargeInputs::add_next(const Queue& queue, std::vector<ConnId>& conns) {
   size_t left = limits::kLargeInputsMax;
-  for (auto one = queue.begin(); one != queue.end() && left > 0; ++one) {
-    if (!one->waits) continue;
-    conns.push_back(one->conn);
+  for (auto entry = queue.begin(); entry != queue.end() && left > 0; ++entry) {
+    if (!entry->waits) continue;
+    conns.push_back(entry->conn);
     --left;
   }
 }

@@ -29,8 +29,9 @@ class ChangeFollower {
     for (const auto& [ns, hold] : keys.holds()) {
       if (held_.emplace(ns, found.before).second) found.newly_held.emplace(ns, found.before);
     }
-    std::erase_if(
-        held_, [&](const auto& one) { return !keys.is_held(one.first) && found.changed.insert(one).second; });
+    std::erase_if(held_, [&](const auto& entry) {
+      return !keys.is_held(entry.first) && found.changed.insert(entry).second;
+    });
     found.is_known = store.change_log().for_each_changed(found.before, [&](std::string_view ns) {
       if (!keys.is_held(ns) && !found.changed.contains(ns)) found.changed.emplace(ns, found.before);
     });

@@ -58,8 +58,8 @@ Gateway::Gateway(const Options& options, const Node& node, auth::Crypto& crypto,
       writes_(options.write_bytes, work_limits_) {}
 
 Identification Gateway::identify(const shown::Credentials& credentials, Now now, bool stale_will_do) {
-  Identification who =
-      std::visit([&](const auto& one) { return identifier_.identify(one, now, stale_will_do); }, credentials);
+  Identification who = std::visit(
+      [&](const auto& kind) { return identifier_.identify(kind, now, stale_will_do); }, credentials);
   const auto* caller = std::get_if<Caller>(&who);
   if (caller != nullptr && caller->is_program()) token_uses_.note(caller->user, cluster_stamp(now).wall_ms);
   return who;

@@ -76,35 +76,35 @@ Result<const auth::Claims*, Identification> Identifier::verified(std::string_vie
   if (const auth::Claims* claims = cache_.find(token)) return claims;
   Result<auth::ParsedToken> parsed = auth::parse_token(token);
   if (!parsed.ok()) return Identification(WrongCredentials{parsed.message()});
-  const auto& one = *parsed;
+  const auto& jwt = *parsed;
   // A node without a cluster can't tell which cluster a token belongs to.
   const ClusterId& cluster = node_.raft().hard_state().cluster_id;
   if (!cluster) return Identification(CannotVouch{});
   // Sessions survive when a lost cluster is continued as a new one, so accept tokens of the former clusters
   // too.
   const std::deque<ClusterId>& former = node_.store().members().former();
-  const bool is_known = one.claims.iss == cluster.hex() ||
+  const bool is_known = jwt.claims.iss == cluster.hex() ||
                         std::any_of(former.begin(), former.end(),
-                                    [&](const ClusterId& lost) { return one.claims.iss == lost.hex(); });
+                                    [&](const ClusterId& lost) { return jwt.claims.iss == lost.hex(); });
   if (!is_known) return unknown("the token was issued by a different cluster; log in", now);
-  const SigningKey* key = node_.store().accounts().key(one.kid);
+  const SigningKey* key = node_.store().accounts().key(jwt.kid);
   if (key == nullptr) {
     // The key may be new and not replicated to this node yet. The token's revision is not verified, so don't
     // wait for it: let the client try another node.
-    if (Index{static_cast<uint64_t>(one.claims.rev)} > node_.store().applied())
+    if (Index{static_cast<uint64_t>(jwt.claims.rev)} > node_.store().applied())
       return Identification(CannotVouch{});
     return unknown("the token is signed with a key that is not in use; log in again", now);
   }
-  if (!auth::verify_token(one, key->public_key, crypto_))
+  if (!auth::verify_token(jwt, key->public_key, crypto_))
     return Identification(WrongCredentials{"invalid token signature"});
   // Nodes may have signed with the former key until they learned of the new one, but not longer: a stolen key
   // that was replaced must not create valid tokens.
   const int64_t last_exp_ms =
       key->retired_wall_ms + in_ms(limits::kAccessTokenLife) + in_ms(2 * node_.raft().contact_timeout());
-  if (key->retired_wall_ms != 0 && one.claims.exp * 1000 > last_exp_ms)
+  if (key->retired_wall_ms != 0 && jwt.claims.exp * 1000 > last_exp_ms)
     return Identification(
         WrongCredentials{"the token is signed with a key that has been rotated; log in again"});
-  cache_.put(token, one.kid, one.claims);
+  cache_.put(token, jwt.kid, jwt.claims);
   return cache_.find(token);
 }
 
@@ -241,7 +241,7 @@ Identification Identifier::identify(const shown::RecoveryToken& recovery, Now, b
   const ClusterId& cluster = node_.raft().hard_state().cluster_id;
   if (!cluster) return CannotVouch{};
   if (!auth::is_authentic(recovery.text, crypto_,
-                          [&](auth::Crypto& one) { return auth::recovery_token(cluster.hex(), one); }))
+                          [&](auth::Crypto& secret) { return auth::recovery_token(cluster.hex(), secret); }))
     return WrongCredentials{"the recovery token was not derived from this cluster's secret"};
   return Caller{"cluster-secret", "", UserRole::kViewer};
 }

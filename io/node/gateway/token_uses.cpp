@@ -47,8 +47,8 @@ std::optional<BatchOp> TokenUses::take_write(const StateView& store, int64_t wal
     op.then.push_back({StepKind::kPut, id, Blob(std::to_string(use.wall_ms)), "text/plain"});
   }
   if (op.then.empty()) return std::nullopt;
-  store.kv().for_each(kTokenUseNamespace, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
-    const std::string id(one.key);
+  store.kv().for_each(kTokenUseNamespace, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& stored) {
+    const std::string id(stored.key);
     if (store.api_token(id) == nullptr) op.then.push_back({StepKind::kDelete, id, Blob(), ""});
     return op.then.size() < limits::kBatchOpsMax;
   });

@@ -46,9 +46,9 @@ std::set<ConnId> Watches::update(const StateView& store) {
   store.meter().add(concerned.size() * limits::kRedisFindWork);
   std::set<ConnId> conns;
   for (const SubscriptionId id : concerned) {
-    const Subscription& one = subscriptions_.at(id);
-    one.subscriber->lag_from(found.before);
-    conns.insert(one.conn);
+    const Subscription& subscription = subscriptions_.at(id);
+    subscription.subscriber->lag_from(found.before);
+    conns.insert(subscription.conn);
   }
   return conns;
 }

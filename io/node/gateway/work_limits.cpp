@@ -17,7 +17,7 @@ void WorkLimits::charge(std::string_view application, Work work, uint64_t percen
   if (at == ready_at_.end()) {
     // These include the applications that were removed.
     if (ready_at_.size() >= limits::kApplicationsMax)
-      std::erase_if(ready_at_, [&](const auto& one) { return one.second + kBurst < now; });
+      std::erase_if(ready_at_, [&](const auto& entry) { return entry.second + kBurst < now; });
     at = ready_at_.emplace(application, now - kBurst).first;
   }
   const Duration owed = kWorkStepTime * static_cast<int64_t>(work * 100 / percent);

@@ -9,8 +9,8 @@ namespace patronus::api {
 
 SettingTexts cluster_texts(const StateView& store) {
   SettingTexts texts;
-  for (const SettingValue& one : store.registry().cluster_settings().values)
-    texts.emplace(one.name, one.text);
+  for (const SettingValue& setting : store.registry().cluster_settings().values)
+    texts.emplace(setting.name, setting.text);
   return texts;
 }
 
@@ -44,12 +44,12 @@ void SettingsInUse::fill_report(contract::NodeReport& report, const StateView& s
   report.own_settings.insert(own_.fixed_listeners.begin(), own_.fixed_listeners.end());
   report.own_settings.insert(own_.texts.begin(), own_.texts.end());
   if (!own_.texts.empty()) report.differing_settings.emplace();
-  for (const SettingValue& one : store.registry().cluster_settings().values) {
-    if (own_.texts.contains(one.name) && own_.texts.at(one.name) != one.text)
-      report.differing_settings->push_back(one.name);
+  for (const SettingValue& setting : store.registry().cluster_settings().values) {
+    if (own_.texts.contains(setting.name) && own_.texts.at(setting.name) != setting.text)
+      report.differing_settings->push_back(setting.name);
   }
-  for (const SettingError& one : resolved_.ignored)
-    report.ignored_settings[one.name] = one.reason.substr(0, limits::kReportedReasonBytesMax);
+  for (const SettingError& error : resolved_.ignored)
+    report.ignored_settings[error.name] = error.reason.substr(0, limits::kReportedReasonBytesMax);
   report.needs_restart = reload_.needs_restart;
   report.reload_error = reload_.error.substr(0, limits::kReportedReasonBytesMax);
 }

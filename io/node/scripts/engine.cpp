@@ -76,7 +76,7 @@ std::optional<Done> Engine::run_unit(const Job& job, const JobUnit& unit, KnownK
       redis::ReplyWriter(done.reply, unit.protocol).error(stop.error);
       known.forget_all();
       loaded_.clear();
-      callers_.remove_if([&](const Caller& one) { return one.id == job.caller; });
+      callers_.remove_if([&](const Caller& caller) { return caller.id == job.caller; });
     }
     if (calls.is_cut()) return std::nullopt;
     if (!calls.is_undone()) return done;
@@ -204,7 +204,7 @@ Interpreter& Engine::interpreter(const Job& job) {
 
 void Engine::drop_old_interpreters() {
   size_t bytes = 0;
-  for (const Caller& one : callers_) bytes += one.interpreter->bytes();
+  for (const Caller& caller : callers_) bytes += caller.interpreter->bytes();
   while (callers_.size() > limits::kLuaInterpretersMax || bytes > limits::kLuaKeptBytesMax) {
     bytes -= callers_.back().interpreter->bytes();
     callers_.pop_back();

@@ -38,13 +38,13 @@ std::string_view first_key_of(redis::Words words, const redis::CommandInfo& comm
 
 std::optional<redis::Value> value_of_copy(const KnownKey& copy, uint64_t id) {
   if (copy.dump.empty()) return redis::Value();
-  KeyView one{.key = copy.key, .expires_lease_ms = copy.expires_lease_ms};
-  if (!copy.is_head) return redis::undump_value(copy.dump, one, id);
-  one.type = static_cast<ValueType>(copy.dump.front());
-  if (one.type > kLastValueType) return std::nullopt;
+  KeyView view{.key = copy.key, .expires_lease_ms = copy.expires_lease_ms};
+  if (!copy.is_head) return redis::undump_value(copy.dump, view, id);
+  view.type = static_cast<ValueType>(copy.dump.front());
+  if (view.type > kLastValueType) return std::nullopt;
   const std::string head = CollectionHead{id}.encoded();
-  if (one.is_collection()) one.head = head;
-  return redis::Value{Item(one)};
+  if (view.is_collection()) view.head = head;
+  return redis::Value{Item(view)};
 }
 
 }  // namespace

@@ -178,15 +178,15 @@ void open_libraries(lua_State* lua) {
   open_redis(lua);
   open_cmsgpack(lua);
   open_struct(lua);
-  for (const StandIn& one : kStandIns) {
-    lua_getglobal(lua, one.library);
-    if (one.function == nullptr) {
+  for (const StandIn& stand_in : kStandIns) {
+    lua_getglobal(lua, stand_in.library);
+    if (stand_in.function == nullptr) {
       lua_pushnil(lua);
     } else {
-      lua_getfield(lua, -1, one.name);
-      lua_pushcclosure(lua, one.function, 1);
+      lua_getfield(lua, -1, stand_in.name);
+      lua_pushcclosure(lua, stand_in.function, 1);
     }
-    lua_setfield(lua, -2, one.name);
+    lua_setfield(lua, -2, stand_in.name);
     lua_pop(lua, 1);
   }
 }

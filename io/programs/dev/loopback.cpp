@@ -22,12 +22,12 @@ File socket_at(const Address& address) {
   if (::getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found) != 0)
     return {};
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> all(found, ::freeaddrinfo);
-  for (const addrinfo* one = all.get(); one != nullptr; one = one->ai_next) {
-    File socket(::socket(one->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0), address.text());
+  for (const addrinfo* info = all.get(); info != nullptr; info = info->ai_next) {
+    File socket(::socket(info->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0), address.text());
     // As on the node's listeners: connections of an earlier process don't keep a port in use.
     const int on = 1;
     ::setsockopt(socket.fd(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-    if (::bind(socket.fd(), one->ai_addr, one->ai_addrlen) == 0) return socket;
+    if (::bind(socket.fd(), info->ai_addr, info->ai_addrlen) == 0) return socket;
   }
   return {};
 }

@@ -29,8 +29,8 @@ bool resolves_to_link_local(const std::string& host) {
   addrinfo* first = nullptr;
   if (getaddrinfo(host.c_str(), nullptr, nullptr, &first) != 0) return false;
   bool is_found = false;
-  for (const addrinfo* one = first; one != nullptr; one = one->ai_next)
-    is_found = is_found || is_link_local(*one->ai_addr);
+  for (const addrinfo* info = first; info != nullptr; info = info->ai_next)
+    is_found = is_found || is_link_local(*info->ai_addr);
   freeaddrinfo(first);
   return is_found;
 }

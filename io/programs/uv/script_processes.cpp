@@ -194,7 +194,7 @@ void ScriptProcesses::lose(uint64_t process, std::string why) {
 
 void ScriptProcesses::tidy() {
   std::erase_if(killed_, [](pid_t pid) { return ::waitpid(pid, nullptr, WNOHANG) != 0; });
-  const auto has_failed = [](const auto& one) { return !one.second.failure.empty(); };
+  const auto has_failed = [](const auto& entry) { return !entry.second.failure.empty(); };
   if (const auto at = std::ranges::find_if(children_, has_failed); at != children_.end())
     lose(at->first, at->second.failure);
   if (!killed_.empty() || std::ranges::any_of(children_, has_failed)) tidy_soon();

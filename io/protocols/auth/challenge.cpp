@@ -20,7 +20,8 @@ std::optional<Challenge> read_challenge(std::string_view text, std::string_view 
   if (bytes.size() < kMacBytes) return std::nullopt;
   std::optional<Challenge> challenge = deserialized<Challenge>(bytes.substr(0, bytes.size() - kMacBytes));
   if (!challenge || challenge->expires_lease_ms <= lease_ms ||
-      !is_authentic(text, crypto, [&](Crypto& one) { return challenge_text(*challenge, purpose, one); }))
+      !is_authentic(text, crypto,
+                    [&](Crypto& secret) { return challenge_text(*challenge, purpose, secret); }))
     return std::nullopt;
   return challenge;
 }

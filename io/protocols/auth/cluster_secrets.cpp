@@ -68,8 +68,9 @@ void ClusterSecrets::follow(const StateView& store) {
     record_ = std::move(*record);
   } else {
     // Operators may write the new secret before or after the old one.
-    const auto first = std::ranges::find_if(
-        secrets_, [&](const ClusterSecret& one) { return opens_signing_key(*one.crypto, store.accounts()); });
+    const auto first = std::ranges::find_if(secrets_, [&](const ClusterSecret& secret) {
+      return opens_signing_key(*secret.crypto, store.accounts());
+    });
     record_ = {fingerprint_of(*(first == secrets_.end() ? secrets_.front() : *first).crypto), {}, {}, {}};
   }
   Crypto* const named = find(record_.active);
@@ -78,8 +79,8 @@ void ClusterSecrets::follow(const StateView& store) {
   accepted_.clear();
   for (size_t i = 0; i < secrets_.size(); ++i) {
     if (is_retired(fingerprints_[i]) && !MUTANT(kAcceptRetiredSecret)) continue;
-    Crypto* const one = secrets_[i].crypto.get();
-    accepted_.insert(one == active_ ? accepted_.begin() : accepted_.end(), one);
+    Crypto* const secret = secrets_[i].crypto.get();
+    accepted_.insert(secret == active_ ? accepted_.begin() : accepted_.end(), secret);
   }
   wipe_kept_keys();
   for (const KeptKey& kept : record_.kept)
@@ -105,7 +106,8 @@ std::string ClusterSecrets::text() const {
 }
 
 bool ClusterSecrets::has_retired() const {
-  return std::ranges::any_of(fingerprints_, [&](const std::string& one) { return is_retired(one); });
+  return std::ranges::any_of(fingerprints_,
+                             [&](const std::string& fingerprint) { return is_retired(fingerprint); });
 }
 
 const std::string* ClusterSecrets::kept_key(std::string_view label, std::string_view bytes) const {
@@ -150,8 +152,8 @@ SecretRecord ClusterSecrets::retired() const {
 }
 
 std::optional<std::string> ClusterSecrets::unwrap(std::string_view wrapped, std::string_view associated) {
-  for (Crypto* const one : accepted_) {
-    if (std::optional<std::string> plain = one->unwrap(wrapped, associated)) return plain;
+  for (Crypto* const secret : accepted_) {
+    if (std::optional<std::string> plain = secret->unwrap(wrapped, associated)) return plain;
   }
   return std::nullopt;
 }

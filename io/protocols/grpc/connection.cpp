@@ -34,7 +34,7 @@ class Trailers {
  public:
   explicit Trailers(const Status& status, std::span<const nghttp2_nv> first = {})
       : code_(std::to_string(static_cast<int>(status.code))) {
-    for (const nghttp2_nv& one : first) all_.at(size_++) = one;
+    for (const nghttp2_nv& field : first) all_.at(size_++) = field;
     all_.at(size_++) = header("grpc-status", code_);
     if (status.text.empty()) return;
     text_ = percent_encoded(status.text, " :;,'\"/()");

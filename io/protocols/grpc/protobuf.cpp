@@ -72,20 +72,20 @@ std::optional<std::vector<uint64_t>> Fields::unpack(std::string_view bytes, size
 }
 
 const Fields::One* Fields::find(uint32_t number) const {
-  for (const One& one : all_ | std::views::reverse) {
-    if (one.number == number) return &one;
+  for (const One& field : all_ | std::views::reverse) {
+    if (field.number == number) return &field;
   }
   return nullptr;
 }
 
 uint64_t Fields::integer(uint32_t number) const {
-  const One* one = find(number);
-  return one == nullptr ? 0 : one->integer;
+  const One* field = find(number);
+  return field == nullptr ? 0 : field->integer;
 }
 
 std::string_view Fields::bytes(uint32_t number) const {
-  const One* one = find(number);
-  return one == nullptr ? std::string_view() : one->bytes;
+  const One* field = find(number);
+  return field == nullptr ? std::string_view() : field->bytes;
 }
 
 void append_integer(std::string& out, uint32_t number, uint64_t value) {

@@ -66,7 +66,7 @@ bool has_second_factor(const Claims& claims) {
 
 std::string why_not(const Settings& settings, const Person& person, const std::string& domain) {
   std::string groups;
-  for (const std::string& one : person.groups) groups += (groups.empty() ? "" : ", ") + one;
+  for (const std::string& group : person.groups) groups += (groups.empty() ? "" : ", ") + group;
   std::string text = person.email + " is not allowed to access this site";
   if (settings.has_role_groups()) {
     text += groups.empty() ? "; the provider returned no groups in the claim " + settings.groups_claim
@@ -106,9 +106,11 @@ bool add_userinfo(Claims& claims, const Claims& userinfo) {
                                            : is_same && !is_verified(claims);
   picojson::object& all = claims.get<picojson::object>();
   const bool own_objects = !is_verified(claims).value_or(true);
-  std::erase_if(decides && !own_objects ? all : more,
-                [](const auto& one) { return one.first == "email_verified" || one.first == "xms_edov"; });
-  std::erase_if(all, [](const auto& one) { return one.second == Claims() || one.second == Claims(""); });
+  std::erase_if(decides && !own_objects ? all : more, [](const auto& entry) {
+    return entry.first == "email_verified" || entry.first == "xms_edov";
+  });
+  std::erase_if(all,
+                [](const auto& entry) { return entry.second == Claims() || entry.second == Claims(""); });
   all.merge(more);
   return true;
 }
@@ -136,9 +138,9 @@ Result<Person> admit(const Settings& settings, const Provider& provider, const C
   if (person.name.empty() || person.name.size() > limits::kUserNameBytesMax ||
       for_terminal(person.name) != person.name)
     person.name = person.email;
-  for (const RoleGroups& one : kRoleGroups) {
+  for (const RoleGroups& mapping : kRoleGroups) {
     const auto is_in = [&](const std::string& group) { return has_text(person.groups, group); };
-    if (!person.role && std::ranges::any_of(settings.*one.groups, is_in)) person.role = one.role;
+    if (!person.role && std::ranges::any_of(settings.*mapping.groups, is_in)) person.role = mapping.role;
   }
   const std::string domain = verified_domain(provider, claims);
   if (person.role || settings.admit_all || has_text(settings.domains, domain)) return person;

@@ -29,8 +29,8 @@ Texts texts_in(const Claims& value) {
   if (value.is<std::string>()) return {value.get<std::string>()};
   Texts texts;
   if (!value.is<picojson::array>()) return texts;
-  for (const Claims& one : value.get<picojson::array>()) {
-    if (one.is<std::string>()) texts.push_back(one.get<std::string>());
+  for (const Claims& item : value.get<picojson::array>()) {
+    if (item.is<std::string>()) texts.push_back(item.get<std::string>());
   }
   return texts;
 }

@@ -89,18 +89,18 @@ std::vector<Key> read_keys(std::string_view text) {
   std::vector<Key> keys;
   const Claims set = object_in(text);
   size_t tried = 0;
-  for (const Claims& one : json::array_of(set, "keys")) {
-    const std::string type = text_claim(one, "kty");
-    const std::string use = text_claim(one, "use");
-    const std::string curve = text_claim(one, "crv");
-    Key key{text_claim(one, "kid"), text_claim(one, "alg"), ""};
+  for (const Claims& jwk : json::array_of(set, "keys")) {
+    const std::string type = text_claim(jwk, "kty");
+    const std::string use = text_claim(jwk, "use");
+    const std::string curve = text_claim(jwk, "crv");
+    Key key{text_claim(jwk, "kid"), text_claim(jwk, "alg"), ""};
     if ((!use.empty() && use != "sig") ||
         (!key.algorithm.empty() && algorithm_named(key.algorithm) == nullptr))
       continue;
     if (++tried > limits::kProviderKeysMax) break;
-    if (type == "RSA") key.der = auth::rsa_key(number_in(one, "n"), number_in(one, "e"));
-    if (type == "EC") key.der = auth::curve_key(curve, number_in(one, "x"), number_in(one, "y"));
-    if (type == "OKP" && curve == "Ed25519") key.der = auth::ed25519_key(number_in(one, "x"));
+    if (type == "RSA") key.der = auth::rsa_key(number_in(jwk, "n"), number_in(jwk, "e"));
+    if (type == "EC") key.der = auth::curve_key(curve, number_in(jwk, "x"), number_in(jwk, "y"));
+    if (type == "OKP" && curve == "Ed25519") key.der = auth::ed25519_key(number_in(jwk, "x"));
     if (!key.der.empty()) keys.push_back(std::move(key));
   }
   return keys;
@@ -119,7 +119,7 @@ std::string scopes_for(const Settings& settings, const Provider& provider) {
       has_text(texts_in(claim(provider.metadata, "scopes_supported")), "groups"))
     scopes.emplace_back("groups");
   std::string text = "openid";
-  for (const std::string& one : scopes) text += one == "openid" ? "" : " " + one;
+  for (const std::string& scope : scopes) text += scope == "openid" ? "" : " " + scope;
   return text;
 }
 

@@ -34,7 +34,7 @@ constexpr std::pair<std::string_view, bool Settings::*> kSwitchSettings[] = {
     {"secret_in_body", &Settings::secret_in_body}};
 
 void for_each_list(auto& settings, const auto& visit) {
-  for (const RoleGroups& one : kRoleGroups) visit(one.field, settings.*one.groups);
+  for (const RoleGroups& mapping : kRoleGroups) visit(mapping.field, settings.*mapping.groups);
   visit("copied_groups", settings.copied_groups);
   visit("domains", settings.domains);
 }
@@ -55,7 +55,7 @@ void read_values(json::Fields& in, Settings& settings) {
     if (!in.has(field)) return;
     list = in.optional_strings(field, limits::kProviderListMax, {.bytes_max = limits::kProviderTextBytesMax})
                .value_or(Texts());
-    for (std::string& one : list) one = without_stray_spaces(one);
+    for (std::string& item : list) item = without_stray_spaces(item);
     std::erase(list, "");
   });
   if (in.has("max_age_seconds")) {
@@ -66,7 +66,7 @@ void read_values(json::Fields& in, Settings& settings) {
   if (!in.has("default_role")) return;
   const std::string role = ascii_lower(in.optional_string("default_role").value_or("member"));
   const auto* found =
-      std::ranges::find(kRoleGroups, role, [](const auto& one) { return role_text(one.role); });
+      std::ranges::find(kRoleGroups, role, [](const auto& mapping) { return role_text(mapping.role); });
   if (found == kRoleGroups.end())
     return in.error("default_role", "must be member, viewer, operator or admin");
   settings.default_role = found->role;
@@ -92,7 +92,7 @@ void check_addresses(json::Fields& in, Settings& settings) {
 
 bool Settings::has_role_groups() const {
   return std::ranges::any_of(kRoleGroups,
-                             [&](const RoleGroups& one) { return !(this->*one.groups).empty(); });
+                             [&](const RoleGroups& mapping) { return !(this->*mapping.groups).empty(); });
 }
 
 std::string Settings::shown_name() const { return name.empty() ? Url(issuer).authority : name; }
@@ -130,10 +130,10 @@ Settings stored_settings(std::string_view json) {
 }
 
 void write_settings(json::Writer& out, const Settings& settings) {
-  for (const TextSetting& one : kTextSettings) out.field(one.field, settings.*one.text);
+  for (const TextSetting& row : kTextSettings) out.field(row.field, settings.*row.text);
   for_each_list(settings, [&](std::string_view field, const Texts& list) {
     out.begin_array(field);
-    for (const std::string& one : list) out.value(one);
+    for (const std::string& item : list) out.value(item);
     out.end();
   });
   for (const auto& [field, on] : kSwitchSettings) out.field(field, settings.*on);

@@ -59,14 +59,16 @@ bool has_signed(const Certificate& issuer, const Certificate& certificate) {
 
 // Puts the key's certificate first, and each issuer after what it has signed. Returns what is wrong.
 Result<> order_chain(std::vector<Certificate>& chain, EVP_PKEY* key) {
-  const auto own = std::ranges::find_if(
-      chain, [&](const Certificate& one) { return X509_check_private_key(one.get(), key) == 1; });
+  const auto own = std::ranges::find_if(chain, [&](const Certificate& certificate) {
+    return X509_check_private_key(certificate.get(), key) == 1;
+  });
   if (own == chain.end())
     return Error::invalid("the private key does not match any certificate in the chain");
   std::rotate(chain.begin(), own, own + 1);
   for (auto next = chain.begin() + 1; next != chain.end(); ++next) {
-    const auto issuer =
-        std::find_if(next, chain.end(), [&](const Certificate& one) { return has_signed(one, *(next - 1)); });
+    const auto issuer = std::find_if(next, chain.end(), [&](const Certificate& certificate) {
+      return has_signed(certificate, *(next - 1));
+    });
     if (issuer == chain.end()) {
       return Error::invalid("the chain contains an unrelated certificate (" +
                             printable(describe(next->get()).subject) + "): expected the issuer " +
@@ -81,7 +83,8 @@ Result<> order_chain(std::vector<Certificate>& chain, EVP_PKEY* key) {
 void drop_repeated(std::vector<Certificate>& chain) {
   for (size_t i = chain.size(); i-- > 1;) {
     const auto at = chain.begin() + static_cast<ptrdiff_t>(i);
-    if (std::any_of(chain.begin(), at, [&](const auto& one) { return X509_cmp(one.get(), at->get()) == 0; }))
+    if (std::any_of(chain.begin(), at,
+                    [&](const auto& earlier) { return X509_cmp(earlier.get(), at->get()) == 0; }))
       chain.erase(at);
   }
 }
@@ -123,7 +126,7 @@ Result<Served> check_served_texts(const std::string& chain_pem, const std::strin
     return Error::invalid(
         "the chain contains an RSA key shorter than 2,048 bits or a SHA-1 signature, which HAProxy rejects");
   Served served{"", key_pem(key), served_info_of(chain.front().get())};
-  for (const Certificate& one : chain) served.chain += to_pem(one.get());
+  for (const Certificate& certificate : chain) served.chain += to_pem(certificate.get());
   return served;
 }
 

@@ -18,9 +18,9 @@ std::vector<Certificate> certificates_of(std::string_view pem) {
   return parsed.ok() ? std::move(*parsed) : std::vector<Certificate>();
 }
 
-bool has_signer(const Certificate& one, const std::vector<Certificate>& authorities) {
+bool has_signer(const Certificate& certificate, const std::vector<Certificate>& authorities) {
   const bool is_signed = std::ranges::any_of(authorities, [&](const Certificate& authority) {
-    return X509_verify(one.get(), X509_get0_pubkey(authority.get())) == 1;
+    return X509_verify(certificate.get(), X509_get0_pubkey(authority.get())) == 1;
   });
   ERR_clear_error();
   return is_signed;
@@ -31,8 +31,8 @@ bool has_signer(const Certificate& one, const std::vector<Certificate>& authorit
 std::string with_authorities(std::string_view present, std::string_view added) {
   std::string all;
   for (const std::string_view text : {present, added}) {
-    for (const Certificate& one : certificates_of(text)) {
-      if (const std::string pem = to_pem(one.get()); !all.contains(pem)) all += pem;
+    for (const Certificate& certificate : certificates_of(text)) {
+      if (const std::string pem = to_pem(certificate.get()); !all.contains(pem)) all += pem;
     }
   }
   return all;
@@ -41,8 +41,8 @@ std::string with_authorities(std::string_view present, std::string_view added) {
 std::string without_authorities(std::string_view present, std::string_view removed) {
   const std::string unwanted = with_authorities(removed);
   std::string rest;
-  for (const Certificate& one : certificates_of(with_authorities(present))) {
-    if (const std::string pem = to_pem(one.get()); !unwanted.contains(pem)) rest += pem;
+  for (const Certificate& certificate : certificates_of(with_authorities(present))) {
+    if (const std::string pem = to_pem(certificate.get()); !unwanted.contains(pem)) rest += pem;
   }
   return rest;
 }
@@ -54,7 +54,9 @@ std::string lists_of(std::string_view authorities, std::string_view present, std
     const auto lists = parse_lists(text);
     if (!lists.ok()) continue;
     for (const Crl& list : *lists) {
-      const auto has_signed = [&](const Certificate& one) { return is_list_of(one.get(), list.get()); };
+      const auto has_signed = [&](const Certificate& authority) {
+        return is_list_of(authority.get(), list.get());
+      };
       if (std::erase_if(lacking, has_signed) > 0) all += to_pem(list.get());
     }
   }
@@ -68,8 +70,9 @@ bool is_signed_by(std::string_view chain, std::string_view authorities) {
 
 bool depends_on(std::string_view chain, std::string_view authorities) {
   const std::vector<Certificate> signers = certificates_of(authorities);
-  return std::ranges::any_of(certificates_of(chain),
-                             [&](const Certificate& one) { return has_signer(one, signers); });
+  return std::ranges::any_of(certificates_of(chain), [&](const Certificate& certificate) {
+    return has_signer(certificate, signers);
+  });
 }
 
 }  // namespace patronus::tls

@@ -10,8 +10,8 @@ namespace patronus::tls {
 // The certificates of `present`, and then those of `added` that it lacks.
 [[nodiscard]] std::string with_authorities(std::string_view present, std::string_view added = {});
 [[nodiscard]] std::string without_authorities(std::string_view present, std::string_view removed);
-[[nodiscard]] inline bool shares_authority(std::string_view one, std::string_view other) {
-  return without_authorities(one, other) != with_authorities(one);
+[[nodiscard]] inline bool shares_authority(std::string_view authorities, std::string_view other) {
+  return without_authorities(authorities, other) != with_authorities(authorities);
 }
 
 // One list for each of the authorities that has any: that of `present`, or else that of `added`.

@@ -50,8 +50,9 @@ ProviderChecks check_metadata(const oidc::Settings& settings, const oidc::Provid
         {"flow", "failed", "the provider does not support the authorization code flow with PKCE (S256)"});
   const oidc::Texts algorithms =
       oidc::texts_in(oidc::claim(provider.metadata, "id_token_signing_alg_values_supported"));
-  if (!algorithms.empty() &&
-      std::ranges::none_of(algorithms, [](const auto& one) { return oidc::algorithm_named(one) != nullptr; }))
+  if (!algorithms.empty() && std::ranges::none_of(algorithms, [](const auto& name) {
+        return oidc::algorithm_named(name) != nullptr;
+      }))
     checks.push_back({"algorithm", "failed",
                       "the provider does not support a public-key signing algorithm such as RS256"});
   if (provider.issuer == oidc::kGoogle && settings.uses_groups())

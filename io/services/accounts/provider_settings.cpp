@@ -42,10 +42,10 @@ Step present_provider(const AccountService& node) {
 void read_provider_change(AccountService& node, json::Fields& in, ProviderSetup& setup, std::string& names) {
   const std::string issuer = setup.settings.issuer;
   oidc::read_settings(in, setup.settings);
-  for (const std::string& one : setup.settings.copied_groups) {
-    if (const auto fault = group_name_fault(oidc::copied_group(one).here))
+  for (const std::string& rule : setup.settings.copied_groups) {
+    if (const auto fault = group_name_fault(oidc::copied_group(rule).here))
       in.error("copied_groups",
-               "contains '" + one + "', but " + *fault + "; use GROUP=NAME to map it to another name");
+               "contains '" + rule + "', but " + *fault + "; use GROUP=NAME to map it to another name");
   }
   const Object& table = contract::table_of<contract::SsoChange>();
   for (const Object* fields : {table.base, &table}) {

@@ -115,8 +115,8 @@ Step enter_by_provider(AccountService& node, const Visitor& visitor, const Provi
   const auto& person = *admitted;
   Arrival arrival{visitor, challenge, mark_of_provider_session(oidc::text_claim(claims, "sid")),
                   settings.max_age_seconds * 1000};
-  for (const std::string& one : settings.copied_groups) {
-    const oidc::CopiedGroup group = oidc::copied_group(one);
+  for (const std::string& rule : settings.copied_groups) {
+    const oidc::CopiedGroup group = oidc::copied_group(rule);
     arrival.groups[group.here] |= oidc::has_text(person.groups, group.of_provider);
   }
   PutProviderUserOp op{auth::new_id(node.crypto),

@@ -54,13 +54,13 @@ class AccessScan {
 
   // Joins it with an item since the last call of begin_subject() that differs only in its resources.
   void add(AccessItem item) {
-    const auto key = [](const AccessItem& one) {
-      return std::tie(one.holder_id, one.resource_kind, one.access, one.through, one.conditions);
+    const auto key = [](const AccessItem& entry) {
+      return std::tie(entry.holder_id, entry.resource_kind, entry.access, entry.through, entry.conditions);
     };
     const std::span recent = std::span(items_).subspan(subject_);
     store_.meter().add(limits::kChangedRowWork + recent.size());
     const auto same =
-        std::ranges::find_if(recent, [&](const AccessItem& one) { return key(one) == key(item); });
+        std::ranges::find_if(recent, [&](const AccessItem& other) { return key(other) == key(item); });
     if (same == recent.end()) return items_.push_back(std::move(item));
     same->resources.insert(same->resources.end(), item.resources.begin(), item.resources.end());
   }
@@ -217,19 +217,19 @@ Step report_user_access(View& node, Call& call, Now) {
 constexpr std::string_view kTokenCursor = "token:";
 constexpr std::string_view kUserCursor = "user:";
 
-void add_personal_tokens(AccessScan& survey, const StateView& store, const User& user,
-                         const std::string& name, int64_t now_ms) {
+void add_personal_tokens(AccessScan& survey, const StateView& store, const User& user, const std::string& name,
+                         int64_t now_ms) {
   for (const PersonalToken& token : user.access.tokens) {
     if (token.expires_wall_ms <= now_ms || !is_for_application(token, store.registry(), name)) continue;
     survey.add({.holder_kind = "personal_token",
-                .holder_id = token.id,
-                .holder = token.name,
-                .application = name,
-                .resource_kind = "path",
-                .resources = {"the same paths as its owner"},
-                .access = "open",
-                .through = "user " + user.email,
-                .last_used_at = {token.used_wall_ms}});
+              .holder_id = token.id,
+              .holder = token.name,
+              .application = name,
+              .resource_kind = "path",
+              .resources = {"the same paths as its owner"},
+              .access = "open",
+              .through = "user " + user.email,
+              .last_used_at = {token.used_wall_ms}});
   }
 }
 

@@ -140,9 +140,9 @@ contract::ApplicationActivity activity_body(const View& node, const Caller& call
   name_nodes(body, all);
   body.name = name;
   add_periods(body, all, now.wall.unix_ms);
-  for (const activity::CommandCount& one : all.commands()) {
-    body.commands.push_back({std::string(protocol_name(one.protocol)), one.command, one.calls, one.errors,
-                             ms_of(one.latency_ns)});
+  for (const activity::CommandCount& count : all.commands()) {
+    body.commands.push_back({std::string(protocol_name(count.protocol)), count.command, count.calls,
+                             count.errors, ms_of(count.latency_ns)});
   }
   std::ranges::stable_sort(body.commands, std::greater<>(), &contract::CommandActivity::calls);
   add_busiest_keys(body, node, caller, all);
@@ -163,7 +163,7 @@ contract::ApplicationClients clients_body(const View& node, const Gathered& all,
   for (const auto& [host, connections] : by_host) body.sources.push_back({std::string(host), connections});
   std::ranges::stable_sort(body.sources, std::greater<>(), &contract::ClientSource::connections);
   body.sources.resize(std::min(body.sources.size(), limits::kShownSources));
-  std::ranges::stable_sort(rows, std::greater<>(), [](const auto& one) { return one.second->age_ms; });
+  std::ranges::stable_sort(rows, std::greater<>(), [](const auto& client) { return client.second->age_ms; });
   for (const auto& [id, row] : std::span(rows).first(std::min(rows.size(), limit))) {
     body.items.push_back({row->id, *id, std::string(protocol_name(row->protocol)), row->address, row->name,
                           row->library, row->age_ms / 1'000, row->idle_ms / 1'000, row->last_command,
@@ -176,7 +176,7 @@ contract::SlowCommands slow_body(const View& node, const Caller& caller, const G
   contract::SlowCommands body;
   name_nodes(body, all);
   for (const auto& [id, entry] : all.slow()) {
-    contract::SlowCommand& one = body.items.emplace_back(
+    contract::SlowCommand& command = body.items.emplace_back(
         contract::SlowCommand{.time = {entry->wall_ms},
                               .node = *id,
                               .protocol = std::string(protocol_name(entry->protocol)),
@@ -188,8 +188,9 @@ contract::SlowCommands slow_body(const View& node, const Caller& caller, const G
                               .address = entry->address,
                               .client_name = entry->client_name});
     if (!may_read(node, caller, entry->ns)) continue;
-    one.arguments.emplace();
-    for (const std::string& argument : entry->arguments) one.arguments->push_back(printable_key(argument));
+    command.arguments.emplace();
+    for (const std::string& argument : entry->arguments)
+      command.arguments->push_back(printable_key(argument));
   }
   return body;
 }

@@ -89,7 +89,7 @@ void add_busiest(ApplicationFamilies& out, const StateView& store,
   }
   store.meter().add(ledgers.size() * limits::kRedisChangeWork);
   // Equal ones stay in the order of their names, so that scrapes agree.
-  std::ranges::stable_sort(ranked, std::greater<>(), [](const auto& one) { return one.first; });
+  std::ranges::stable_sort(ranked, std::greater<>(), [](const auto& entry) { return entry.first; });
   ranked.resize(std::min(ranked.size(), limits::kMeasuredApplications));
   for (const auto& [rank, ledger] : ranked) add_requests(out, *ledger);
 }
@@ -97,17 +97,17 @@ void add_busiest(ApplicationFamilies& out, const StateView& store,
 void add_fullest(ApplicationFamilies& out, const StateView& store) {
   std::vector<ApplicationSize> sizes = application_sizes(store);
   // A cache is always full, and must not push out an application whose writes will be refused.
-  std::ranges::stable_sort(sizes, std::greater<>(), [](const ApplicationSize& one) {
-    const bool is_bounded = one.quota_bytes.value_or(0) > 0 && !one.evicts;
-    return std::pair(is_bounded ? one.bytes * 10 / *one.quota_bytes : 0, one.bytes);
+  std::ranges::stable_sort(sizes, std::greater<>(), [](const ApplicationSize& size) {
+    const bool is_bounded = size.quota_bytes.value_or(0) > 0 && !size.evicts;
+    return std::pair(is_bounded ? size.bytes * 10 / *size.quota_bytes : 0, size.bytes);
   });
   sizes.resize(std::min(sizes.size(), limits::kMeasuredApplications));
-  for (const ApplicationSize& one : sizes) {
-    out.add("bytes", "Bytes counted towards the application's quota", one.name, one.bytes);
-    if (one.quota_bytes)
-      out.add("quota_bytes", "The application's quota, if set", one.name, *one.quota_bytes);
-    out.add("evicts", "1 if the application evicts keys to stay within its quota", one.name,
-            one.evicts ? 1 : 0);
+  for (const ApplicationSize& size : sizes) {
+    out.add("bytes", "Bytes counted towards the application's quota", size.name, size.bytes);
+    if (size.quota_bytes)
+      out.add("quota_bytes", "The application's quota, if set", size.name, *size.quota_bytes);
+    out.add("evicts", "1 if the application evicts keys to stay within its quota", size.name,
+            size.evicts ? 1 : 0);
   }
 }
 

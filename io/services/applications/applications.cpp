@@ -159,7 +159,8 @@ void check_history_budgets(json::Fields& in, const Registry& registry, const std
 
 // Changes `application`, which is new or the present one. Returns CheckedHosts::widening.
 std::optional<Problem> take_settings(json::Fields& in, const View& node, const std::string& name,
-                                     const contract::ApplicationSettings& given, Application& application) {
+                                     const contract::ApplicationSettings& given,
+                                     Application& application) {
   constexpr const char* kStays =
       "can't be disabled because its keys would no longer belong to an application";
   if (application.has_redis && !given.redis) in.error("redis", kStays);
@@ -279,9 +280,9 @@ Step adopt_application(View& node, Call& call, Now now) {
 // application's name, or else one for all its namespaces; and of several the newest.
 const ApiToken* main_token(const StateView& store, const std::string& name,
                            const std::vector<std::string>& ids) {
-  const auto rank_of = [&](const ApiToken& one) {
-    return std::tuple(one.name == name, !one.redis_namespace.empty(), !one.etcd_namespace.empty(),
-                      one.created_wall_ms);
+  const auto rank_of = [&](const ApiToken& token) {
+    return std::tuple(token.name == name, !token.redis_namespace.empty(), !token.etcd_namespace.empty(),
+                      token.created_wall_ms);
   };
   const ApiToken* best = nullptr;
   for (const std::string& id : ids) {
@@ -316,18 +317,18 @@ Step rotate_application(View& node, Call& call, Now now) {
   const ApiToken* main = main_token(store, name, replaced);
   const ApiToken model = main != nullptr ? *main : first_token(name);
   std::erase_if(replaced, [&](const std::string& id) {
-    const ApiToken& one = *store.api_token(id);
-    return one.name != model.name || one.role != model.role || one.namespaces != model.namespaces;
+    const ApiToken& old = *store.api_token(id);
+    return old.name != model.name || old.role != model.role || old.namespaces != model.namespaces;
   });
   contract::ApplicationToken shown{.name = name, .lost_grants = namespaces_with_grants(store, replaced)};
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
   const int64_t overlap_ms = given.overlap_seconds * 1000;
   for (const std::string& id : replaced) {
-    ApiToken one = *store.api_token(id);
-    if (has_expired(one, node.cluster_stamp(now))) continue;
-    if (one.expires_wall_ms == 0 || one.expires_wall_ms > now_ms + overlap_ms)
-      one.expires_wall_ms = now_ms + overlap_ms;
-    shown.replaced.push_back(token_body(id, one));
+    ApiToken old = *store.api_token(id);
+    if (has_expired(old, node.cluster_stamp(now))) continue;
+    if (old.expires_wall_ms == 0 || old.expires_wall_ms > now_ms + overlap_ms)
+      old.expires_wall_ms = now_ms + overlap_ms;
+    shown.replaced.push_back(token_body(id, old));
   }
   NamedToken token = issue_token(node, *call.caller, *store.registry().application(name), model, shown, now);
   ApplicationOp op = RotateApplicationOp{name, std::move(token), std::move(replaced), overlap_ms};

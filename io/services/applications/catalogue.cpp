@@ -52,11 +52,12 @@ Registry::ByName<Application> applications_of_tokens(const StateView& store) {
   for (const auto& [id, token] : registry.tokens()) {
     const std::string_view name = registry.application_of(token);
     if (name.empty() || registry.application(name) != nullptr) continue;
-    Application& one = all[std::string(name)];
-    one.has_redis = one.has_redis || !token.redis_namespace.empty();
+    Application& application = all[std::string(name)];
+    application.has_redis = application.has_redis || !token.redis_namespace.empty();
     if (token.etcd_namespace.empty() || !registry.owner_of(token.etcd_namespace).empty()) continue;
-    if (!one.etcd_namespace.empty() && one.etcd_namespace != token.etcd_namespace) ambiguous.insert(name);
-    one.etcd_namespace = token.etcd_namespace;
+    if (!application.etcd_namespace.empty() && application.etcd_namespace != token.etcd_namespace)
+      ambiguous.insert(name);
+    application.etcd_namespace = token.etcd_namespace;
   }
   // An application has one namespace for etcd's API. If its tokens name several, it owns none of them.
   for (const std::string_view name : ambiguous) all.find(name)->second.etcd_namespace.clear();

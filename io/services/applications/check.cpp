@@ -281,7 +281,8 @@ std::optional<Problem> proxy_problem(View& node, const Call& call, const std::st
         "replace it with the example from this release, whose check has ?client=");
   }
   auto& seen = node.metrics.outdated_proxies;
-  std::erase_if(seen, [&](const auto& one) { return now.mono - one.second >= limits::kOutdatedProxyShown; });
+  std::erase_if(seen,
+                [&](const auto& proxy) { return now.mono - proxy.second >= limits::kOutdatedProxyShown; });
   if (call.caller && !host.empty() && (seen.size() < limits::kOutdatedProxiesMax || seen.contains(host)))
     seen[host] = now.mono;
   return std::nullopt;

@@ -17,9 +17,9 @@ constexpr size_t kApplicationNameBytesMax = limits::kNamespaceBytesMax - 5;
 std::string other_owner(const Registry& registry, const Registry::ByName<Application>& of_tokens,
                         const std::string& name, const std::string& ns) {
   if (const std::string_view owner = registry.owner_of(ns); !owner.empty()) return std::string(owner);
-  for (const auto& [other, one] : of_tokens) {
-    if (other == name || (!ns.starts_with(other) && one.etcd_namespace != ns)) continue;
-    if (std::ranges::binary_search(one.namespaces(other), ns)) return other;
+  for (const auto& [other, application] : of_tokens) {
+    if (other == name || (!ns.starts_with(other) && application.etcd_namespace != ns)) continue;
+    if (std::ranges::binary_search(application.namespaces(other), ns)) return other;
   }
   return {};
 }

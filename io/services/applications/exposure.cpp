@@ -9,16 +9,16 @@ namespace patronus::api {
 namespace {
 
 // Another load balancer than ours may send all hosts without upstreams to one server.
-bool may_share_a_server(const LoginHost& one, const LoginHost& other) {
-  return one.upstreams.empty() || other.upstreams.empty() ||
-         std::ranges::find_first_of(one.upstreams, other.upstreams) != one.upstreams.end();
+bool may_share_a_server(const LoginHost& host, const LoginHost& other) {
+  return host.upstreams.empty() || other.upstreams.empty() ||
+         std::ranges::find_first_of(host.upstreams, other.upstreams) != host.upstreams.end();
 }
 
 // A rule of `other` that keeps somebody out, at a path for which `host` has none. Null if there is none.
 const LoginRule* missing_rule(const LoginHost& host, const LoginHost& other) {
   const auto found = std::ranges::find_if(other.rules, [&](const LoginRule& rule) {
-    const auto is_plain = [](const LoginRule& one) {
-      return one == LoginRule{.path = one.path, .is_widened = one.is_widened};
+    const auto is_plain = [](const LoginRule& candidate) {
+      return candidate == LoginRule{.path = candidate.path, .is_widened = candidate.is_widened};
     };
     const bool restricts = !rule.is_public && !is_plain(rule);
     const auto own = std::ranges::lower_bound(host.rules, rule.path, {}, &LoginRule::path);

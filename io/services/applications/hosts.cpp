@@ -82,9 +82,9 @@ std::vector<std::string> checked_groups(json::Fields& in, const StateView& store
 RuleChange checked_options(json::Fields& in, const StateView& store, const contract::LoginRule& given,
                            const std::vector<LoginRule>& present) {
   RuleChange wish{.path = given.path,
-                  .is_public = given.is_public,
-                  .needs_factor = given.second_factor,
-                  .may_widen = given.widen};
+                    .is_public = given.is_public,
+                    .needs_factor = given.second_factor,
+                    .may_widen = given.widen};
   if (const auto fault = normalize_rule_path(wish.path)) refuse_item(in, "path", given.path, *fault);
   if (given.role) wish.role = role_of(*given.role);
   if (given.groups) wish.groups = checked_groups(in, store, *given.groups, present);
@@ -126,8 +126,8 @@ ChangedRules rules_of_host(json::Fields& in, const StateView& store, const Appli
     refuse_item(in, "rules_from", given.rules_from, "is not an existing host of this application");
   if (!given.rules_from.empty() || !given.rules) return {present};
   std::vector<RuleChange> wishes;
-  for (const contract::LoginRule& one : *given.rules)
-    wishes.push_back(checked_options(in, store, one, present));
+  for (const contract::LoginRule& rule : *given.rules)
+    wishes.push_back(checked_options(in, store, rule, present));
   if (!in.errors().empty()) return {};
   store.meter().add(wishes.size() * (1 + present.size()) * limits::kRedisFindWork);
   ChangedRules changed = change_rules(present, std::move(wishes));
@@ -171,10 +171,10 @@ CheckedHosts check_hosts(json::Fields& in, const View& node, const std::string& 
   CheckedHosts checked;
   std::vector<LoginHost>& hosts = checked.hosts;
   if (in.is_wrong("hosts")) return checked;
-  for (const contract::LoginHost& one : given) {
-    ChangedRules changed = rules_of_host(in, node.state, node.state.registry().application(name), one);
-    LoginHost host{one.host, {}, std::move(changed.rules)};
-    for (std::string upstream : one.upstreams) {
+  for (const contract::LoginHost& input : given) {
+    ChangedRules changed = rules_of_host(in, node.state, node.state.registry().application(name), input);
+    LoginHost host{input.host, {}, std::move(changed.rules)};
+    for (std::string upstream : input.upstreams) {
       if (const auto reason = normalize_upstream(upstream)) refuse_item(in, "upstream", upstream, *reason);
       add_if_missing(host.upstreams, std::move(upstream));
     }
@@ -201,9 +201,9 @@ contract::LoginRule rule_body(const LoginRule& rule) {
 
 std::vector<contract::LoginHost> hosts_body(const std::vector<LoginHost>& hosts) {
   std::vector<contract::LoginHost> body;
-  for (const LoginHost& one : hosts) {
-    body.push_back({one.host, one.upstreams, std::vector<contract::LoginRule>()});
-    for (const LoginRule& rule : one.rules) body.back().rules->push_back(rule_body(rule));
+  for (const LoginHost& host : hosts) {
+    body.push_back({host.host, host.upstreams, std::vector<contract::LoginRule>()});
+    for (const LoginRule& rule : host.rules) body.back().rules->push_back(rule_body(rule));
   }
   return body;
 }

@@ -34,24 +34,25 @@ struct Scan {
 };
 
 // Keeps the keys with the highest rank, the highest first.
-void rank_key(std::vector<contract::SizedKey>& top, auto rank_of, const std::string& ns, const KeyView& one,
-              contract::SizedKey key) {
+void rank_key(std::vector<contract::SizedKey>& top, auto rank_of, const std::string& ns,
+              const KeyView& stored, contract::SizedKey key) {
   if (top.size() == kScanItems && rank_of(key) <= rank_of(top.back())) return;
   key.ns = ns;
-  key.key = printable_key(one.key);
-  key.type = type_name(one.type);
+  key.key = printable_key(stored.key);
+  key.type = type_name(stored.type);
   const auto place = std::ranges::upper_bound(top, rank_of(key), std::greater(), rank_of);
   top.insert(place, std::move(key));
   if (top.size() > kScanItems) top.pop_back();
 }
 
-void examine(const std::string& ns, const KeyView& one, contract::KeyScan& found) {
+void examine(const std::string& ns, const KeyView& stored, contract::KeyScan& found) {
   ++found.examined;
-  contract::SizedKey key{.bytes = cost_of(one)};
-  if (!one.is_string()) key.length = CollectionHead::of(one.head).size;
-  rank_key(found.largest, [](const contract::SizedKey& k) { return k.bytes; }, ns, one, key);
-  if (one.type == ValueType::kList || one.type == ValueType::kSortedSet || one.type == ValueType::kStream)
-    rank_key(found.queues, [](const contract::SizedKey& k) { return k.length; }, ns, one, key);
+  contract::SizedKey key{.bytes = cost_of(stored)};
+  if (!stored.is_string()) key.length = CollectionHead::of(stored.head).size;
+  rank_key(found.largest, [](const contract::SizedKey& k) { return k.bytes; }, ns, stored, key);
+  if (stored.type == ValueType::kList || stored.type == ValueType::kSortedSet ||
+      stored.type == ValueType::kStream)
+    rank_key(found.queues, [](const contract::SizedKey& k) { return k.length; }, ns, stored, key);
 }
 
 void scan_some(const Keys& keys, Scan& survey) {
@@ -61,7 +62,7 @@ void scan_some(const Keys& keys, Scan& survey) {
   const size_t until = std::min(survey.examined_here + kScanStepKeys, survey.examined_max);
   for (; at != space.items.end() && survey.examined_here < until; ++at, ++survey.examined_here) {
     keys.meter().add(limits::kLookedKeyWork);
-    if (const KeyView one = at->view(); keys.is_visible(space, one)) examine(ns, one, survey.found);
+    if (const KeyView stored = at->view(); keys.is_visible(space, stored)) examine(ns, stored, survey.found);
   }
   if (at != space.items.end() && survey.examined_here < survey.examined_max) {
     survey.next_key = at->key();
@@ -79,9 +80,9 @@ Step continue_scan(View& node, const std::shared_ptr<Scan>& survey) {
                 [&node, survey](const ReadResult&, Now) { return continue_scan(node, survey); }};
   }
   for (auto* list : {&survey->found.largest, &survey->found.queues}) {
-    for (contract::SizedKey& one : *list) {
-      if (node.gateway.authorize(survey->caller, Action::kRead, one.ns) != Permission::kGiven)
-        one.key.clear();
+    for (contract::SizedKey& sized : *list) {
+      if (node.gateway.authorize(survey->caller, Action::kRead, sized.ns) != Permission::kGiven)
+        sized.key.clear();
     }
   }
   return respond_with(survey->found);

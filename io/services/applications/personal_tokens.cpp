@@ -27,8 +27,8 @@ contract::PersonalToken personal_token_body(const PersonalToken& token, const Re
                                .created_at = {token.created_wall_ms},
                                .expires_at = {token.expires_wall_ms},
                                .last_used_at = {token.used_wall_ms}};
-  for (const ChosenApplication& one : token.applications) {
-    if (is_for_application(token, registry, one.name)) body.applications.push_back(one.name);
+  for (const ChosenApplication& chosen : token.applications) {
+    if (is_for_application(token, registry, chosen.name)) body.applications.push_back(chosen.name);
   }
   return body;
 }

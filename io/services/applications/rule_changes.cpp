@@ -29,8 +29,8 @@ Alternatives rules_around(const std::vector<LoginRule>& rules, std::string_view 
 
 // An empty list allows everything.
 bool is_part_of(const auto& some, const auto& all, const auto& covers) {
-  return all.empty() || (!some.empty() && std::ranges::all_of(some, [&](const auto& one) {
-           return std::ranges::any_of(all, [&](const auto& other) { return covers(other, one); });
+  return all.empty() || (!some.empty() && std::ranges::all_of(some, [&](const auto& item) {
+           return std::ranges::any_of(all, [&](const auto& other) { return covers(other, item); });
          }));
 }
 
@@ -58,17 +58,17 @@ const LoginRule* narrower_among(Alternatives others, const LoginRule& rule) {
 // Rules for other spellings of the path apply too, and a rule for the path itself would end that.
 const LoginRule* narrower_so_far(const std::vector<LoginRule>& present, const LoginRule& rule) {
   const PathRules applying = rules_for(present, rule.path);
-  for (const LoginRule* one : applying.required) {
+  for (const LoginRule* required : applying.required) {
     const LoginRule* narrower =
-        applying.is_public ? nullptr : narrower_among(rules_at(present, one->path), rule);
+        applying.is_public ? nullptr : narrower_among(rules_at(present, required->path), rule);
     if (narrower != nullptr) return narrower;
     // A public rule opens only its exact spelling, so it doesn't stand in for the path's other rules here.
     const auto admits = [&](const LoginRule& other) {
       return !other.is_public && admits_all_of(other, rule);
     };
-    const bool is_exact = one->path == "/" || (rule.path + "/").starts_with(one->path + "/");
-    if (!is_exact && !one->is_public && std::ranges::none_of(rules_at(present, one->path), admits))
-      return one;
+    const bool is_exact = required->path == "/" || (rule.path + "/").starts_with(required->path + "/");
+    if (!is_exact && !required->is_public && std::ranges::none_of(rules_at(present, required->path), admits))
+      return required;
   }
   return nullptr;
 }
@@ -102,18 +102,18 @@ std::vector<LoginRule> readings_of(const RuleChange& wish, bool is_alone,
   const auto add = [&](const LoginRule& audience, const LoginConditions& conditions) {
     readings.push_back(completed(wish, audience_of(audience, settled), conditions));
   };
-  for (const LoginRule& one : own) {
-    LoginRule same = completed(wish, one, one.conditions);
-    same.is_widened = one.is_widened;
-    if (same == one) return {one};
+  for (const LoginRule& rule : own) {
+    LoginRule same = completed(wish, rule, rule.conditions);
+    same.is_widened = rule.is_widened;
+    if (same == rule) return {rule};
   }
   if (is_alone) {
-    for (const LoginRule& one : own) add(one, one.conditions);
+    for (const LoginRule& rule : own) add(rule, rule.conditions);
   }
   // A further rule for a path is another way in for the same people.
   const auto sibling = std::ranges::find(own, false, &LoginRule::is_public);
-  for (const LoginRule& one : wish.is_public ? Alternatives() : rules_around(settled, wish.path))
-    add(sibling != own.end() ? *sibling : one, one.conditions);
+  for (const LoginRule& rule : wish.is_public ? Alternatives() : rules_around(settled, wish.path))
+    add(sibling != own.end() ? *sibling : rule, rule.conditions);
   if (readings.empty()) add(sibling != own.end() ? *sibling : LoginRule{wish.path}, {});
   return readings;
 }
@@ -182,7 +182,7 @@ ChangedRules change_rules(const std::vector<LoginRule>& present, std::vector<Rul
     if (safe == readings.end() && !wish.may_widen && !changed.widening)
       changed.widening = {rule, *narrower_than(rule)};
     const bool was_widened = std::ranges::any_of(
-        own, [&](const LoginRule& one) { return one.is_widened && admits_all_of(one, rule); });
+        own, [&](const LoginRule& old) { return old.is_widened && admits_all_of(old, rule); });
     rule.is_widened = (wish.may_widen || was_widened) && narrower_enclosing(rules, rule) != nullptr;
     rules.push_back(std::move(rule));
   }

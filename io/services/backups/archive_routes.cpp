@@ -70,16 +70,16 @@ Step list_changes(BackupService& node, Call& call, Now now) {
         contract::Slice<contract::ArchivedChange> body{
             .cursor = page.cursor ? std::to_string(page.cursor.value) : ""};
         node.state.meter().add(page.changes.size() * limits::kChangedRowWork);
-        for (const archive::Change& one : page.changes)
-          body.items.push_back({{one.wall_ms},
-                                one.revision,
-                                one.caller,
-                                caller_name(node.state, one.caller),
-                                one.ns,
-                                one.operation,
-                                one.count,
-                                one.undo.scope,
-                                one.undo.name});
+        for (const archive::Change& change : page.changes)
+          body.items.push_back({{change.wall_ms},
+                                change.revision,
+                                change.caller,
+                                caller_name(node.state, change.caller),
+                                change.ns,
+                                change.operation,
+                                change.count,
+                                change.undo.scope,
+                                change.undo.name});
         return respond_with(body);
       });
 }
@@ -117,10 +117,10 @@ struct DesiredReplay {
 std::optional<contract::ArchiveStatus> missing_from_archive(const BackupService& node,
                                                             const DesiredReplay& wanted) {
   const Index needed = std::min(wanted.applied, wanted.point.revision.value_or(wanted.applied));
-  for (contract::ArchiveStatus& one : node.archiver.status()) {
-    const bool has_time = wanted.point.at_ms && *wanted.point.at_ms < one.restorable_until.unix_ms;
-    if (one.name == wanted.target.target.name && one.revision && one.revision < needed && !has_time)
-      return std::move(one);
+  for (contract::ArchiveStatus& status : node.archiver.status()) {
+    const bool has_time = wanted.point.at_ms && *wanted.point.at_ms < status.restorable_until.unix_ms;
+    if (status.name == wanted.target.target.name && status.revision && status.revision < needed && !has_time)
+      return std::move(status);
   }
   return std::nullopt;
 }

@@ -30,7 +30,7 @@ std::optional<backup::Credentials> credentials_in(const BackupRecord::Target& st
   return credentials;
 }
 
-bool is_open(const StoredTarget& one) { return one.credentials.has_value(); }
+bool is_open(const StoredTarget& stored) { return stored.credentials.has_value(); }
 
 void keep_omitted_parameters(backup::Target& target, const std::string& url, const backup::Target& former) {
   const auto keep = [&](std::string_view key, auto member) {

@@ -68,7 +68,7 @@ std::string ArchiveUsage::cache_warning(const Registry& registry, Instant now) c
     }
   }
   if (cached <= all / 2) return "";
-  const auto largest = std::ranges::max_element(caches, {}, [](const auto& one) { return one.second; });
+  const auto largest = std::ranges::max_element(caches, {}, [](const auto& cache) { return cache.second; });
   return "caches, mainly " + largest->first + ", account for " + std::to_string(100 * cached / all) +
          " % of the " + rounded_size(month_bytes) +
          " uploaded per month. Every write is archived, so shorten the retention or move the cache to a "

@@ -52,20 +52,20 @@ void Archiver::set_copied_targets(std::vector<std::string> urls) {
 // Those of the cluster, then those of the node's setting, then those that only `backup run` knows.
 std::vector<Archiver::Destination> Archiver::desired_destinations() const {
   std::vector<Destination> all;
-  const auto add = [&](StoredTarget one, ArchiveSource source) {
+  const auto add = [&](StoredTarget stored, ArchiveSource source) {
     const auto known = std::ranges::find_if(
-        all, [&](const Destination& other) { return other.stored.target.place() == one.target.place(); });
+        all, [&](const Destination& other) { return other.stored.target.place() == stored.target.place(); });
     if (known != all.end()) return;
-    const std::string name = one.target.name;
+    const std::string name = stored.target.name;
     const auto is_taken = [&](const Destination& other) {
-      return other.stored.target.name == one.target.name;
+      return other.stored.target.name == stored.target.name;
     };
     for (int number = 2; std::ranges::any_of(all, is_taken); ++number)
-      one.target.name = name + "-" + std::to_string(number);
-    all.push_back({std::move(one), source});
+      stored.target.name = name + "-" + std::to_string(number);
+    all.push_back({std::move(stored), source});
   };
-  for (StoredTarget& one : stored_targets(view_.state, view_.crypto))
-    add(std::move(one), ArchiveSource::kCluster);
+  for (StoredTarget& stored : stored_targets(view_.state, view_.crypto))
+    add(std::move(stored), ArchiveSource::kCluster);
   for (const backup::Target& target : own_targets_)
     add({target, backup::Credentials{}}, ArchiveSource::kNode);
   for (const std::string& url : copied_urls_) {
@@ -100,28 +100,31 @@ void Archiver::follow_targets(const ArchivedNode& node) {
   }
   const bool is_same_cluster = std::exchange(cluster_, node.cluster) == node.cluster;
   std::vector<Destination> wanted = desired_destinations();
-  for (Destination& one : wanted) {
-    one.retention = default_retention(one);
+  for (Destination& destination : wanted) {
+    destination.retention = default_retention(destination);
     const auto known = std::ranges::find_if(destinations_, [&](const Destination& old) {
-      return old.stored.target == one.stored.target && old.stored.credentials == one.stored.credentials &&
-             old.source == one.source && old.retention == one.retention;
+      return old.stored.target == destination.stored.target &&
+             old.stored.credentials == destination.stored.credentials && old.source == destination.source &&
+             old.retention == destination.retention;
     });
     if (known == destinations_.end() || !is_same_cluster) continue;
-    one = std::move(*known);
+    destination = std::move(*known);
     destinations_.erase(known);
   }
-  for (Destination& one : wanted) {
-    if (one.archiver) continue;
+  for (Destination& destination : wanted) {
+    if (destination.archiver) continue;
     // A lane is used again, so that threads don't add up.
     const auto is_taken = [&](const Destination& other) {
-      return other.archiver && other.first_lane == one.first_lane;
+      return other.archiver && other.first_lane == destination.first_lane;
     };
-    for (one.first_lane = kFirstTargetLane; std::ranges::any_of(wanted, is_taken);) one.first_lane += 2;
+    for (destination.first_lane = kFirstTargetLane; std::ranges::any_of(wanted, is_taken);)
+      destination.first_lane += 2;
     ArchivePace pace = pace_;
-    pace.retention = one.retention;
-    one.archiver.emplace(one.stored.target, one.source == ArchiveSource::kCopies, pace, node);
-    one.id = id_of(one.stored.target);
-    if (upload_) one.archiver->hurry(upload_->through);
+    pace.retention = destination.retention;
+    destination.archiver.emplace(destination.stored.target, destination.source == ArchiveSource::kCopies,
+                                 pace, node);
+    destination.id = id_of(destination.stored.target);
+    if (upload_) destination.archiver->hurry(upload_->through);
   }
   for (const Destination& old : destinations_) {
     view_.ports.cancel_archive_jobs(old.first_lane);
@@ -138,8 +141,8 @@ void Archiver::take(archive::JobResult&& result) {
 void Archiver::step(const ArchivedNode& node) {
   for (archive::JobResult& result : std::exchange(results_, {})) take_result(std::move(result), node);
   // A node that catches up learns the recorded retention only after its first step.
-  for (const Destination& one : destinations_)
-    is_stale_ = is_stale_ || one.retention != default_retention(one);
+  for (const Destination& destination : destinations_)
+    is_stale_ = is_stale_ || destination.retention != default_retention(destination);
   if (std::exchange(is_stale_, false) || cluster_ != node.cluster) follow_targets(node);
   is_replica_ = node.is_replica;
   now_ = node.now;
@@ -159,12 +162,12 @@ void Archiver::take_result(archive::JobResult&& result, const ArchivedNode& node
     query->second.result = std::move(result);
     return;
   }
-  for (Destination& one : destinations_) {
+  for (Destination& destination : destinations_) {
     for (const Lane lane : {Lane::kLog, Lane::kBulk}) {
-      if (one.tickets.at(static_cast<size_t>(lane)) != result.ticket) continue;
+      if (destination.tickets.at(static_cast<size_t>(lane)) != result.ticket) continue;
       // The first base would distort the monthly figures.
-      if (one.archiver->head()) one.usage.add(result.traffic, node.now);
-      return one.archiver->finish(lane, std::move(result), node);
+      if (destination.archiver->head()) destination.usage.add(result.traffic, node.now);
+      return destination.archiver->finish(lane, std::move(result), node);
     }
   }
 }
@@ -206,17 +209,17 @@ void Archiver::follow_record(Destination& destination, const ArchivedNode& node)
     writes_.push_back(settings_batch(kArchiveNamespace, "padding", std::nullopt, {}));
   if (node.now < destination.next_record || !is_writable) return;
   if (const std::optional<ArchiveRecord> wanted = archiver.desired_record(node, is_own)) {
-    writes_.push_back(
-        settings_batch(kArchiveNamespace, key, serialized(*wanted), stored ? stored->mod_revision : Index{}));
+    writes_.push_back(settings_batch(kArchiveNamespace, key, serialized(*wanted),
+                                     stored ? stored->mod_revision : Index{}));
     destination.next_record = node.now + limits::kArchiveRecordRetry;
   }
 }
 
 std::vector<contract::UploadReport> Archiver::upload_reports() const {
   std::vector<contract::UploadReport> all;
-  for (const Destination& one : destinations_) {
-    if (std::optional<contract::UploadReport> report = one.archiver->upload_report()) {
-      report->target = one.id;
+  for (const Destination& destination : destinations_) {
+    if (std::optional<contract::UploadReport> report = destination.archiver->upload_report()) {
+      report->target = destination.id;
       all.push_back(std::move(*report));
     }
   }
@@ -226,16 +229,16 @@ std::vector<contract::UploadReport> Archiver::upload_reports() const {
 void Archiver::hear(const std::string& report) {
   if (destinations_.empty() || !report.contains("\"uploads\"")) return;
   for (const contract::UploadReport& upload : contract::from_json<ReportedUploads>(report).uploads) {
-    const auto one = std::ranges::find(destinations_, upload.target, &Destination::id);
-    if (one != destinations_.end()) one->archiver->hear(upload);
+    const auto destination = std::ranges::find(destinations_, upload.target, &Destination::id);
+    if (destination != destinations_.end()) destination->archiver->hear(upload);
   }
 }
 
 std::vector<StoredTarget> Archiver::kit_targets() const {
   const std::vector<Destination> all = desired_destinations();
   std::vector<StoredTarget> targets;
-  for (const Destination& one : all) {
-    if (one.source == all.front().source) targets.push_back(one.stored);
+  for (const Destination& destination : all) {
+    if (destination.source == all.front().source) targets.push_back(destination.stored);
   }
   return targets;
 }
@@ -260,8 +263,8 @@ void Archiver::start_tasks(Destination& destination, const ArchivedNode& node) {
 std::optional<Index> Archiver::needs_log_after(const Log& log) const {
   if (is_replica_) return std::nullopt;
   std::optional<Index> lowest;
-  for (const Destination& one : destinations_) {
-    const std::optional<Index> needed = one.archiver->needs_log_after(log);
+  for (const Destination& destination : destinations_) {
+    const std::optional<Index> needed = destination.archiver->needs_log_after(log);
     if (needed) lowest = std::min(*needed, lowest.value_or(*needed));
   }
   return lowest;
@@ -269,28 +272,29 @@ std::optional<Index> Archiver::needs_log_after(const Log& log) const {
 
 std::vector<Index> Archiver::stored_needs(const Log& log) const {
   std::vector<Index> needed;
-  for (const Destination& one : destinations_) {
-    if (const std::optional<Index> index = one.archiver->stored_need(log)) needed.push_back(*index);
+  for (const Destination& destination : destinations_) {
+    if (const std::optional<Index> index = destination.archiver->stored_need(log)) needed.push_back(*index);
   }
   return needed;
 }
 
 bool Archiver::take_checkpoint_request() {
   bool is_wished = false;
-  for (Destination& one : destinations_) is_wished = one.archiver->take_checkpoint_request() || is_wished;
+  for (Destination& destination : destinations_)
+    is_wished = destination.archiver->take_checkpoint_request() || is_wished;
   return is_wished;
 }
 
 std::vector<contract::ArchiveStatus> Archiver::status() const {
   std::vector<contract::ArchiveStatus> all;
   if (is_replica_) return all;
-  for (const Destination& one : destinations_) {
-    if (is_abandoned(one)) continue;
-    contract::ArchiveStatus& status = all.emplace_back(one.archiver->status(keys_));
-    status.source = one.source;
-    status.cost = one.usage.cost(now_);
-    if (one.usage.keeps_versions()) status.warnings.push_back(versions_warning(status.name));
-    if (std::string warning = one.usage.cache_warning(view_.state.registry(), now_); !warning.empty())
+  for (const Destination& destination : destinations_) {
+    if (is_abandoned(destination)) continue;
+    contract::ArchiveStatus& status = all.emplace_back(destination.archiver->status(keys_));
+    status.source = destination.source;
+    status.cost = destination.usage.cost(now_);
+    if (destination.usage.keeps_versions()) status.warnings.push_back(versions_warning(status.name));
+    if (std::string warning = destination.usage.cache_warning(view_.state.registry(), now_); !warning.empty())
       status.warnings.push_back(std::move(warning));
   }
   if (!own_problem_.empty())
@@ -300,14 +304,14 @@ std::vector<contract::ArchiveStatus> Archiver::status() const {
 
 void Archiver::request_upload(uint64_t number, Index through, Now now) {
   upload_ = Upload{number, through, now};
-  for (Destination& one : destinations_) one.archiver->hurry(through);
+  for (Destination& destination : destinations_) destination.archiver->hurry(through);
   next_step_ = {};
 }
 
 void Archiver::follow_upload(Instant now) {
   if (!upload_) return;
-  const auto behind = std::ranges::find_if(destinations_, [&](const Destination& one) {
-    return !is_replica_ && !is_abandoned(one) && !one.archiver->has(upload_->through);
+  const auto behind = std::ranges::find_if(destinations_, [&](const Destination& destination) {
+    return !is_replica_ && !is_abandoned(destination) && !destination.archiver->has(upload_->through);
   });
   if (behind == destinations_.end()) {
     last_upload_ = {upload_->number, {upload_->asked.wall.unix_ms}, own_problem_};
@@ -326,36 +330,39 @@ void Archiver::follow_upload(Instant now) {
 
 void Archiver::request_verification(uint64_t number) {
   verification_ = number;
-  for (Destination& one : destinations_) {
-    if (!is_replica_ && !is_abandoned(one)) one.archiver->request_verification(number);
+  for (Destination& destination : destinations_) {
+    if (!is_replica_ && !is_abandoned(destination)) destination.archiver->request_verification(number);
   }
   next_step_ = {};
 }
 
 uint64_t Archiver::verification_done() const {
   uint64_t done = verification_;
-  for (const Destination& one : destinations_) {
-    if (one.archiver->is_verification_pending()) done = std::min(done, one.archiver->verification_done());
+  for (const Destination& destination : destinations_) {
+    if (destination.archiver->is_verification_pending())
+      done = std::min(done, destination.archiver->verification_done());
   }
   return done;
 }
 
 const StoredTarget* Archiver::find_target(const std::string& name) const {
-  const auto rank = [](const Destination& one) {
-    const contract::ArchiveStatus status = one.archiver->status();
+  const auto rank = [](const Destination& destination) {
+    const contract::ArchiveStatus status = destination.archiver->status();
     return std::tuple(!status.revision, !status.problem.empty(), status.restorable_from.unix_ms);
   };
   const Destination* best = nullptr;
-  for (const Destination& one : destinations_) {
-    if (!name.empty() && one.stored.target.name != name) continue;
-    if (best == nullptr || rank(one) < rank(*best)) best = &one;
+  for (const Destination& destination : destinations_) {
+    if (!name.empty() && destination.stored.target.name != name) continue;
+    if (best == nullptr || rank(destination) < rank(*best)) best = &destination;
   }
   return best != nullptr ? &best->stored : nullptr;
 }
 
 std::optional<uint64_t> Archiver::ask(const StoredTarget& target, archive::Task&& task) {
   for (uint32_t lane = 0; lane < limits::kArchiveQueriesMax && cluster_; ++lane) {
-    const auto uses_it = [&](const auto& one) { return one.second.is_running && one.second.lane == lane; };
+    const auto uses_it = [&](const auto& query) {
+      return query.second.is_running && query.second.lane == lane;
+    };
     if (std::ranges::any_of(queries_, uses_it)) continue;
     const uint64_t ticket = submit(target, lane, std::move(task));
     queries_.emplace(ticket, Query{lane});

@@ -26,7 +26,7 @@ void follow_archive(BackupService& node, ArchivedThrough& told, DutyHost& host, 
   if (now.mono < archive_deadline(archiver, core)) return;
   const Store& store = core.store();
   const Log& log = core.raft().log();
-  const auto is_before = [&](const Member& one) { return one.id < node.self; };
+  const auto is_before = [&](const Member& member) { return member.id < node.self; };
   archiver.step(
       {.log = log,
        .cluster = store.base().configuration->cluster_id,

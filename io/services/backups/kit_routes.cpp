@@ -22,10 +22,10 @@ namespace {
 // The key of this label outlives a switch of the cluster secret.
 constexpr std::string_view kCredentialsIdLabel = "join-request";
 
-std::string credentials_id(const StoredTarget& one, auth::Crypto& crypto) {
-  if (!one.credentials || one.credentials->secret.empty()) return "";
-  const std::string code = crypto.mac(
-      kCredentialsIdLabel, "backup-credentials\n" + one.credentials->key + "\n" + one.credentials->secret);
+std::string credentials_id(const StoredTarget& stored, auth::Crypto& crypto) {
+  if (!stored.credentials || stored.credentials->secret.empty()) return "";
+  const std::string code = crypto.mac(kCredentialsIdLabel, "backup-credentials\n" + stored.credentials->key +
+                                                               "\n" + stored.credentials->secret);
   return to_hex(hash64(code));
 }
 
@@ -36,8 +36,8 @@ std::string root_pin(const StateView& state) {
 // A hash of the targets, a dot, and a hash of the certificate authority.
 std::string kit_fingerprint(const std::vector<StoredTarget>& targets, const View& node) {
   uint64_t sum = 0;
-  for (const StoredTarget& one : targets)
-    sum += hash64(one.target.place() + " " + credentials_id(one, node.crypto));
+  for (const StoredTarget& stored : targets)
+    sum += hash64(stored.target.place() + " " + credentials_id(stored, node.crypto));
   return to_hex(sum) + "." + to_hex(hash64(root_pin(node.state)));
 }
 
@@ -114,8 +114,8 @@ contract::KitStatus kit_status(const View& node, const Archiver& archiver) {
                            .fingerprint = kit_fingerprint(targets, node),
                            .secrets = {node.crypto.record().active},
                            .authority = json::base64url_encode(root_pin(node.state))};
-  for (const StoredTarget& one : targets)
-    body.targets.push_back({one.target.name, one.target.url(), credentials_id(one, node.crypto)});
+  for (const StoredTarget& stored : targets)
+    body.targets.push_back({stored.target.name, stored.target.url(), credentials_id(stored, node.crypto)});
   for (const contract::ArchiveStatus& archive : archiver.status()) {
     for (const contract::SecretSpan& span : archive.secrets) {
       if (std::ranges::count(body.secrets, span.fingerprint) == 0) body.secrets.push_back(span.fingerprint);

@@ -47,8 +47,8 @@ bool RestorePlanner::scan(const Keys& keys) {
         return false;
       }
       keys.meter().add(limits::kLookedKeyWork);
-      if (const KeyView one = item->view(); keys.is_visible(space, one))
-        note_write(ns, one.key, one.mod_revision, !selection_.empty() && selected->is_copy());
+      if (const KeyView stored = item->view(); keys.is_visible(space, stored))
+        note_write(ns, stored.key, stored.mod_revision, !selection_.empty() && selected->is_copy());
     }
   }
   return true;
@@ -96,7 +96,8 @@ void RestorePlanner::add_notes(const StateView& store) {
   std::vector<std::string>& notes = plan_.notes;
   if (application_returns(request_, content_, store)) {
     std::vector<std::string> hosts;
-    for (const LoginHost& one : content_.application.value_or(Application()).hosts) hosts.push_back(one.host);
+    for (const LoginHost& host : content_.application.value_or(Application()).hosts)
+      hosts.push_back(host.host);
     notes.push_back(
         "the removed application " + request_.app.value_or("") + " returns with its limits and settings" +
         (hosts.empty() ? "" : ", and with the login rules that it had then for " + comma_list(hosts)) +

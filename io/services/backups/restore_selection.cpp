@@ -42,10 +42,10 @@ Problem not_in_snapshot(const std::string& what) {
 std::optional<Problem> check_application(const std::string& name, const Application& application,
                                          const StateView& store) {
   const Registry& registry = store.registry();
-  for (const LoginHost& one : application.hosts) {
-    if (const std::string_view owner = registry.application_at(one.host); !owner.empty())
+  for (const LoginHost& host : application.hosts) {
+    if (const std::string_view owner = registry.application_at(host.host); !owner.empty())
       return Problem::conflict("name_overlaps",
-                               "host " + one.host + " now belongs to application " + std::string(owner) +
+                               "host " + host.host + " now belongs to application " + std::string(owner) +
                                    "; remove it there, or restore only the keys under a different name (as)");
   }
   if (registry.applications().size() >= limits::kApplicationsMax ||
@@ -107,21 +107,21 @@ std::optional<Problem> check_selection(const contract::RestoreRequest& request,
     return not_in_snapshot("application " + *request.app);
   }
   size_t configured = store.registry().configured().size();
-  for (const RestoredNamespace& one : selection) {
+  for (const RestoredNamespace& selected : selection) {
     // Most databases of an application are empty.
-    if (!request.app && !request.allow_empty && saved_keys(content, one.from) == 0)
-      return not_in_snapshot("namespace " + one.from);
-    if (const auto why = check_exposure(one, content.selected_settings, store.kv())) {
+    if (!request.app && !request.allow_empty && saved_keys(content, selected.from) == 0)
+      return not_in_snapshot("namespace " + selected.from);
+    if (const auto why = check_exposure(selected, content.selected_settings, store.kv())) {
       return Problem::conflict("destination_more_open",
                                "the copy would allow broader access than the original: " + *why +
                                    "; choose an unused name and grant access afterwards");
     }
-    const bool gets_settings = restored_settings(one, content.selected_settings, store.kv()).has_value();
+    const bool gets_settings = restored_settings(selected, content.selected_settings, store.kv()).has_value();
     if (gets_settings && ++configured > limits::kConfiguredNamespacesMax) {
       return Problem::conflict(
           "limit_reached",
           "at most " + std::to_string(limits::kConfiguredNamespacesMax) +
-              " namespaces can have settings, and " + one.to +
+              " namespaces can have settings, and " + selected.to +
               " would exceed that limit; free a slot with patronusctl namespace remove NAMESPACE");
     }
   }

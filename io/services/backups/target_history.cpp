@@ -54,11 +54,11 @@ void TargetArchiver::check_history(const ArchivedNode& node) {
     is_foreign = is_foreign || contradicts_log(end, wall_ms, node);
   }
   // This node's own segments may have passed the other cluster's.
-  std::erase_if(recent_, [&](const archive::SegmentName& one) {
-    return one.last <= foreign_through_ ||
-           (one.last <= node.applied && !contradicts_log(one.last, one.wall_ms, node));
+  std::erase_if(recent_, [&](const archive::SegmentName& segment) {
+    return segment.last <= foreign_through_ ||
+           (segment.last <= node.applied && !contradicts_log(segment.last, segment.wall_ms, node));
   });
-  const auto is_applied = [&](const archive::SegmentName& one) { return one.last <= node.applied; };
+  const auto is_applied = [&](const archive::SegmentName& segment) { return segment.last <= node.applied; };
   if (is_foreign || std::ranges::any_of(recent_, is_applied)) note_other_writer(node);
 }
 

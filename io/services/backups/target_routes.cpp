@@ -42,14 +42,15 @@ Step change_records(BackupService& node, const Call& call, const RecordChange& c
                     http::Response response) {
   BatchOp batch{std::string(kArchiveNamespace), {}, {}, std::nullopt};
   const std::string end = end_of_prefix(kArchiveRecordPrefix);
-  node.state.kv().for_each(kArchiveNamespace, {kArchiveRecordPrefix, end}, SIZE_MAX, [&](const KeyView& one) {
-    std::optional<ArchiveRecord> record = deserialized<ArchiveRecord>(one.value);
-    if (record) change(one.key.substr(kArchiveRecordPrefix.size()), *record);
-    if (record && serialized(*record) != one.value) {
-      batch.then.push_back({StepKind::kPut, std::string(one.key), Blob(serialized(*record)), ""});
-    }
-    return batch.then.size() < limits::kBatchOpsMax;
-  });
+  node.state.kv().for_each(
+      kArchiveNamespace, {kArchiveRecordPrefix, end}, SIZE_MAX, [&](const KeyView& stored) {
+        std::optional<ArchiveRecord> record = deserialized<ArchiveRecord>(stored.value);
+        if (record) change(stored.key.substr(kArchiveRecordPrefix.size()), *record);
+        if (record && serialized(*record) != stored.value) {
+          batch.then.push_back({StepKind::kPut, std::string(stored.key), Blob(serialized(*record)), ""});
+        }
+        return batch.then.size() < limits::kBatchOpsMax;
+      });
   if (batch.then.empty()) return response;
   return Write{write_by(*call.caller, std::move(batch)),
                [response = std::move(response)](const WriteResult& result, Now) -> Step {
@@ -69,7 +70,7 @@ struct TargetChange {
   // Null if the target is new.
   const StoredTarget* former(const backup::Target& target) const {
     const auto found =
-        std::ranges::find(before, target.place(), [](const auto& one) { return one.target.place(); });
+        std::ranges::find(before, target.place(), [](const auto& stored) { return stored.target.place(); });
     return found == before.end() ? nullptr : &*found;
   }
 };
@@ -78,7 +79,7 @@ struct TargetChange {
 Step follow_targets(BackupService& node, const TargetChange& change) {
   const auto follow = [&](std::string_view id, ArchiveRecord& record) {
     const auto found =
-        std::ranges::find(change.targets, id, [](const auto& one) { return id_of(one.target); });
+        std::ranges::find(change.targets, id, [](const auto& stored) { return id_of(stored.target); });
     if (found == change.targets.end()) {
       if (record.is_stored) record = {.cluster = record.cluster, .retention_ms = record.retention_ms};
       return;
@@ -92,7 +93,7 @@ Step follow_targets(BackupService& node, const TargetChange& change) {
 
 Step store_targets(BackupService& node, const std::shared_ptr<TargetChange>& change) {
   std::string urls;
-  for (const StoredTarget& one : change->targets) urls += (urls.empty() ? "" : ", ") + one.target.url();
+  for (const StoredTarget& stored : change->targets) urls += (urls.empty() ? "" : ", ") + stored.target.url();
   std::optional<std::string> record;
   if (!change->targets.empty()) record = targets_record(change->targets, urls, node.crypto);
   return write_for(

@@ -120,9 +120,9 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
     if (!exists(place_.key, place_.created)) return lost();
     const bool has_waited = !std::exchange(ahead_, {}).key.empty();
     const bool is_complete = client_.store().kv().for_each(
-        client_.ns, queue_.range(), limits::kEtcdKeysMax, [&](const KeyView& one) {
-          if (one.create_revision < place_.created && one.create_revision > ahead_.created)
-            ahead_ = {{}, std::string(one.key), one.create_revision};
+        client_.ns, queue_.range(), limits::kEtcdKeysMax, [&](const KeyView& key) {
+          if (key.create_revision < place_.created && key.create_revision > ahead_.created)
+            ahead_ = {{}, std::string(key.key), key.create_revision};
           return true;
         });
     if (!is_complete) return api::Reply{error_response(too_many_candidates()), withdrawal()};
@@ -228,10 +228,10 @@ Result<Place, Error> read_leader(const Message& in) {
   const std::optional<Message> leader = in.message({1, "leader"});
   if (!leader) return Error{Code::kUnknown, "\"leader\" field must be provided"};
   Place place{{},
-              leader->bytes({2, "key"}),
-              Index{static_cast<uint64_t>(leader->integer({3, "rev"}))},
-              read_lease(*leader, 4),
-              in.bytes({2, "value"})};
+               leader->bytes({2, "key"}),
+               Index{static_cast<uint64_t>(leader->integer({3, "rev"}))},
+               read_lease(*leader, 4),
+               in.bytes({2, "value"})};
   if (std::optional<Error> fault = put_fault(place.put())) return std::move(*fault);
   return place;
 }
@@ -267,8 +267,8 @@ struct Winner {
 
 Winner winner_of(const KeysAt& keys) {
   Winner winner;
-  keys.scan([&](const KeyView& one, bool exists) {
-    if (exists && (!winner.key || one.create_revision < winner.key->create_revision)) winner.key = one;
+  keys.scan([&](const KeyView& key, bool exists) {
+    if (exists && (!winner.key || key.create_revision < winner.key->create_revision)) winner.key = key;
     return ++winner.looked <= limits::kEtcdKeysMax;
   });
   return winner;
@@ -296,9 +296,10 @@ class LeaderMessages final : public WatchFormat {
       const auto count = static_cast<size_t>(at - first);
       compared += count;
       // After a long deletion, it is less work to look for the leader.
-      const bool concerns =
-          has_skipped_ || count > limits::kWatchComparesPerTurn ||
-          std::any_of(first, at, [&](const KeyChange& one) { return one.key().starts_with(queue_.prefix); });
+      const bool concerns = has_skipped_ || count > limits::kWatchComparesPerTurn ||
+                            std::any_of(first, at, [&](const KeyChange& change) {
+                              return change.key().starts_with(queue_.prefix);
+                            });
       if (concerns) compared += static_cast<size_t>(changes.end() - at) + tell(watched.seen, text);
     }
     if (at == changes.end()) watched.seen = std::max(watched.seen, changes.last(applied));

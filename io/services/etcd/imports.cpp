@@ -33,13 +33,13 @@ Step get_etcd_state(View& node, Call& call, Now) {
   contract::EtcdState body{numbering.revision_of(store.applied())};
   size_t examined = 0;
   const std::string first = page.after + '\0';
-  store.kv().for_each(kLeaseNamespace, {first, kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
+  store.kv().for_each(kLeaseNamespace, {first, kNoEnd}, SIZE_MAX, [&](const KeyView& record) {
     store.meter().add(limits::kRedisChangeWork);
-    const LeaseId id = lease_id(one.key).value_or(LeaseId{});
-    const StoredLease stored = StoredLease::of(one.value);
+    const LeaseId id = lease_id(record.key).value_or(LeaseId{});
+    const StoredLease stored = StoredLease::of(record.value);
     if ((stored.scope && stored.scope->names(ns)) || !store.leases().keys_of(id, ns, 1).empty())
       body.leases.push_back(etcd_lease_body(numbering, id, stored.lease.ttl_ms));
-    if (++examined == kLeasesExaminedMax || body.leases.size() == page.limit) body.cursor = one.key;
+    if (++examined == kLeasesExaminedMax || body.leases.size() == page.limit) body.cursor = record.key;
     return body.cursor.empty();
   });
   return respond_with(body);

@@ -8,13 +8,13 @@
 namespace patronus::etcd {
 namespace {
 
-uint64_t rank_of(RangeRequest::Target target, const KeyView& one) {
-  if (target == RangeRequest::Target::kVersion) return one.version;
-  if (target == RangeRequest::Target::kCreate) return one.create_revision.value;
-  if (target == RangeRequest::Target::kMod) return one.mod_revision.value;
+uint64_t rank_of(RangeRequest::Target target, const KeyView& key) {
+  if (target == RangeRequest::Target::kVersion) return key.version;
+  if (target == RangeRequest::Target::kCreate) return key.create_revision.value;
+  if (target == RangeRequest::Target::kMod) return key.mod_revision.value;
   uint64_t rank = 0;
   for (size_t at = 0; at < sizeof(rank); ++at)
-    rank = rank << 8U | (at < one.value.size() ? static_cast<unsigned char>(one.value[at]) : 0U);
+    rank = rank << 8U | (at < key.value.size() ? static_cast<unsigned char>(key.value[at]) : 0U);
   return rank;
 }
 
@@ -22,11 +22,11 @@ uint64_t rank_of(RangeRequest::Target target, const KeyView& one) {
 
 Progress RangeCursor::advance(const ItemVisitor& visit) {
   if (request_->target != RangeRequest::Target::kKey && !request_->count_only) return advance_sorted(visit);
-  return scan([&](const Item& item, const KeyView& one) {
+  return scan([&](const Item& item, const KeyView& key) {
     has_more_ = is_full();
     if (has_more_) return true;
     ++listed_;
-    return visit(item, one);
+    return visit(item, key);
   });
 }
 
@@ -41,20 +41,20 @@ Progress RangeCursor::scan(const ItemVisitor& take) {
   const uint64_t counted_before = count_;
   std::optional<std::pair<std::string, std::string>> rest;
   bool pauses = false;
-  const auto visit = [&](const Item& item, const KeyView& one, bool exists) {
+  const auto visit = [&](const Item& item, const KeyView& key, bool exists) {
     const bool only_counts = request_->count_only || has_more_;
     if (const std::optional<size_t> all = only_counts ? view_->count(*request_, keys) : std::nullopt) {
       count_ = counted_before + *all;
       return false;
     }
     if (pauses) {
-      rest.emplace(descends ? part.first : one.key,
-                   descends ? std::string(one.key) + '\0' : std::string(part.end));
+      rest.emplace(descends ? part.first : key.key,
+                   descends ? std::string(key.key) + '\0' : std::string(part.end));
       return false;
     }
-    if (exists && !view_->hides(*request_, one)) {
+    if (exists && !view_->hides(*request_, key)) {
       ++count_;
-      pauses = !only_counts && request_->selects(one) && !take(item, one);
+      pauses = !only_counts && request_->selects(key) && !take(item, key);
     }
     pauses = pauses || view_->meter().done() >= enough;
     return true;
@@ -77,9 +77,9 @@ bool RangeCursor::is_before(const Ranked& a, const Ranked& b) const {
   return a.position < b.position;
 }
 
-void RangeCursor::offer(const Item& item, const KeyView& one) {
+void RangeCursor::offer(const Item& item, const KeyView& key) {
   const auto before = [this](const Ranked& a, const Ranked& b) { return is_before(a, b); };
-  Ranked candidate{rank_of(request_->target, one), count_, item};
+  Ranked candidate{rank_of(request_->target, key), count_, item};
   if (last_ && !is_before(*last_, candidate)) return;
   ++pass_.candidates;
   std::vector<Ranked>& best = pass_.best;
@@ -97,8 +97,8 @@ Progress RangeCursor::advance_sorted(const ItemVisitor& visit) {
   const Work enough = view_->meter().done() + limits::kEtcdRangeWork;
   std::vector<Ranked>& best = pass_.best;
   if (!pass_.unsorted) {
-    Progress progress = scan([this](const Item& item, const KeyView& one) {
-      offer(item, one);
+    Progress progress = scan([this](const Item& item, const KeyView& key) {
+      offer(item, key);
       return true;
     });
     if (!progress.is_done) return progress;

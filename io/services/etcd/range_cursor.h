@@ -21,7 +21,7 @@
 namespace patronus::etcd {
 
 // Returns false for a pause after this key.
-using ItemVisitor = std::function<bool(const Item& item, const KeyView& one)>;
+using ItemVisitor = std::function<bool(const Item& item, const KeyView& key)>;
 
 class RangeCursor {
  public:
@@ -53,7 +53,7 @@ class RangeCursor {
   // Counts the next keys of the range, and gives `take` those that the request selects.
   [[nodiscard]] Progress scan(const ItemVisitor& take);
   [[nodiscard]] Progress advance_sorted(const ItemVisitor& visit);
-  void offer(const Item& item, const KeyView& one);
+  void offer(const Item& item, const KeyView& key);
   [[nodiscard]] bool is_before(const Ranked& a, const Ranked& b) const;
 
   const ReadView* view_;

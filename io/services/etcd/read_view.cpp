@@ -32,9 +32,9 @@ Result<KeysAt, Error> ReadView::keys(const RangeRequest& request, const KeyRange
   return is_past ? compacted() : keys_have_changed();
 }
 
-bool ReadView::hides(const RangeRequest& request, const KeyView& one) const {
+bool ReadView::hides(const RangeRequest& request, const KeyView& key) const {
   if (!may_hide_ || request.revision > 0) return false;
-  return (one.expires_lease_ms != 0 && one.expires_lease_ms <= lease_ms_) || ended_.contains(one.lease);
+  return (key.expires_lease_ms != 0 && key.expires_lease_ms <= lease_ms_) || ended_.contains(key.lease);
 }
 
 std::optional<size_t> ReadView::count(const RangeRequest& request, const KeysAt& keys) const {

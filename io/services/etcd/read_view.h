@@ -29,7 +29,7 @@ class ReadView {
   // A part of the request's keys, at the revision that it names or else at this one.
   Result<KeysAt, Error> keys(const RangeRequest& request, const KeyRange& part) const;
   // True for one of these that had expired, although no entry had removed it yet.
-  [[nodiscard]] bool hides(const RangeRequest& request, const KeyView& one) const;
+  [[nodiscard]] bool hides(const RangeRequest& request, const KeyView& key) const;
   // How many of them aren't hidden; nullopt if that takes a pass over them.
   [[nodiscard]] std::optional<size_t> count(const RangeRequest& request, const KeysAt& keys) const;
 

@@ -96,9 +96,9 @@ Progress Reading::compare(const Compare& comparison) {
     compared_.end = comparison.end;
     cursor_.emplace(*view_, compared_);
   }
-  Progress progress = cursor_->advance([&](const Item&, const KeyView& one) {
+  Progress progress = cursor_->advance([&](const Item&, const KeyView& key) {
     view_->meter().add(work_of_bytes(comparison.value.size()));
-    holds_ = holds_for(comparison, one);
+    holds_ = holds_for(comparison, key);
     return *holds_;
   });
   if (progress.error || (!progress.is_done && holds_.value_or(true))) return progress;
@@ -112,8 +112,8 @@ Progress Reading::list(size_t range) {
   Listing& listing = listings_[range];
   if (!cursor_) cursor_.emplace(*view_, wanted);
   const EtcdNumbering& numbering = client_.numbering();
-  Progress progress = cursor_->advance([&](const Item& item, const KeyView& one) {
-    const size_t bytes = key_size(numbering, kRangeKeys, one, !wanted.keys_only);
+  Progress progress = cursor_->advance([&](const Item& item, const KeyView& key) {
+    const size_t bytes = key_size(numbering, kRangeKeys, key, !wanted.keys_only);
     listing.bytes += bytes;
     bytes_ += bytes;
     kept_bytes_ += kJsonFieldsBytes + bytes;
@@ -142,10 +142,10 @@ void Reading::put_range(Out& out, size_t range) {
   if (listing.bytes > 0 && listing.kept.empty()) {
     auto again = [self = shared_from_this(), cursor = RangeCursor(*view_, wanted),
                   with_value = !wanted.keys_only](const EtcdNumbering& numbering,
-                                                  const Gap::Emit& emit) mutable {
-      return cursor.advance([&](const Item&, const KeyView& one) {
-        return emit(key_size(numbering, kRangeKeys, one, with_value),
-                    [&](Out& element) { put_key(element, one, with_value); });
+                                                 const Gap::Emit& emit) mutable {
+      return cursor.advance([&](const Item&, const KeyView& key) {
+        return emit(key_size(numbering, kRangeKeys, key, with_value),
+                    [&](Out& element) { put_key(element, key, with_value); });
       });
     };
     out.gap({kRangeKeys, listing.bytes, std::move(again)});

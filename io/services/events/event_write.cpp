@@ -67,20 +67,20 @@ void EventWrite::add_outage(contract::ClusterEvent event, Index index) {
 void EventWrite::drop_old(int64_t now_ms, BatchOp& batch) {
   std::vector<const StoredEvent*> ended;
   for (const auto* events : {&stored(), &std::as_const(changed_)}) {
-    for (const StoredEvent& one : *events) {
-      if (one.ended != 0) ended.push_back(&one);
+    for (const StoredEvent& record : *events) {
+      if (record.ended != 0) ended.push_back(&record);
     }
   }
   std::ranges::sort(ended, std::greater{}, &StoredEvent::ended);
   std::array<size_t, 2> kept{};
   size_t dropped = 0;
-  for (const StoredEvent* one : ended) {
-    const bool is_old = now_ms - one->event.ended_at.unix_ms > in_ms(limits::kEndedEventAgeMax);
-    if (!is_old && ++kept.at(one->event.subject.is_of_network() ? 1 : 0) <= limits::kEndedEventsKept)
+  for (const StoredEvent* record : ended) {
+    const bool is_old = now_ms - record->event.ended_at.unix_ms > in_ms(limits::kEndedEventAgeMax);
+    if (!is_old && ++kept.at(record->event.subject.is_of_network() ? 1 : 0) <= limits::kEndedEventsKept)
       continue;
     if (++dropped > limits::kEventsDroppedPerWrite) return;
-    batch.then.push_back({StepKind::kDelete, key_of_event(one->number), {}, ""});
-    batch.then.push_back({StepKind::kDelete, key_of_acknowledgement(one->number), {}, ""});
+    batch.then.push_back({StepKind::kDelete, key_of_event(record->number), {}, ""});
+    batch.then.push_back({StepKind::kDelete, key_of_acknowledgement(record->number), {}, ""});
   }
 }
 
@@ -101,7 +101,7 @@ std::optional<BatchOp> EventWrite::finish(int64_t now_ms) && {
     batch.then.push_back({StepKind::kPut, std::move(key), Blob(std::move(value)), ""});
   };
   put(std::string(kHeadKey), encode(head_));
-  for (const StoredEvent& one : changed_) put(key_of_event(one.number), encode(one));
+  for (const StoredEvent& record : changed_) put(key_of_event(record.number), encode(record));
   if (growth > state_.rooms().system) return std::nullopt;
   drop_old(now_ms, batch);
   return batch;

@@ -155,9 +155,9 @@ void Recorder::follow_problems(const RecordingNode& node, const Scanner& scanner
     }
   }
   const bool are_many = tracks_.size() > limits::kProblemsTrackedMax;
-  std::erase_if(tracks_, [&](const auto& one) {
-    const Track& track = one.second;
-    if (look.open.contains(one.first) || track.is_present || track.is_due) return false;
+  std::erase_if(tracks_, [&](const auto& entry) {
+    const Track& track = entry.second;
+    if (look.open.contains(entry.first) || track.is_present || track.is_due) return false;
     return are_many || track.has_event || node.now - track.seen > limits::kEventEpisodeGap;
   });
 }

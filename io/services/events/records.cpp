@@ -107,8 +107,8 @@ std::vector<StoredEvent> all_events(const StateView& state) {
   std::vector<StoredEvent> all;
   const std::string end = end_of_prefix(kEventKeyPrefix);
   state.kv().for_each(kEventNamespace, {kEventKeyPrefix, end}, limits::kStoredEventsMax,
-                      [&](const KeyView& one) {
-                        if (auto stored = decode_event(one.value)) all.push_back(std::move(*stored));
+                      [&](const KeyView& entry) {
+                        if (auto stored = decode_event(entry.value)) all.push_back(std::move(*stored));
                         return true;
                       });
   state.meter().add(all.size() * limits::kCopiedRowWork);

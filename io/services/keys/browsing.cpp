@@ -35,12 +35,12 @@ contract::ListedKey listed_folder(const Keys& keys, std::string_view ns, std::st
   return item;
 }
 
-contract::ListedKey listed_key(KeyView one, const ListQuery& query, const Browsing& how,
+contract::ListedKey listed_key(KeyView entry, const ListQuery& query, const Browsing& how,
                                std::optional<int64_t> lease_ms) {
-  const size_t size = one.value.size();
-  if (how.value_bytes) one.value = beginning_of_text(one.value, *how.value_bytes);
-  contract::ListedKey item{item_of(one, !query.keys_only, lease_ms)};
-  if (how.value_bytes && !one.is_collection()) item.size = size;
+  const size_t size = entry.value.size();
+  if (how.value_bytes) entry.value = beginning_of_text(entry.value, *how.value_bytes);
+  contract::ListedKey item{item_of(entry, !query.keys_only, lease_ms)};
+  if (how.value_bytes && !entry.is_collection()) item.size = size;
   return item;
 }
 
@@ -60,8 +60,8 @@ class KeyBrowser {
     do {
       ends_in_folder_ = false;
       const std::string first = std::max({query_.prefix, pattern_.prefix(), behind_last()});
-      KeysAt(keys_, query_.ns, {first, end}).scan([&](const KeyView& one, bool exists) {
-        return visit(one, exists);
+      KeysAt(keys_, query_.ns, {first, end}).scan([&](const KeyView& entry, bool exists) {
+        return visit(entry, exists);
       });
     } while (ends_in_folder_);
     page_.examined = examined_;
@@ -84,27 +84,28 @@ class KeyBrowser {
            keys_.meter().done() - began_ >= limits::kTurnWork;
   }
 
-  bool visit(const KeyView& one, bool exists) {
-    if (!one.key.starts_with(pattern_.prefix())) return false;
+  bool visit(const KeyView& entry, bool exists) {
+    if (!entry.key.starts_with(pattern_.prefix())) return false;
     if (has_advanced_ && is_full()) {
       page_.cursor = json::base64url_encode(last_);
       return false;
     }
     has_advanced_ = true;
-    last_ = one.key;
+    last_ = entry.key;
     // As a cursor, an expired key with the name of its folder would hide the folder's other keys.
     if (!exists && is_folder(last_)) last_ += '\0';
     if (!exists) return true;
     ++examined_;
-    keys_.meter().add(pattern_.work_for(one.key));
-    if (!pattern_.matches(one.key)) return true;
+    keys_.meter().add(pattern_.work_for(entry.key));
+    if (!pattern_.matches(entry.key)) return true;
     ++matches_;
     if (how_.only_counts) return true;
-    const std::string_view folder = how_.has_folders ? folder_of(one.key, query_.prefix) : "";
+    const std::string_view folder = how_.has_folders ? folder_of(entry.key, query_.prefix) : "";
     ends_in_folder_ = !folder.empty();
     if (ends_in_folder_) last_ = folder;
-    const contract::ListedKey& item = page_.items.emplace_back(
-        ends_in_folder_ ? listed_folder(keys_, query_.ns, folder) : listed_key(one, query_, how_, lease_ms_));
+    const contract::ListedKey& item =
+        page_.items.emplace_back(ends_in_folder_ ? listed_folder(keys_, query_.ns, folder)
+                                                 : listed_key(entry, query_, how_, lease_ms_));
     bytes_ += bytes_of(item.key) + bytes_of(item.value);
     return !ends_in_folder_;
   }

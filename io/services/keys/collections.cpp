@@ -46,43 +46,43 @@ contract::CollectionElement element_of(ValueType type, const Tree::Entry& row) {
     bytes += text.size();
     return contract::AnyBytes::of(is_truncated ? beginning_of_text(text, limits::kTruncatedTextBytes) : text);
   };
-  contract::CollectionElement one;
+  contract::CollectionElement element;
   if (type == ValueType::kHash) {
     const Collection::Named field = Collection::named(row);
-    one.field = shown(field.name);
-    one.value = shown(redis::Field::of(field.payload, protocol::kNewest).value);
+    element.field = shown(field.name);
+    element.value = shown(redis::Field::of(field.payload, protocol::kNewest).value);
   } else if (type == ValueType::kSet) {
-    one.member = shown(Collection::named(row).name);
+    element.member = shown(Collection::named(row).name);
   } else if (type == ValueType::kSortedSet) {
-    one.member = shown(row.key.substr(kScoreBytes));
-    one.score = redis::real_text(redis::score_in(row.key));
+    element.member = shown(row.key.substr(kScoreBytes));
+    element.score = redis::real_text(redis::score_in(row.key));
   } else if (type == ValueType::kList) {
-    one.value = shown(row.value);
+    element.value = shown(row.value);
   } else {
-    one.id = redis::id_text(redis::id_in(row.key));
+    element.id = redis::id_text(redis::id_in(row.key));
     redis::Unpacker packed(row.value);
     const redis::Words words = packed.next();
     for (size_t i = 0; i + 1 < words.size(); i += 2) {
-      if (is_truncated && one.fields.size() == limits::kTruncatedFields) {
+      if (is_truncated && element.fields.size() == limits::kTruncatedFields) {
         bytes += words[i].size() + words[i + 1].size();
       } else {
-        one.fields.push_back({shown(words[i]), shown(words[i + 1])});
+        element.fields.push_back({shown(words[i]), shown(words[i + 1])});
       }
     }
   }
-  if (is_truncated) one.truncated_from = bytes;
-  return one;
+  if (is_truncated) element.truncated_from = bytes;
+  return element;
 }
 
 }  // namespace
 
 KeyView typed_view(const StateView& store, std::string_view ns, std::string_view key, const Record& record) {
-  KeyView one = view_of(key, record);
-  one.type = apparent_type(record);
-  if (!one.is_collection()) return one;
+  KeyView view = view_of(key, record);
+  view.type = apparent_type(record);
+  if (!view.is_collection()) return view;
   const std::optional<KeyView> present = store.kv().find(ns, key);
-  if (present && present->mod_revision == one.mod_revision) one.type = present->type;
-  return one;
+  if (present && present->mod_revision == view.mod_revision) view.type = present->type;
+  return view;
 }
 
 std::vector<KeyView> typed_views(const StateView& store, std::string_view ns, const ListPage& page,
@@ -95,48 +95,49 @@ std::vector<KeyView> typed_views(const StateView& store, std::string_view ns, co
   const std::optional<KeysAt> keys = store.keys_at(ns, {page.items.front().key, end}, revision);
   if (!keys) return views;
   auto next = views.begin();
-  keys->scan([&](const KeyView& one, bool exists) {
-    while (next != views.end() && next->key < one.key) ++next;
+  keys->scan([&](const KeyView& stored, bool exists) {
+    while (next != views.end() && next->key < stored.key) ++next;
     if (next == views.end()) return false;
-    if (exists && next->key == one.key) {
-      next->type = one.type;
-      next->head = one.head;
+    if (exists && next->key == stored.key) {
+      next->type = stored.type;
+      next->head = stored.head;
     }
     return true;
   });
   return views;
 }
 
-Step collection_response(const StateView& store, std::string_view ns, const KeyView& one,
+Step collection_response(const StateView& store, std::string_view ns, const KeyView& view,
                          const PageWanted& page, int64_t lease_ms) {
-  contract::WholeKey body{item_of(one, false, lease_ms)};
+  contract::WholeKey body{item_of(view, false, lease_ms)};
   body.elements.emplace();
   body.cursor.emplace();
-  const std::optional<KeyView> present = store.kv().find(ns, one.key);
-  if (present && present->mod_revision == one.mod_revision) {
-    const Collection& all = store.kv().elements().of(CollectionHead::of(one.head).id);
-    const Tree& rows = one.type == ValueType::kSortedSet ? all.by_score : all.rows;
+  const std::optional<KeyView> present = store.kv().find(ns, view.key);
+  if (present && present->mod_revision == view.mod_revision) {
+    const Collection& all = store.kv().elements().of(CollectionHead::of(view.head).id);
+    const Tree& rows = view.type == ValueType::kSortedSet ? all.by_score : all.rows;
     const std::optional<size_t> first = element_rank(rows, page.after);
     if (!first)
       return Problem::bad_request(
           "bad_parameter", "invalid cursor: use the value returned with the previous page of the collection");
-    const size_t length = length_of(one.type, all);
+    const size_t length = length_of(view.type, all);
     size_t next = std::min(*first, length);
     size_t bytes = 0;
     auto& elements = body.elements->emplace();
     rows.for_each(next, std::min(length, next + page.limit), false, [&](const Tree::Entry& row) {
       // All words of an entry are unpacked, also if few are shown.
-      const size_t words = one.type == ValueType::kStream ? redis::words_of_entry(row.value) : 0;
+      const size_t words = view.type == ValueType::kStream ? redis::words_of_entry(row.value) : 0;
       store.kv().meter().add(words);
-      bytes += std::max(words, contract::to_json(elements.emplace_back(element_of(one.type, row))).size());
+      bytes +=
+          std::max(words, contract::to_json(elements.emplace_back(element_of(view.type, row))).size());
       ++next;
       return bytes < limits::kElementPageBytes;
     });
     if (next < length) *body.cursor = element_cursor(rows, next);
   }
   http::Response response = respond_with(body);
-  response.headers.push_back({"ETag", etag(one.mod_revision)});
-  response.headers.push_back({std::string(kTypeHeader.name), std::string(type_name(one.type))});
+  response.headers.push_back({"ETag", etag(view.mod_revision)});
+  response.headers.push_back({std::string(kTypeHeader.name), std::string(type_name(view.type))});
   return response;
 }
 

@@ -21,7 +21,7 @@ namespace patronus::api {
                                                const ListPage& page, Index revision);
 
 // The key with a page of its elements, which are null if it has changed since.
-[[nodiscard]] Step collection_response(const StateView& store, std::string_view ns, const KeyView& one,
+[[nodiscard]] Step collection_response(const StateView& store, std::string_view ns, const KeyView& view,
                                        const PageWanted& page, int64_t lease_ms);
 
 inline constexpr Parameter kTypeHeader{"X-Patronus-Type", kText,

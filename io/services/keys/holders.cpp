@@ -31,13 +31,14 @@ std::vector<contract::Holding> holdings_of(const Keys& keys, LeaseId id) {
   std::vector<contract::Holding> all;
   auto at = keys.attachments().lower_bound({id, "", ""});
   for (size_t i = 0; i < limits::kHoldingsShown && at != keys.attachments().end(); ++i, ++at) {
-    const KeyView one = at->item.view();
-    if (one.lease != id) break;
-    if (!keys.is_visible(keys.space(at->ns), one)) continue;
+    const KeyView attached = at->item.view();
+    if (attached.lease != id) break;
+    if (!keys.is_visible(keys.space(at->ns), attached)) continue;
     const bool is_lock = at->ns == kLockNamespace;
-    const std::string_view ns = is_lock ? namespace_of_lock(one.key) : std::string_view(at->ns);
+    const std::string_view ns = is_lock ? namespace_of_lock(attached.key) : std::string_view(at->ns);
     const std::string_view name =
-        is_lock ? one.key.substr(0, one.key.find(kPlaceSeparator)).substr(ns.size() + 1) : one.key;
+        is_lock ? attached.key.substr(0, attached.key.find(kPlaceSeparator)).substr(ns.size() + 1)
+                : attached.key;
     all.push_back({std::string(ns), std::string(name), is_lock});
   }
   return all;
@@ -46,18 +47,18 @@ std::vector<contract::Holding> holdings_of(const Keys& keys, LeaseId id) {
 contract::LockOfCluster lock_of_cluster(const StateView& store, const std::string& lock, const Stamp& now) {
   const std::string ns(namespace_of_lock(lock));
   const FencingToken token = store.leases().holder(lock);
-  contract::LockOfCluster one{{lock.substr(ns.size() + 1), token.value}, ns};
+  contract::LockOfCluster body{{lock.substr(ns.size() + 1), token.value}, ns};
   const std::string places = lock + kPlaceSeparator;
   const std::string end = end_of_prefix(places);
   store.kv().for_each(kLockNamespace, {places, end}, limits::kLockWaitersShown, [&](const KeyView& place) {
     if (Leases::token_of(place) == token) {
-      one.holder = holder_of(store, place.lease, now);
-    } else if (one.waiting++ < limits::kHoldingsShown) {
-      one.waiters.push_back(holder_of(store, place.lease, now));
+      body.holder = holder_of(store, place.lease, now);
+    } else if (body.waiting++ < limits::kHoldingsShown) {
+      body.waiters.push_back(holder_of(store, place.lease, now));
     }
     return true;
   });
-  return one;
+  return body;
 }
 
 // A page of the keys of a system namespace. `name_of(key)` is the part that names an item; `show` makes one.
@@ -72,8 +73,8 @@ Step list_system_keys(const StateView& store, const http::Request& request, std:
   contract::Slice<decltype(show(""))> body;
   std::string last = *after;
   size_t count = 0;
-  store.kv().for_each(ns, {*after, kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
-    const std::string_view name = name_of(one.key);
+  store.kv().for_each(ns, {*after, kNoEnd}, SIZE_MAX, [&](const KeyView& entry) {
+    const std::string_view name = name_of(entry.key);
     if (name == last) return true;
     if (++count > page.limit) return false;
     last = name;

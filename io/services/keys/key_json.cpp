@@ -8,31 +8,31 @@
 
 namespace patronus::api {
 
-contract::KeyContent content_of(const KeyView& one, bool with_value) {
-  contract::KeyContent content{.key = contract::AnyBytes::of(one.key),
-                               .content_type = std::string(one.content_type),
-                               .create_revision = one.create_revision,
-                               .mod_revision = one.mod_revision,
-                               .version = one.version};
-  if (one.is_collection()) {
-    content.type = type_name(one.type);
-    if (!one.head.empty())
-      content.size = one.is_string() ? string_size(one) : CollectionHead::of(one.head).size;
+contract::KeyContent content_of(const KeyView& view, bool with_value) {
+  contract::KeyContent content{.key = contract::AnyBytes::of(view.key),
+                               .content_type = std::string(view.content_type),
+                               .create_revision = view.create_revision,
+                               .mod_revision = view.mod_revision,
+                               .version = view.version};
+  if (view.is_collection()) {
+    content.type = type_name(view.type);
+    if (!view.head.empty())
+      content.size = view.is_string() ? string_size(view) : CollectionHead::of(view.head).size;
   }
-  if (with_value && (!one.is_collection() || !one.value.empty()))
-    content.value = contract::AnyBytes::of(one.value);
+  if (with_value && (!view.is_collection() || !view.value.empty()))
+    content.value = contract::AnyBytes::of(view.value);
   return content;
 }
 
-contract::KeyItem item_of(const KeyView& one, bool with_value, std::optional<int64_t> lease_ms) {
-  contract::KeyItem item{content_of(one, with_value)};
+contract::KeyItem item_of(const KeyView& view, bool with_value, std::optional<int64_t> lease_ms) {
+  contract::KeyItem item{content_of(view, with_value)};
   if (!lease_ms) return item;
   item.ttl_seconds.emplace();
   item.lease.emplace();
   // Rounded up, so that a key that still exists has at least a second.
-  if (one.expires_lease_ms != 0)
-    *item.ttl_seconds = std::max<int64_t>((one.expires_lease_ms - *lease_ms + 999) / 1000, 1);
-  if (one.lease) *item.lease = to_hex(one.lease.value);
+  if (view.expires_lease_ms != 0)
+    *item.ttl_seconds = std::max<int64_t>((view.expires_lease_ms - *lease_ms + 999) / 1000, 1);
+  if (view.lease) *item.lease = to_hex(view.lease.value);
   return item;
 }
 

@@ -74,10 +74,10 @@ std::vector<NamespaceFigures> measured_namespaces(const StateView& store) {
   const auto& configured = store.registry().configured();
   std::vector<const Keys::Spaces::value_type*> others;
   size_t looked = 0;
-  for (const auto& one : store.kv().spaces()) {
+  for (const auto& space : store.kv().spaces()) {
     if (++looked > limits::kNamespacesSurveyed) break;
-    if (!is_system_namespace(one.first) && one.second.count() > 0 && !configured.contains(one.first))
-      others.push_back(&one);
+    if (!is_system_namespace(space.first) && space.second.count() > 0 && !configured.contains(space.first))
+      others.push_back(&space);
   }
   store.meter().add((looked + configured.size()) * limits::kRedisFindWork);
   const auto end =

@@ -102,8 +102,9 @@ Step get_namespace(View& node, Call& call, Now) {
 }
 
 bool has_grantee(const NamespaceSettings& settings, const Grant& grant) {
-  return std::ranges::any_of(
-      settings.grants, [&](const Grant& one) { return one.kind == grant.kind && one.name == grant.name; });
+  return std::ranges::any_of(settings.grants, [&](const Grant& other) {
+    return other.kind == grant.kind && other.name == grant.name;
+  });
 }
 
 // Adds a grant to `wanted`. A deleted user or token that `present` still names is left out.

@@ -17,9 +17,9 @@ std::string alert_key(const std::string& cluster, const std::string& rest) {
   return cluster.substr(0, 8) + "-" + rest;
 }
 
-Notification begin_of_event(const StoredEvent& one, const Happenings& happenings) {
-  const contract::ClusterEvent& event = one.event;
-  return {.alert = {alert_key(happenings.cluster, std::to_string(one.number)), event.id, event.code,
+Notification begin_of_event(const StoredEvent& record, const Happenings& happenings) {
+  const contract::ClusterEvent& event = record.event;
+  return {.alert = {alert_key(happenings.cluster, std::to_string(record.number)), event.id, event.code,
                     event.subject.name, event.severity == contract::EventSeverity::kCritical,
                     event.began_at.unix_ms},
           .text = event.text,
@@ -52,14 +52,15 @@ class OutboxFiller {
 
   bool add_ends() {
     std::vector<const StoredEvent*> ended;
-    for (const StoredEvent& one : happenings_.events) {
-      if (one.ended > progress_.ended_through && one.event.code != kOutageCode) ended.push_back(&one);
+    for (const StoredEvent& record : happenings_.events) {
+      if (record.ended > progress_.ended_through && record.event.code != kOutageCode)
+        ended.push_back(&record);
     }
     std::ranges::sort(ended, {}, &StoredEvent::ended);
     size_t left = ended.size();
-    for (const StoredEvent* one : ended) {
+    for (const StoredEvent* record : ended) {
       if (!has_space(2)) return false;
-      add_end(*one, left-- <= kMissedEventsMax);
+      add_end(*record, left-- <= kMissedEventsMax);
     }
     return true;
   }
@@ -67,7 +68,7 @@ class OutboxFiller {
   // The history may have dropped an event while the target was down.
   bool add_ends_of_dropped_events() {
     std::set<std::string_view> kept;
-    for (const StoredEvent& one : happenings_.events) kept.insert(one.event.id);
+    for (const StoredEvent& record : happenings_.events) kept.insert(record.event.id);
     for (auto alert = progress_.firing.begin(); alert != progress_.firing.end();) {
       if (kept.contains(alert->event)) {
         ++alert;
@@ -82,11 +83,11 @@ class OutboxFiller {
   }
 
   void add_begins() {
-    for (const StoredEvent& one : happenings_.events) {
-      if (one.ended != 0 || one.event.in_maintenance || one.event.code == kOutageCode) continue;
+    for (const StoredEvent& record : happenings_.events) {
+      if (record.ended != 0 || record.event.in_maintenance || record.event.code == kOutageCode) continue;
       if (!has_space(1)) return;
-      Notification begin = begin_of_event(one, happenings_);
-      const auto known = std::ranges::find(progress_.firing, one.event.id, &Alert::event);
+      Notification begin = begin_of_event(record, happenings_);
+      const auto known = std::ranges::find(progress_.firing, record.event.id, &Alert::event);
       if (known == progress_.firing.end()) {
         progress_.firing.push_back(begin.alert);
       } else if (begin.alert.is_critical && !known->is_critical) {
@@ -102,10 +103,10 @@ class OutboxFiller {
  private:
   bool has_space(size_t count) const { return progress_.outbox.size() + count <= count_max_; }
 
-  void add_end(const StoredEvent& one, bool is_recent) {
-    const contract::ClusterEvent& event = one.event;
-    const Notification begin = begin_of_event(one, happenings_);
-    const auto known = std::ranges::find(progress_.firing, one.event.id, &Alert::event);
+  void add_end(const StoredEvent& record, bool is_recent) {
+    const contract::ClusterEvent& event = record.event;
+    const Notification begin = begin_of_event(record, happenings_);
+    const auto known = std::ranges::find(progress_.firing, record.event.id, &Alert::event);
     if (known != progress_.firing.end()) {
       progress_.outbox.push_back(all_clear(*known, event.text, event.ended_at.unix_ms));
       progress_.firing.erase(known);
@@ -113,7 +114,7 @@ class OutboxFiller {
       progress_.outbox.push_back(begin);
       progress_.outbox.push_back(all_clear(begin.alert, event.text, event.ended_at.unix_ms));
     }
-    progress_.ended_through = one.ended;
+    progress_.ended_through = record.ended;
   }
 
   Progress& progress_;
@@ -139,10 +140,10 @@ Progress advanced(Progress progress, const Target& target, const Happenings& hap
 
 std::vector<Notification> still_firing(const Progress& progress, const Happenings& happenings) {
   std::vector<Notification> all;
-  for (const StoredEvent& one : happenings.events) {
-    const auto known = std::ranges::find(progress.firing, one.event.id, &Alert::event);
+  for (const StoredEvent& record : happenings.events) {
+    const auto known = std::ranges::find(progress.firing, record.event.id, &Alert::event);
     if (known == progress.firing.end()) continue;
-    all.push_back(begin_of_event(one, happenings));
+    all.push_back(begin_of_event(record, happenings));
     all.back().alert = *known;
   }
   return all;

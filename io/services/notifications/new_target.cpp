@@ -147,8 +147,8 @@ TargetError take_mail_addresses(const contract::DesiredNotifyTarget& wanted, New
                ? TargetError()
                : "--to and --from apply only to email targets with an smtp:// URL";
   if (wanted.to.empty()) return "email targets require a recipient; specify one with --to ADDRESS";
-  for (const std::string& one : wanted.to) {
-    if (TargetError error = take_mail_address(one, target.recipients.emplace_back())) return error;
+  for (const std::string& recipient : wanted.to) {
+    if (TargetError error = take_mail_address(recipient, target.recipients.emplace_back())) return error;
   }
   if (!wanted.from.empty()) return take_mail_address(wanted.from, target.sender);
   if (take_mail_address(made.access.user, target.sender)) target.sender = target.recipients.front();
@@ -177,8 +177,8 @@ Result<NewTarget> new_target(const contract::DesiredNotifyTarget& wanted) {
   if (TargetError error = take_target_login(wanted, url, made.access)) return Error::invalid(*error);
   if (TargetError error = check_target_secrets(target.kind, url, made.access)) return Error::invalid(*error);
   if (TargetError error = take_mail_addresses(wanted, made)) return Error::invalid(*error);
-  if (!wanted.authority.empty() &&
-      (!wanted.authority.contains("-----BEGIN CERTIFICATE-----") || wanted.authority.contains("PRIVATE KEY")))
+  if (!wanted.authority.empty() && (!wanted.authority.contains("-----BEGIN CERTIFICATE-----") ||
+                                     wanted.authority.contains("PRIVATE KEY")))
     return Error::invalid("the CA must consist of PEM certificates, without a private key");
   target.host = url.authority;
   target.authority = wanted.authority;

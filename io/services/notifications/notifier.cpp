@@ -164,7 +164,7 @@ void Notifier::send(Channel& channel, Purpose purpose, std::span<const Notificat
   std::vector<Notification> renamed;
   if (MUTANT(kOtherIdForRepeat)) {
     renamed.assign(notifications.begin(), notifications.end());
-    for (Notification& one : renamed) one.alert.key += "-" + node_.self;
+    for (Notification& notification : renamed) notification.alert.key += "-" + node_.self;
     notifications = renamed;
   }
   const Message message{notifications, channel.target.cluster, node_.settings.values().public_url,

@@ -36,7 +36,7 @@ struct OutageNote {
 uint64_t next_outage_number(const StateView& state) {
   const Stored<Outages> outages = stored<Outages>(state, kOutagesKey);
   uint64_t highest = outages.skipped;
-  for (const Outage& one : outages.all) highest = std::max(highest, one.number);
+  for (const Outage& outage : outages.all) highest = std::max(highest, outage.number);
   return highest + 1;
 }
 
@@ -46,8 +46,9 @@ std::string outage_text(const Status& status) {
     return "writes are unavailable: a majority of the nodes have full disks or are lagging";
   if (status.writes == WriteService::kUpgradePending)
     return contract::version_too_old(status.cluster_version);
-  const auto heard = std::ranges::count_if(
-      status.nodes, [&](const NodeView& one) { return one.voter && (one.healthy || one.id == status.id); });
+  const auto heard = std::ranges::count_if(status.nodes, [&](const NodeView& member) {
+    return member.voter && (member.healthy || member.id == status.id);
+  });
   return "node " + status.id + " has lost quorum. It can reach " + std::to_string(heard) + " of " +
          std::to_string(contract::count_voters(status.nodes)) + " voters including itself, but " +
          std::to_string(status.quorum) +
@@ -58,8 +59,8 @@ std::string outage_text(const Status& status) {
 std::string event_of_outage(const StateView& state, int64_t began_ms) {
   const std::vector<LeaderChange> leaders = state.history().changes;
   if (leaders.empty()) return "";
-  const auto before =
-      std::ranges::find_if(leaders, [&](const LeaderChange& one) { return one.stamp.wall_ms <= began_ms; });
+  const auto before = std::ranges::find_if(
+      leaders, [&](const LeaderChange& change) { return change.stamp.wall_ms <= began_ms; });
   return events::id_of_outage_after(before != leaders.end() ? *before : leaders.front());
 }
 
@@ -117,15 +118,15 @@ void OutageWatch::observe(const Status& status, Now now) {
     node_.ports.note_outage("");
   }
   const bool votes = std::ranges::any_of(
-      status.nodes, [&](const NodeView& one) { return one.id == status.id && one.voter; });
+      status.nodes, [&](const NodeView& member) { return member.id == status.id && member.voter; });
   if (status.writes == WriteService::kServed || !votes) {
     failing_since_.reset();
     if (!last_report_) outage_.reset();
     return;
   }
   failing_since_ = failing_since_.value_or(now.mono);
-  const int64_t rank = std::ranges::count_if(status.nodes, [&](const NodeView& one) {
-    return one.voter && one.healthy && one.id < status.id && one.role != "nonmember";
+  const int64_t rank = std::ranges::count_if(status.nodes, [&](const NodeView& member) {
+    return member.voter && member.healthy && member.id < status.id && member.role != "nonmember";
   });
   const Duration hold = events::shortest_outage(node_.gateway.contact_timeout()) + kOutageMargin;
   if (now.mono - *failing_since_ < hold + rank * kOutageStagger) return;
@@ -164,8 +165,8 @@ int64_t OutageWatch::cluster_time_of(Instant instant, Now now) const {
 // An end that was recorded before this node's last report doesn't count: the target needs another all-clear.
 bool OutageWatch::is_recorded(Now now) const {
   if (!outage_ || !last_report_) return false;
-  return std::ranges::any_of(stored<Outages>(node_.state, kOutagesKey).all, [&](const Outage& one) {
-    return one.number == outage_->number && one.ended_ms >= cluster_time_of(*last_report_, now);
+  return std::ranges::any_of(stored<Outages>(node_.state, kOutagesKey).all, [&](const Outage& recorded) {
+    return recorded.number == outage_->number && recorded.ended_ms >= cluster_time_of(*last_report_, now);
   });
 }
 
@@ -177,8 +178,8 @@ std::optional<BatchOp> OutageWatch::own_end(Now now) {
 std::optional<BatchOp> OutageWatch::orphaned_end(int64_t since_ms, Now now) {
   const StateView& state = node_.state;
   if (leader_changes_checked_ == state.leader_changes()) return std::nullopt;
-  for (const Outage& one : stored<Outages>(state, kOutagesKey).all)
-    since_ms = std::max(since_ms, one.ended_ms);
+  for (const Outage& recorded : stored<Outages>(state, kOutagesKey).all)
+    since_ms = std::max(since_ms, recorded.ended_ms);
   std::optional<Outage> outage =
       last_outage_in_history(state, events::shortest_outage(node_.gateway.contact_timeout()));
   // Nobody can begin a pause during an outage, so the pause covers all of it if it covers its end.
@@ -198,8 +199,8 @@ std::optional<BatchOp> OutageWatch::orphaned_end(int64_t since_ms, Now now) {
 std::optional<BatchOp> OutageWatch::skipped_number(const Happenings& happenings, Now now) {
   if (leader_changes_checked_ != node_.state.leader_changes() || now.mono < next_write_) return std::nullopt;
   uint64_t last_end = 0;
-  for (const events::StoredEvent& one : happenings.events) {
-    if (one.ended > last_end && one.event.code == "silent") last_end = one.ended;
+  for (const events::StoredEvent& entry : happenings.events) {
+    if (entry.ended > last_end && entry.event.code == "silent") last_end = entry.ended;
   }
   if (last_end <= happenings.outages.skipped_for) return std::nullopt;
   next_write_ = now.mono + kWriteTimeout;

@@ -28,15 +28,16 @@ Batch& Batch::remove(std::string_view prefix, std::string_view name) {
 std::vector<Target> targets_in(const StateView& state) {
   std::vector<Target> targets;
   const std::string end = end_of_prefix(kTargetPrefix);
-  state.kv().for_each(kNotificationNamespace, {kTargetPrefix, end}, kStoredItemsMax, [&](const KeyView& one) {
-    if (std::optional<Target> target = deserialized<Target>(one.value)) {
-      target->name = one.key.substr(kTargetPrefix.size());
-      target->created = one.create_revision;
-      target->revision = one.mod_revision;
-      targets.push_back(std::move(*target));
-    }
-    return true;
-  });
+  state.kv().for_each(kNotificationNamespace, {kTargetPrefix, end}, kStoredItemsMax,
+                      [&](const KeyView& entry) {
+                        if (std::optional<Target> target = deserialized<Target>(entry.value)) {
+                          target->name = entry.key.substr(kTargetPrefix.size());
+                          target->created = entry.create_revision;
+                          target->revision = entry.mod_revision;
+                          targets.push_back(std::move(*target));
+                        }
+                        return true;
+                      });
   return targets;
 }
 

@@ -102,7 +102,7 @@ struct Notification {
   void serialize(auto& ar) {
     ar(alert);
     ar(change, Change::kResolved);
-    for (std::string* one : {&text, &remedy, &command}) ar(*one, kStoredBytesMax);
+    for (std::string* field : {&text, &remedy, &command}) ar(*field, kStoredBytesMax);
     ar(is_last_resort);
     ar(ended_ms);
   }
@@ -170,7 +170,7 @@ struct Outage {
   void serialize(auto& ar) {
     ar(number);
     ar(recorded);
-    for (std::string* one : {&event, &code, &text}) ar(*one, kStoredBytesMax);
+    for (std::string* field : {&event, &code, &text}) ar(*field, kStoredBytesMax);
     ar(began_ms);
     ar(ended_ms);
     ar(told, kStoredItemsMax, 4, kStoredBytesMax);

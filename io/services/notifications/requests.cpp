@@ -15,15 +15,18 @@ namespace {
 
 const char* severity_of(const Alert& alert) { return alert.is_critical ? "critical" : "warning"; }
 
-void add_webhook_fields(json::Writer& out, const Notification& one) {
-  out.field("code", one.alert.code).field("severity", severity_of(one.alert)).field("message", one.text);
-  out.field("state", one.is_resolved() ? "resolved" : "firing").field("key", one.alert.key);
-  json::text_or_null(out, "event", one.alert.event);
-  json::text_or_null(out, "subject", one.alert.subject);
-  json::text_or_null(out, "remedy", one.remedy);
-  json::text_or_null(out, "command", one.command);
-  out.field("last_resort", one.is_last_resort).field("began_at", rfc3339(one.alert.began_ms));
-  json::text_or_null(out, "ended_at", one.is_resolved() ? rfc3339(one.ended_ms) : "");
+void add_webhook_fields(json::Writer& out, const Notification& notification) {
+  out.field("code", notification.alert.code)
+      .field("severity", severity_of(notification.alert))
+      .field("message", notification.text);
+  out.field("state", notification.is_resolved() ? "resolved" : "firing").field("key", notification.alert.key);
+  json::text_or_null(out, "event", notification.alert.event);
+  json::text_or_null(out, "subject", notification.alert.subject);
+  json::text_or_null(out, "remedy", notification.remedy);
+  json::text_or_null(out, "command", notification.command);
+  out.field("last_resort", notification.is_last_resort)
+      .field("began_at", rfc3339(notification.alert.began_ms));
+  json::text_or_null(out, "ended_at", notification.is_resolved() ? rfc3339(notification.ended_ms) : "");
 }
 
 std::string webhook_body(const Message& message) {
@@ -33,10 +36,10 @@ std::string webhook_body(const Message& message) {
   add_webhook_fields(out, message.foremost());
   json::text_or_null(out, "link", message.link());
   out.begin_array("notifications");
-  for (const Notification& one : message.notifications) {
-    out.begin_object().field("id", one.id());
-    add_webhook_fields(out, one);
-    json::text_or_null(out, "link", message.link_to(one));
+  for (const Notification& notification : message.notifications) {
+    out.begin_object().field("id", notification.id());
+    add_webhook_fields(out, notification);
+    json::text_or_null(out, "link", message.link_to(notification));
     out.end();
   }
   out.finish();
@@ -135,17 +138,22 @@ void add_ntfy_headers(WebRequest& request, const Message& message) {
 }
 
 // Its labels identify an alert, so they must be the same in the all-clear.
-void add_prometheus_alert(json::Writer& out, const Message& message, const Notification& one,
+void add_prometheus_alert(json::Writer& out, const Message& message, const Notification& notification,
                           int64_t ends_ms) {
-  out.begin_object().begin_object("labels").field("alertname", one.alert.code);
-  out.field("severity", severity_of(one.alert)).field("job", "patronus").field("cluster", message.cluster);
-  if (!one.alert.subject.empty()) out.field("subject", one.alert.subject);
-  out.field("key", one.alert.key).end().begin_object("annotations").field("summary", one.text);
-  if (!one.remedy.empty()) out.field("description", one.remedy);
-  if (!one.command.empty()) out.field("command", one.command);
-  out.end().field("startsAt", rfc3339(one.alert.began_ms));
-  out.field("endsAt", rfc3339(std::max(ends_ms, one.alert.began_ms)));
-  if (!message.public_url.empty()) out.field("generatorURL", message.link_to(one));
+  out.begin_object().begin_object("labels").field("alertname", notification.alert.code);
+  out.field("severity", severity_of(notification.alert))
+      .field("job", "patronus")
+      .field("cluster", message.cluster);
+  if (!notification.alert.subject.empty()) out.field("subject", notification.alert.subject);
+  out.field("key", notification.alert.key)
+      .end()
+      .begin_object("annotations")
+      .field("summary", notification.text);
+  if (!notification.remedy.empty()) out.field("description", notification.remedy);
+  if (!notification.command.empty()) out.field("command", notification.command);
+  out.end().field("startsAt", rfc3339(notification.alert.began_ms));
+  out.field("endsAt", rfc3339(std::max(ends_ms, notification.alert.began_ms)));
+  if (!message.public_url.empty()) out.field("generatorURL", message.link_to(notification));
   out.end();
 }
 
@@ -154,12 +162,13 @@ std::string alertmanager_body(const Message& message) {
   std::string body;
   json::Writer out(body);
   out.begin_array();
-  for (const Notification& one : message.notifications) {
-    if (message.is_outdated(one)) continue;
-    const Duration life = one.alert.code == kTestCode ? kTestAlertLife : kAlertLife;
-    add_prometheus_alert(out, message, one, one.is_resolved() ? one.ended_ms : message.now_ms + in_ms(life));
-    if (one.change != Change::kRaised) continue;
-    Notification warning = one;
+  for (const Notification& notification : message.notifications) {
+    if (message.is_outdated(notification)) continue;
+    const Duration life = notification.alert.code == kTestCode ? kTestAlertLife : kAlertLife;
+    add_prometheus_alert(out, message, notification,
+                         notification.is_resolved() ? notification.ended_ms : message.now_ms + in_ms(life));
+    if (notification.change != Change::kRaised) continue;
+    Notification warning = notification;
     warning.alert.is_critical = false;
     add_prometheus_alert(out, message, warning, message.now_ms);
   }

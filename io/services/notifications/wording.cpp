@@ -24,17 +24,22 @@ std::string one_line(std::string_view text, size_t bytes_max) {
   return line.size() <= bytes_max ? line : std::string(whole_characters(line, bytes_max - 3)) + "...";
 }
 
-std::string headline_of(const Notification& one, size_t bytes_max) {
-  const char* label = one.is_resolved() ? "Resolved: " : one.alert.is_critical ? "Critical: " : "Warning: ";
-  return label + one_line(one.text, bytes_max);
+std::string headline_of(const Notification& notification, size_t bytes_max) {
+  const char* label = notification.is_resolved()       ? "Resolved: "
+                      : notification.alert.is_critical ? "Critical: "
+                                                       : "Warning: ";
+  return label + one_line(notification.text, bytes_max);
 }
 
-std::string paragraph_of(const Notification& one) {
-  const std::string began = rfc3339_seconds(one.alert.began_ms / 1000);
-  const std::string headline = headline_of(one, kSentenceBytesMax);
-  if (one.is_resolved()) return headline + "\nFrom " + began + " to " + rfc3339_seconds(one.ended_ms / 1000);
+std::string paragraph_of(const Notification& notification) {
+  const std::string began = rfc3339_seconds(notification.alert.began_ms / 1000);
+  const std::string headline = headline_of(notification, kSentenceBytesMax);
+  if (notification.is_resolved())
+    return headline + "\nFrom " + began + " to " + rfc3339_seconds(notification.ended_ms / 1000);
   return headline + "\nSince " + began +
-         (one.remedy.empty() ? "" : "\nSuggested action: " + one_line(one.remedy, kSentenceBytesMax));
+         (notification.remedy.empty()
+              ? ""
+              : "\nSuggested action: " + one_line(notification.remedy, kSentenceBytesMax));
 }
 
 // RFC 5322 section 3.3.
@@ -60,26 +65,26 @@ std::string_view whole_characters(std::string_view text, size_t bytes_max) {
 std::string Message::id() const {
   if (notifications.size() == 1) return notifications.front().id();
   std::string ids;
-  for (const Notification& one : notifications) ids += one.id() + " ";
+  for (const Notification& notification : notifications) ids += notification.id() + " ";
   return cluster.substr(0, 8) + "-group-" + std::to_string(hash64(ids));
 }
 
-bool Message::is_outdated(const Notification& one) const {
-  return !one.is_resolved() && std::ranges::any_of(notifications, [&](const Notification& other) {
-    return other.is_resolved() && other.alert.key == one.alert.key;
+bool Message::is_outdated(const Notification& notification) const {
+  return !notification.is_resolved() && std::ranges::any_of(notifications, [&](const Notification& other) {
+    return other.is_resolved() && other.alert.key == notification.alert.key;
   });
 }
 
 const Notification& Message::foremost() const {
-  return *std::ranges::min_element(notifications, {}, [this](const Notification& one) {
-    return std::tuple(is_outdated(one), one.is_resolved(), !one.alert.is_critical);
+  return *std::ranges::min_element(notifications, {}, [this](const Notification& notification) {
+    return std::tuple(is_outdated(notification), notification.is_resolved(), !notification.alert.is_critical);
   });
 }
 
-std::string Message::link_to(const Notification& one) const {
+std::string Message::link_to(const Notification& notification) const {
   if (public_url.empty()) return "";
   return public_url + "/#/history" +
-         (one.alert.event.empty() ? "" : "?event=" + percent_encoded(one.alert.event));
+         (notification.alert.event.empty() ? "" : "?event=" + percent_encoded(notification.alert.event));
 }
 
 std::string Message::link() const {
@@ -89,8 +94,9 @@ std::string Message::link() const {
 std::string title_of(const Message& message) {
   const std::string cluster =
       message.public_url.empty() ? message.cluster.substr(0, 8) : Url(message.public_url).without_scheme();
-  const auto count = std::ranges::count_if(
-      message.notifications, [&](const Notification& one) { return !message.is_outdated(one); });
+  const auto count = std::ranges::count_if(message.notifications, [&](const Notification& notification) {
+    return !message.is_outdated(notification);
+  });
   return "[Patronus " + one_line(cluster, kTitleTextBytesMax) + "] " +
          headline_of(message.foremost(), kTitleTextBytesMax) +
          (count > 1 ? " (and " + std::to_string(count - 1) + " more)" : "");
@@ -98,14 +104,14 @@ std::string title_of(const Message& message) {
 
 std::vector<std::string> paragraphs_of(const Message& message) {
   std::vector<const Notification*> current;
-  for (const Notification& one : message.notifications) {
-    if (!message.is_outdated(one)) current.push_back(&one);
+  for (const Notification& notification : message.notifications) {
+    if (!message.is_outdated(notification)) current.push_back(&notification);
   }
   // Each gets at least a headline. The first ones get the details, as long as those fit.
   std::vector<std::string> paragraphs;
   size_t bytes = 0;
-  for (const Notification* one : current)
-    bytes += paragraphs.emplace_back(headline_of(*one, kTitleTextBytesMax)).size();
+  for (const Notification* notification : current)
+    bytes += paragraphs.emplace_back(headline_of(*notification, kTitleTextBytesMax)).size();
   for (size_t i = 0; i < current.size(); ++i) {
     std::string whole = paragraph_of(*current[i]);
     bytes += whole.size() - paragraphs[i].size();
@@ -139,7 +145,8 @@ std::string mail_of(const Message& message, const Target& target) {
   std::string text;
   for (const char c : text_of(message) + "\n") text += c == '\n' ? "\r\n" : std::string(1, c);
   std::string recipients;
-  for (const std::string& one : target.recipients) recipients += (recipients.empty() ? "" : ",\r\n ") + one;
+  for (const std::string& recipient : target.recipients)
+    recipients += (recipients.empty() ? "" : ",\r\n ") + recipient;
   std::string mail = "Date: " + mail_date(message.now_ms) + "\r\nFrom: Patronus <" + target.sender +
                      ">\r\nTo: " + recipients + "\r\nSubject: " + header_text(title_of(message), "\r\n ") +
                      "\r\nMessage-ID: <" + message.id() + "." + std::to_string(target.created.value) +

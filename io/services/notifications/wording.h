@@ -23,10 +23,10 @@ struct Message {
   // The most serious one that fires, or else the first all-clear. There must be a notification.
   [[nodiscard]] const Notification& foremost() const;
   // True for a begin whose all-clear is in this message too.
-  [[nodiscard]] bool is_outdated(const Notification& one) const;
+  [[nodiscard]] bool is_outdated(const Notification& notification) const;
   // To the dashboard's history; empty without a public URL.
   [[nodiscard]] std::string link() const;
-  [[nodiscard]] std::string link_to(const Notification& one) const;
+  [[nodiscard]] std::string link_to(const Notification& notification) const;
 };
 
 // One line.

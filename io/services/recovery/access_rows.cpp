@@ -65,12 +65,12 @@ void AccessRows::erase_rows(std::string_view prefix) {
 void AccessRows::put_key(std::string_view ns, std::string_view key, std::string_view value) {
   const std::string name = row_of_key(ns, key);
   const auto old = rows_.find(name);
-  KeyView one{.key = key, .create_revision = base_.index};
-  if (old != rows_.end()) one = decode_key_row(name, old->second).value_or(one);
-  one.value = value;
-  one.mod_revision = base_.index;
-  ++one.version;
-  put_row(name, encode_key_row(one).text());
+  KeyView view{.key = key, .create_revision = base_.index};
+  if (old != rows_.end()) view = decode_key_row(name, old->second).value_or(view);
+  view.value = value;
+  view.mod_revision = base_.index;
+  ++view.version;
+  put_row(name, encode_key_row(view).text());
 }
 
 void AccessRows::erase_key(std::string_view ns, std::string_view key) { erase_row(row_of_key(ns, key)); }

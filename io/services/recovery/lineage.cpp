@@ -37,7 +37,7 @@ Result<> read_ancestors(backup::Objects& objects, const archive::KeyRing& keys, 
 
 Error ambiguous(const std::string& reason, const std::vector<Generation>& all) {
   std::string names;
-  for (const Generation& one : all) names += (names.empty() ? "" : "; ") + one.text();
+  for (const Generation& generation : all) names += (names.empty() ? "" : "; ") + generation.text();
   return Error::invalid(reason + "; select a cluster with --cluster ID: " + names);
 }
 
@@ -71,13 +71,13 @@ Result<std::vector<Generation>> generations_at(backup::Objects& objects, const a
     if (id == origin) own = all.back();
   }
   // A clock may have been wrong, but a descendant's revisions are always higher.
-  std::erase_if(all, [&](const Generation& one) {
-    return one.first && one.until_ms < own.from_ms && one.last < own.first;
+  std::erase_if(all, [&](const Generation& generation) {
+    return generation.first && generation.until_ms < own.from_ms && generation.last < own.first;
   });
   std::ranges::sort(all, {}, &Generation::from_ms);
-  for (Generation& one : all) {
-    one.is_readable = one.id == origin || (!origin && all.size() == 1);
-    if (one.first && !one.is_readable) TRY(read_ancestors(objects, keys, hooks, one));
+  for (Generation& generation : all) {
+    generation.is_readable = generation.id == origin || (!origin && all.size() == 1);
+    if (generation.first && !generation.is_readable) TRY(read_ancestors(objects, keys, hooks, generation));
   }
   return all;
 }
@@ -90,28 +90,31 @@ Result<std::vector<Generation>> line_of_descent(const std::vector<Generation>& a
   if (!origin) return ambiguous("the target contains backups of multiple clusters", all);
   std::vector<Generation> line;
   std::vector<ClusterId> known{origin};
-  for (const Generation& one : all) {
-    const auto is_ancestor = [&](const ClusterId& id) { return std::ranges::count(one.ancestors, id) > 0; };
-    if (one.id != origin && std::ranges::none_of(known, is_ancestor)) {
-      if (must_have_all && one.is_readable)
+  for (const Generation& generation : all) {
+    const auto is_ancestor = [&](const ClusterId& id) {
+      return std::ranges::count(generation.ancestors, id) > 0;
+    };
+    if (generation.id != origin && std::ranges::none_of(known, is_ancestor)) {
+      if (must_have_all && generation.is_readable)
         return ambiguous("the target contains backups of multiple clusters", all);
       continue;
     }
     if (!line.empty() && !is_ancestor(line.back().id))
       return ambiguous("the same cluster was restored more than once", all);
-    if (!line.empty() && line.back().until_ms > one.from_ms + kLineageSlackMs)
+    if (!line.empty() && line.back().until_ms > generation.from_ms + kLineageSlackMs)
       return ambiguous("a cluster kept running after it was restored", all);
-    line.push_back(one);
-    known.push_back(one.id);
+    line.push_back(generation);
+    known.push_back(generation.id);
   }
   if (line.empty())
     return ambiguous("no readable archive found for cluster " + origin.hex() + " or its descendants", all);
-  for (const Generation& one : all) {
-    const bool is_newer = one.first ? one.from_ms + kLineageSlackMs > line.back().until_ms
-                                    : one.last.value > line.back().last.value + kRevisionsSkipped / 2;
-    if (!one.is_readable && is_newer)
-      return ambiguous("the newer cluster " + one.id.hex() +
-                           (one.first ? " uses a different secret" : " has no archive") +
+  for (const Generation& generation : all) {
+    const bool is_newer = generation.first
+                              ? generation.from_ms + kLineageSlackMs > line.back().until_ms
+                              : generation.last.value > line.back().last.value + kRevisionsSkipped / 2;
+    if (!generation.is_readable && is_newer)
+      return ambiguous("the newer cluster " + generation.id.hex() +
+                           (generation.first ? " uses a different secret" : " has no archive") +
                            ", and may be a successor of this cluster",
                        all);
   }

@@ -26,10 +26,10 @@ std::vector<std::string> revoke_all(AccessRows& rows, const Store& state, auth::
       "both certificate authorities, the cluster secret, the signing keys and all sessions"};
   size_t invitations = api::stored_tokens(state).size() + state.bundled_rows(RowKind::kSiteInvitation);
   size_t personal_tokens = 0;
-  for (const User* one : state.accounts().users_after("", SIZE_MAX)) {
-    const bool is_invited = auth::invitation_end(one->password).value_or(0) != 0;
-    if (!is_invited && one->access.tokens.empty()) continue;
-    User user = *one;
+  for (const User* stored : state.accounts().users_after("", SIZE_MAX)) {
+    const bool is_invited = auth::invitation_end(stored->password).value_or(0) != 0;
+    if (!is_invited && stored->access.tokens.empty()) continue;
+    User user = *stored;
     if (is_invited) user.password = no_password(user, crypto);
     invitations += is_invited ? 1 : 0;
     personal_tokens += std::exchange(user.access.tokens, {}).size();
@@ -45,9 +45,9 @@ std::vector<std::string> revoke_all(AccessRows& rows, const Store& state, auth::
   for (const SystemData& data : kSystemData) {
     if (data.holds == SystemData::Holds::kCredentials) rows.erase_keys(data.name);
   }
-  state.kv().for_each(kJoinNamespace, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
-    if (one.key != api::kFrontSettingsKey && one.key != api::kFrontCertificateKey)
-      rows.erase_key(kJoinNamespace, one.key);
+  state.kv().for_each(kJoinNamespace, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& record) {
+    if (record.key != api::kFrontSettingsKey && record.key != api::kFrontCertificateKey)
+      rows.erase_key(kJoinNamespace, record.key);
     return true;
   });
   for (const RowKind kind : {RowKind::kSigningKeys, RowKind::kSiteAgent, RowKind::kSiteInvitation})
@@ -62,10 +62,11 @@ std::vector<std::string> left_to_review(const Store& state, auth::Crypto& crypto
       lines.push_back("administrator " + user->email +
                       ": review the account and replace its password and second factors");
   }
-  for (const api::StoredTarget& one : api::stored_targets(state, crypto))
-    lines.push_back("backup target " + one.target.url() + ": review it and replace its keys with backup set");
-  for (const notify::Target& one : notify::targets_in(state))
-    lines.push_back("notification target " + one.name + " at " + one.host +
+  for (const api::StoredTarget& stored : api::stored_targets(state, crypto))
+    lines.push_back("backup target " + stored.target.url() +
+                    ": review it and replace its keys with backup set");
+  for (const notify::Target& target : notify::targets_in(state))
+    lines.push_back("notification target " + target.name + " at " + target.host +
                     ": replace its password, token or URL");
   if (const std::optional<KeyView> stored = state.get(kConfigNamespace, kProviderKey))
     lines.push_back("identity provider " +

@@ -22,8 +22,8 @@ namespace {
 // Keeps only what `later` has too. Returns true if anything was removed.
 template <typename T, typename Name = std::identity>
 bool keep_common(std::vector<T>& all, const std::vector<T>& later, Name name = {}) {
-  return std::erase_if(all, [&](const T& one) {
-           return std::ranges::count(later, std::invoke(name, one), name) == 0;
+  return std::erase_if(all, [&](const T& item) {
+           return std::ranges::count(later, std::invoke(name, item), name) == 0;
          }) > 0;
 }
 
@@ -48,8 +48,9 @@ class Revoker {
       }
     }
     // Applications may still have the accounts of users who were created later.
-    later_.kv().for_each(kUsernameNamespace, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
-      if (!then_.get(kUsernameNamespace, one.key)) rows_.put_key(kUsernameNamespace, one.key, one.value);
+    later_.kv().for_each(kUsernameNamespace, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& entry) {
+      if (!then_.get(kUsernameNamespace, entry.key))
+        rows_.put_key(kUsernameNamespace, entry.key, entry.value);
       return true;
     });
     for (auto [name, group] : then_.registry().groups()) {
@@ -106,22 +107,22 @@ class Revoker {
   // A removed application returns whole, but a host that was taken from an application doesn't.
   void logins() {
     for (auto [name, application] : then_.registry().applications()) {
-      std::erase_if(application.hosts, [&](const LoginHost& one) {
+      std::erase_if(application.hosts, [&](const LoginHost& host) {
         if (later_.registry().application(name) == nullptr ||
-            later_.registry().login_host(one.host) != nullptr)
+            later_.registry().login_host(host.host) != nullptr)
           return false;
-        lines.push_back("host " + one.host + " was removed from application " + name);
+        lines.push_back("host " + host.host + " was removed from application " + name);
         return true;
       });
-      for (LoginHost& one : application.hosts) {
-        const LoginHost* later = later_.registry().login_host(one.host);
+      for (LoginHost& host : application.hosts) {
+        const LoginHost* later = later_.registry().login_host(host.host);
         auto rules =
-            later != nullptr ? api::narrowed_rules(one.rules, later->rules, is_trusted_) : std::nullopt;
+            later != nullptr ? api::narrowed_rules(host.rules, later->rules, is_trusted_) : std::nullopt;
         if (!rules) continue;
-        one.rules = std::move(*rules);
-        for (LoginRule& rule : one.rules)
+        host.rules = std::move(*rules);
+        for (LoginRule& rule : host.rules)
           rule.is_widened = rule.is_widened && then_.version() >= protocol::kClosedAccess;
-        lines.push_back("the login rules for " + one.host + " were tightened");
+        lines.push_back("the login rules for " + host.host + " were tightened");
       }
       if (application != *then_.registry().application(name))
         rows_.put_key(kApplicationNamespace, name, serialized(application));
@@ -160,10 +161,10 @@ class Revoker {
     }
     for (const std::string_view prefix : {api::kRevokedNodeKeyPrefix, api::kRevokedBalancerPrefix}) {
       const std::string end = end_of_prefix(prefix);
-      later_.kv().for_each(kJoinNamespace, {prefix, end}, SIZE_MAX, [&](const KeyView& one) {
-        if (then_.get(kJoinNamespace, one.key)) return true;
-        rows_.put_key(kJoinNamespace, one.key, one.value);
-        const std::string_view node = one.key.substr(prefix.size(), one.key.find('/') - prefix.size());
+      later_.kv().for_each(kJoinNamespace, {prefix, end}, SIZE_MAX, [&](const KeyView& record) {
+        if (then_.get(kJoinNamespace, record.key)) return true;
+        rows_.put_key(kJoinNamespace, record.key, record.value);
+        const std::string_view node = record.key.substr(prefix.size(), record.key.find('/') - prefix.size());
         if (prefix == api::kRevokedNodeKeyPrefix)
           lines.push_back("a certificate for node " + std::string(node) + " was revoked");
         return true;
@@ -232,8 +233,9 @@ class Revoker {
   NamespaceSettings restricted(NamespaceSettings settings, const NamespaceSettings& later) const {
     std::vector<Grant> grants;
     for (Grant grant : settings.grants) {
-      const auto same = std::ranges::find_if(
-          later.grants, [&](const Grant& one) { return one.kind == grant.kind && one.name == grant.name; });
+      const auto same = std::ranges::find_if(later.grants, [&](const Grant& other) {
+        return other.kind == grant.kind && other.name == grant.name;
+      });
       if (same == later.grants.end()) continue;
       grant.access = std::min(grant.access, same->access);
       grants.push_back(std::move(grant));

@@ -17,8 +17,9 @@ ChannelKind channel_kind_of(std::string_view command) {
 }
 
 // Shard channels count apart from the others.
-size_t subscriptions_like(const Connection& one, ChannelKind kind) {
-  return kind == ChannelKind::kShard ? one.shard_channels : one.subscriptions.size() - one.shard_channels;
+size_t subscriptions_like(const Connection& client, ChannelKind kind) {
+  return kind == ChannelKind::kShard ? client.shard_channels
+                                     : client.subscriptions.size() - client.shard_channels;
 }
 
 size_t subscription_bytes(std::string_view name) {
@@ -52,15 +53,15 @@ uint64_t Channels::set_subscribed(ConnId conn, const Channel& channel, bool is_s
   return changes ? holder_.note({application, kind, name, count}, now) : 0;
 }
 
-std::string Channels::subscription_obstacle(const Connection& one, ChannelKind kind,
+std::string Channels::subscription_obstacle(const Connection& client, ChannelKind kind,
                                             const std::vector<std::string>& names) const {
-  const Session& session = one.session;
+  const Session& session = client.session;
   const size_t count_max =
-      one.gets_messages() ? limits::kRedisSubscriptionsMax : limits::kRedisSentinelChannelsMax;
-  if (one.subscriptions.size() + names.size() > count_max)
+      client.gets_messages() ? limits::kRedisSubscriptionsMax : limits::kRedisSentinelChannelsMax;
+  if (client.subscriptions.size() + names.size() > count_max)
     return "ERR a connection can have at most " + std::to_string(count_max) + " subscriptions";
   const size_t bytes_max =
-      one.gets_messages() ? limits::kRedisChannelBytesMax : limits::kRedisSentinelChannelBytesMax;
+      client.gets_messages() ? limits::kRedisChannelBytesMax : limits::kRedisSentinelChannelBytesMax;
   size_t more = 0;
   size_t own = 0;
   for (const std::string& name : names) {
@@ -69,7 +70,7 @@ std::string Channels::subscription_obstacle(const Connection& one, ChannelKind k
     if (!channels_.contains({session.first_namespace, kind, name})) more += subscription_bytes(name);
     own += subscriber_bytes(name);
   }
-  if (!one.gets_messages()) return {};
+  if (!client.gets_messages()) return {};
   const auto found = listening_.find(session.first_namespace);
   const Listening all = found == listening_.end() ? Listening{} : found->second;
   if (all.bytes + more > limits::kRedisSubscriptionBytesMax)
@@ -86,66 +87,66 @@ std::string Channels::subscription_obstacle(const Connection& one, ChannelKind k
   return {};
 }
 
-std::string Channels::change_subscriptions(ConnId conn, Connection& one, const Task& task, Now now) {
+std::string Channels::change_subscriptions(ConnId conn, Connection& client, const Task& task, Now now) {
   const bool subscribes = task.is(Handling::kSubscribe);
   const ChannelKind kind = channel_kind_of(task.info->name);
   Subscribing change{task.info, {task.words.begin() + 1, task.words.end()}};
-  for (const auto& [own_kind, name] : one.subscriptions) {
+  for (const auto& [own_kind, name] : client.subscriptions) {
     if (task.words.size() > 1) break;
     if (own_kind == kind) change.names.push_back(name);
   }
-  std::string error = subscribes ? subscription_obstacle(one, kind, change.names) : "";
+  std::string error = subscribes ? subscription_obstacle(client, kind, change.names) : "";
   if (!error.empty()) return error;
   for (const std::string& name : change.names) {
-    if (subscribes && !one.gets_messages()) break;
-    const uint64_t note = set_subscribed(conn, {one.session.first_namespace, kind, name}, subscribes, now);
+    if (subscribes && !client.gets_messages()) break;
+    const uint64_t note = set_subscribed(conn, {client.session.first_namespace, kind, name}, subscribes, now);
     if (change.first_note == 0) change.first_note = note;
     change.last_note = std::max(change.last_note, note);
   }
-  one.subscribing = std::move(change);
-  one.subscribing->last_note == 0 ? confirm_subscriptions(conn, one) : void(subscribing_.insert(conn));
+  client.subscribing = std::move(change);
+  client.subscribing->last_note == 0 ? confirm_subscriptions(conn, client) : void(subscribing_.insert(conn));
   return {};
 }
 
-void Channels::confirm_subscriptions(ConnId conn, Connection& one) {
-  const Subscribing change = *std::exchange(one.subscribing, std::nullopt);
+void Channels::confirm_subscriptions(ConnId conn, Connection& client) {
+  const Subscribing change = *std::exchange(client.subscribing, std::nullopt);
   subscribing_.erase(conn);
   const std::string_view command = change.info->name;
   const ChannelKind kind = channel_kind_of(command);
-  const size_t reply_at = one.output.size();
-  ReplyWriter out = one.out();
+  const size_t reply_at = client.output.size();
+  ReplyWriter out = client.out();
   const auto reply = [&](const std::string* name) {
     out.push(3);
     out.text(command);
     name != nullptr ? out.text(*name) : out.null();
-    out.number(static_cast<int64_t>(subscriptions_like(one, kind)));
+    out.number(static_cast<int64_t>(subscriptions_like(client, kind)));
   };
   if (change.names.empty()) reply(nullptr);
   for (const std::string& name : change.names) {
-    const size_t before = one.subscriptions.size();
+    const size_t before = client.subscriptions.size();
     if (command.ends_with("unsubscribe")) {
-      one.subscriptions.erase({kind, name});
+      client.subscriptions.erase({kind, name});
     } else {
-      one.subscriptions.emplace(kind, name);
-      if (one.is_at_sentinel_port || is_sentinel_channel(name)) failovers_.add_listener(conn);
+      client.subscriptions.emplace(kind, name);
+      if (client.is_at_sentinel_port || is_sentinel_channel(name)) failovers_.add_listener(conn);
     }
-    if (kind == ChannelKind::kShard) one.shard_channels += one.subscriptions.size() - before;
+    if (kind == ChannelKind::kShard) client.shard_channels += client.subscriptions.size() - before;
     reply(&name);
   }
-  counter_.count(one, {.info = change.info}, reply_at);
-  if (!one.is_at_sentinel_port) tracker_.note_subscriber(one);
+  counter_.count(client, {.info = change.info}, reply_at);
+  if (!client.is_at_sentinel_port) tracker_.note_subscriber(client);
 }
 
-void Channels::end_subscriptions(ConnId conn, Connection& one, Now now) {
-  const std::string& application = one.session.first_namespace;
-  for (const auto& [kind, name] : std::exchange(one.subscriptions, {}))
+void Channels::end_subscriptions(ConnId conn, Connection& client, Now now) {
+  const std::string& application = client.session.first_namespace;
+  for (const auto& [kind, name] : std::exchange(client.subscriptions, {}))
     set_subscribed(conn, {application, kind, name}, false, now);
-  one.shard_channels = 0;
+  client.shard_channels = 0;
   failovers_.remove_listener(conn);
-  if (!one.subscribing) return;
-  for (const std::string& name : one.subscribing->names)
-    set_subscribed(conn, {application, channel_kind_of(one.subscribing->info->name), name}, false, now);
-  one.subscribing.reset();
+  if (!client.subscribing) return;
+  for (const std::string& name : client.subscribing->names)
+    set_subscribed(conn, {application, channel_kind_of(client.subscribing->info->name), name}, false, now);
+  client.subscribing.reset();
   subscribing_.erase(conn);
 }
 
@@ -161,18 +162,18 @@ std::set<ConnId> Channels::forget_all() {
 
 void Channels::follow_holder(Now now) {
   for (const ConnId conn : std::set(subscribing_)) {
-    Connection& one = clients_.at(conn);
-    const Subscribing& change = *one.subscribing;
+    Connection& client = clients_.at(conn);
+    const Subscribing& change = *client.subscribing;
     if (change.first_note <= holder_.refused() && !change.info->name.ends_with("unsubscribe")) {
-      one.out().error(kOutOfMemory);
-      one.closes = true;
-      end_subscriptions(conn, one, now);
+      client.out().error(kOutOfMemory);
+      client.closes = true;
+      end_subscriptions(conn, client, now);
     } else if (change.last_note <= holder_.confirmed()) {
-      confirm_subscriptions(conn, one);
+      confirm_subscriptions(conn, client);
     } else {
       continue;
     }
-    clients_.touch(one);
+    clients_.touch(client);
   }
 }
 
@@ -214,11 +215,11 @@ void Channels::serve_messages(Now now) {
   }
 }
 
-bool Channels::is_behind_messages(const Connection& one, bool is_draining) const {
-  const auto own = backlog_.find(one.session.first_namespace);
-  if (own == backlog_.end() || one.has_waited || !one.gets_messages()) return false;
-  if (!one.subscriptions.empty()) return one.has_commands() || is_draining;
-  return one.has_published && one.has_commands() && own->second > limits::kRedisNewsEnough;
+bool Channels::is_behind_messages(const Connection& client, bool is_draining) const {
+  const auto own = backlog_.find(client.session.first_namespace);
+  if (own == backlog_.end() || client.has_waited || !client.gets_messages()) return false;
+  if (!client.subscriptions.empty()) return client.has_commands() || is_draining;
+  return client.has_published && client.has_commands() && own->second > limits::kRedisNewsEnough;
 }
 
 void Channels::deliver(const Message& message, Now now) {
@@ -233,22 +234,23 @@ void Channels::deliver(const Message& message, Now now) {
     const std::pair wanted(own_kind, own_name);
     for (const auto& [conn, since] : subscribed.second) {
       gateway_.meter().add(limits::kRedisVisitWork);
-      Connection& one = clients_.at(conn);
-      if (message.number <= since || one.closes || one.is_overrun || !one.subscriptions.contains(wanted))
+      Connection& client = clients_.at(conn);
+      if (message.number <= since || client.closes || client.is_overrun ||
+          !client.subscriptions.contains(wanted))
         continue;
-      clients_.touch(one);
+      clients_.touch(client);
       const auto may_read = [&](std::string_view space) {
-        return gateway_.authorize(one.session.caller, Action::kRead, space) == Permission::kGiven;
+        return gateway_.authorize(client.session.caller, Action::kRead, space) == Permission::kGiven;
       };
       // One that stayed without the right could get it back, and would not know what it has missed.
-      one.closes = !gateway_.confirm(one.session.caller, now) || !may_read(application);
-      if (one.closes || (message.ns != application && !may_read(message.ns))) continue;
-      one.is_overrun = one.output.size() + one.place.output > limits::kRedisSubscriberBytesMax ||
-                       announced.bytes > table_.output_max(table_.limits().redis);
-      if (one.is_overrun) continue;
+      client.closes = !gateway_.confirm(client.session.caller, now) || !may_read(application);
+      if (client.closes || (message.ns != application && !may_read(message.ns))) continue;
+      client.is_overrun = client.output.size() + client.place.output > limits::kRedisSubscriberBytesMax ||
+                          announced.bytes > table_.output_max(table_.limits().redis);
+      if (client.is_overrun) continue;
       announced.bytes += message.text.size() + name.size();
       gateway_.meter().add(limits::kRedisDeliveryWork + work_of_bytes(message.text.size() + name.size()));
-      ReplyWriter out = one.out();
+      ReplyWriter out = client.out();
       out.push(own_kind == ChannelKind::kPattern ? 4 : 3);
       out.text(own_kind == ChannelKind::kPattern ? "pmessage"
                : own_kind == ChannelKind::kShard ? "smessage"
@@ -311,11 +313,12 @@ void Channels::announce(const std::vector<News>& all, Now now) {
   if (channels_.empty()) return;
   // Those whose subscription an earlier entry has counted get this message.
   for (const ConnId conn : std::set(subscribing_)) {
-    Connection& one = clients_.at(conn);
-    if (one.subscribing->first_note <= holder_.refused() || one.subscribing->last_note > holder_.confirmed())
+    Connection& client = clients_.at(conn);
+    if (client.subscribing->first_note <= holder_.refused() ||
+        client.subscribing->last_note > holder_.confirmed())
       continue;
-    confirm_subscriptions(conn, one);
-    clients_.touch(one);
+    confirm_subscriptions(conn, client);
+    clients_.touch(client);
   }
   for (const News& news : all) {
     if (news.kind == News::Kind::kKeyEvent) {

@@ -45,8 +45,8 @@ class Channels {
         resumed_(parts.resumed) {}
 
   // SUBSCRIBE and its kin. Returns the error, or an empty text.
-  [[nodiscard]] std::string change_subscriptions(ConnId conn, Connection& one, const Task& task, Now now);
-  void end_subscriptions(ConnId conn, Connection& one, Now now);
+  [[nodiscard]] std::string change_subscriptions(ConnId conn, Connection& client, const Task& task, Now now);
+  void end_subscriptions(ConnId conn, Connection& client, Now now);
   // Tells clients of the changes that the cluster has confirmed or refused.
   void follow_holder(Now now);
   // The cluster counts no subscription of this node any more. Returns the subscribers.
@@ -57,9 +57,10 @@ class Channels {
   void serve_messages(Now now);
   // True if its next command must come after the messages that wait: it would overtake them, or add to too
   // many.
-  [[nodiscard]] bool is_behind_messages(const Connection& one, bool is_draining) const;
-  void resume_after_messages(const Connection& one) {
-    queue({.channel = {one.session.first_namespace, ChannelKind::kChannel, ""}, .resumes = one.place.conn});
+  [[nodiscard]] bool is_behind_messages(const Connection& client, bool is_draining) const;
+  void resume_after_messages(const Connection& client) {
+    queue({.channel = {client.session.first_namespace, ChannelKind::kChannel, ""},
+           .resumes = client.place.conn});
   }
 
   [[nodiscard]] bool has_subscribers() const { return !channels_.empty(); }
@@ -91,9 +92,9 @@ class Channels {
   };
 
   // Why the client can't have these subscriptions too; empty if it can.
-  [[nodiscard]] std::string subscription_obstacle(const Connection& one, ChannelKind kind,
+  [[nodiscard]] std::string subscription_obstacle(const Connection& client, ChannelKind kind,
                                                   const std::vector<std::string>& names) const;
-  void confirm_subscriptions(ConnId conn, Connection& one);
+  void confirm_subscriptions(ConnId conn, Connection& client);
   // Returns the number of the note.
   uint64_t set_subscribed(ConnId conn, const Channel& channel, bool is_subscribed, Now now);
   void deliver(const Message& message, Now now);

@@ -59,24 +59,27 @@ const activity::Gathered* ask_with_filter(const Asked& asked, activity::Topic to
     asked.out.error(filter.message());
   } else if (words.size() > activity::Query::kArgumentsMax || std::ranges::any_of(words, is_long)) {
     asked.out.error("ERR a filter can have at most " + std::to_string(activity::Query::kArgumentsMax) +
-                    " arguments of up to " + std::to_string(activity::Query::kArgumentBytesMax) +
-                    " bytes each");
+                      " arguments of up to " + std::to_string(activity::Query::kArgumentBytesMax) +
+                      " bytes each");
   } else {
-    return asked.server.ask_nodes({.topic = topic,
-                                   .arguments = {words.begin(), words.end()},
-                                   .client = topic == activity::Topic::kRedisKill ? asked.session.id : 0});
+    return asked.server.ask_nodes(
+        {.topic = topic,
+         .arguments = {words.begin(), words.end()},
+         .client = topic == activity::Topic::kRedisKill ? asked.session.id : 0});
   }
   return nullptr;
 }
 
 }  // namespace
 
-bool ClientFilter::selects(const Connection& one, const Address& own, uint64_t caller_id, Instant now) const {
-  return (ids.empty() || ids.contains(one.session.id)) && age_in_seconds(one, now) >= least_age_s &&
-         (!type || type == (one.subscriptions.empty() ? "normal" : "pubsub")) &&
-         (!address || address == one.client.address.text()) &&
-         (!local_address || local_address == own.text()) && (!user || user == one.session.user) &&
-         (!skips_caller || one.session.id != caller_id);
+bool ClientFilter::selects(const Connection& connection, const Address& own, uint64_t caller_id,
+                           Instant now) const {
+  return (ids.empty() || ids.contains(connection.session.id)) &&
+         age_in_seconds(connection, now) >= least_age_s &&
+         (!type || type == (connection.subscriptions.empty() ? "normal" : "pubsub")) &&
+         (!address || address == connection.client.address.text()) &&
+         (!local_address || local_address == own.text()) && (!user || user == connection.session.user) &&
+         (!skips_caller || connection.session.id != caller_id);
 }
 
 Result<ClientFilter> read_list_filter(Words words) {
@@ -106,17 +109,21 @@ Result<ClientFilter> read_kill_filter(Words words) {
 }
 
 // The fields of Redis 7.4, since some clients need them all. Buffers that nodes don't have are empty.
-std::string describe_client(const Connection& one, const Address& own, Instant now, WorkMeter& meter) {
-  const Session& session = one.session;
-  const activity::Client& client = one.client;
+std::string describe_client(const Connection& connection, const Address& own, Instant now, WorkMeter& meter) {
+  const Session& session = connection.session;
+  const activity::Client& client = connection.client;
   const auto count_of = [&](ChannelKind kind) {
-    return std::ranges::count_if(one.subscriptions, [&](const auto& each) { return each.first == kind; });
+    return std::ranges::count_if(connection.subscriptions,
+                                 [&](const auto& each) { return each.first == kind; });
   };
-  meter.add(limits::kRedisParsingWork + one.subscriptions.size() * limits::kLookedKeyWork);
+  meter.add(limits::kRedisParsingWork + connection.subscriptions.size() * limits::kLookedKeyWork);
   const auto field = [](const char* name, auto number) {
     return std::string(" ") + name + "=" + std::to_string(number);
   };
-  std::string flags = one.is_monitor ? "O" : one.blocked ? "b" : one.subscriptions.empty() ? "" : "P";
+  std::string flags = connection.is_monitor              ? "O"
+                      : connection.blocked               ? "b"
+                      : connection.subscriptions.empty() ? ""
+                                                         : "P";
   if (session.tracking.is_on()) flags += 't';
   if (session.tracking.is_redirect_broken) flags += 'R';
   if (session.tracking.mode.broadcasts) flags += 'B';
@@ -126,14 +133,15 @@ std::string describe_client(const Connection& one, const Address& own, Instant n
   const std::string& library = session.library;
   const size_t blank = std::min(library.find(' '), library.size());
   return "id=" + std::to_string(session.id) + " addr=" + client.address.text() + " laddr=" + own.text() +
-         " fd=-1 name=" + session.name + field("age", age_in_seconds(one, now)) +
+         " fd=-1 name=" + session.name + field("age", age_in_seconds(connection, now)) +
          field("idle", in_ms(now - client.heard_at) / 1'000) + " flags=" + flags +
          field("db", session.database) + field("sub", count_of(ChannelKind::kChannel)) +
-         field("psub", count_of(ChannelKind::kPattern)) + field("ssub", one.shard_channels) +
-         field("multi", one.transaction.queued()) + field("watch", one.watched.size()) +
-         field("qbuf", one.reader.buffered_bytes()) + " qbuf-free=0 argv-mem=0" +
-         field("multi-mem", one.transaction.bytes()) + " rbs=0 rbp=0" + field("obl", one.output.size()) +
-         " oll=0" + field("omem", one.place.output) + field("tot-mem", one.place.input + one.place.output) +
+         field("psub", count_of(ChannelKind::kPattern)) + field("ssub", connection.shard_channels) +
+         field("multi", connection.transaction.queued()) + field("watch", connection.watched.size()) +
+         field("qbuf", connection.reader.buffered_bytes()) + " qbuf-free=0 argv-mem=0" +
+         field("multi-mem", connection.transaction.bytes()) + " rbs=0 rbp=0" +
+         field("obl", connection.output.size()) + " oll=0" + field("omem", connection.place.output) +
+         field("tot-mem", connection.place.input + connection.place.output) +
          " events=r cmd=" + std::string(client.last_command) + " user=" + session.user +
          field("redir", session.tracking.shown_redirect()) + field("resp", session.protocol) +
          " lib-name=" + library.substr(0, blank) +

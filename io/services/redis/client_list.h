@@ -24,7 +24,7 @@ struct ClientFilter {
   bool skips_caller = false;
 
   // `own`: the address of the connection's node.
-  [[nodiscard]] bool selects(const Connection& one, const Address& own, uint64_t caller_id,
+  [[nodiscard]] bool selects(const Connection& connection, const Address& own, uint64_t caller_id,
                              Instant now) const;
 };
 
@@ -33,7 +33,7 @@ struct ClientFilter {
 [[nodiscard]] Result<ClientFilter> read_kill_filter(Words words);
 
 // A line of CLIENT LIST.
-[[nodiscard]] std::string describe_client(const Connection& one, const Address& own, Instant now,
+[[nodiscard]] std::string describe_client(const Connection& connection, const Address& own, Instant now,
                                           WorkMeter& meter);
 
 }  // namespace patronus::redis

@@ -172,8 +172,8 @@ struct Connection {
 };
 
 // In which the client's commands run on this node.
-[[nodiscard]] inline Context context_of(const Gateway& gateway, const Connection& one, Now now) {
-  const Session& session = one.session;
+[[nodiscard]] inline Context context_of(const Gateway& gateway, const Connection& client, Now now) {
+  const Session& session = client.session;
   return {.application = session.first_namespace,
           .who = gateway.store().principal(session.caller.user, true).value_or(Principal{}),
           .protocol = session.protocol,

@@ -44,31 +44,31 @@ bool takes_place(const Task& task) {
   return timeout_ms && (*timeout_ms == 0 || *timeout_ms > limits::kRedisBriefWaitMs);
 }
 
-std::optional<Ran> run_as_read(const Gateway& gateway, const Connection& one, const Unit& unit, Now now) {
+std::optional<Ran> run_as_read(const Gateway& gateway, const Connection& client, const Unit& unit, Now now) {
   Overlay keys(&gateway.store().kv());
-  Context context = context_of(gateway, one, now);
+  Context context = context_of(gateway, client, now);
   context.work_max = limits::kRedisPollWork;
   Ran ran = run_unit(keys, context, unit);
   if (ran.is_too_much || keys.changes() > 0) return std::nullopt;
   return ran;
 }
 
-bool is_idle_poll(const Gateway& gateway, const Connection& one, Now now) {
-  const Task& task = one.group.front();
-  return one.group.size() == 1 && task.kind == TaskKind::kWrite &&
+bool is_idle_poll(const Gateway& gateway, const Connection& client, Now now) {
+  const Task& task = client.group.front();
+  return client.group.size() == 1 && task.kind == TaskKind::kWrite &&
          (reads_group(task) || task.info->name == "xautoclaim") && !takes_place(task) &&
-         run_as_read(gateway, one, task.unit, now).has_value();
+         run_as_read(gateway, client, task.unit, now).has_value();
 }
 
-void Waits::enlist_consumer(ConnId conn, Connection& one) {
-  Blocked& blocked = *one.blocked;
+void Waits::enlist_consumer(ConnId conn, Connection& client) {
+  Blocked& blocked = *client.blocked;
   Unpacker commands(blocked.task.unit.commands.view());
   const GroupRead read = GroupRead::of(commands.next());
   blocked.keys.assign(read.keys.begin(), read.keys.end());
   blocked.group = read.group;
   blocked.count = read.count;
   for (const std::string& key : blocked.keys)
-    interests_[{one.session.ns(), key}].groups[*blocked.group].blocked.emplace(blocked.ticket, conn);
+    interests_[{client.session.ns(), key}].groups[*blocked.group].blocked.emplace(blocked.ticket, conn);
 }
 
 // Those whose turn it is try again. The others send nothing, unless they have waited too long for a client of
@@ -84,13 +84,13 @@ void Waits::choose_consumers(const KeyName& name, const std::string& group, Cons
   size_t taken = first.size();  // places, and consumers without one that have their turn
   for (const auto& [ticket, conn] : waiting.blocked) {
     gateway_.meter().add(limits::kRedisFindWork);
-    const Connection& one = clients_.at(conn);
-    const std::optional<Waiter>& waiter = one.blocked->task.unit.waiter;
+    const Connection& client = clients_.at(conn);
+    const std::optional<Waiter>& waiter = client.blocked->task.unit.waiter;
     const auto place = waiter ? std::ranges::find(first, *waiter) : first.end();
     const size_t ahead = place != first.end() ? static_cast<size_t>(place - first.begin()) : taken++;
-    const bool has_turn = ahead < consumers_served(entries, one.blocked->count);
-    if (has_turn && !one.is_busy) chosen.emplace_back(conn, false);
-    if (has_turn || one.is_busy || !waiter) continue;
+    const bool has_turn = ahead < consumers_served(entries, client.blocked->count);
+    if (has_turn && !client.is_busy) chosen.emplace_back(conn, false);
+    if (has_turn || client.is_busy || !waiter) continue;
     const Stall later{now.mono + limits::kRedisOvertaking, first.empty() ? Waiter{} : first.front()};
     const bool is_stalled = stall && stall->first == later.first;
     const bool overtakes = is_stalled && stall->until <= now.mono;
@@ -128,12 +128,12 @@ void Waits::offer_to_consumers(const KeyName& name, Now now) {
   }
   for (const ConnId conn : ended) {
     gateway_.meter().add(limits::kRedisChangeWork);
-    Connection& one = clients_.at(conn);
-    one.blocked->reply.clear();
-    ReplyWriter out(one.blocked->reply, one.session.protocol);
+    Connection& client = clients_.at(conn);
+    client.blocked->reply.clear();
+    ReplyWriter out(client.blocked->reply, client.session.protocol);
     out.error(value && !is_stream ? std::string(kWrongType)
-                                  : no_group_to_read(name.second, *one.blocked->group));
-    give_up(conn, one);
+                                  : no_group_to_read(name.second, *client.blocked->group));
+    give_up(conn, client);
   }
   for (const auto& [conn, overtakes] : chosen) try_again_(conn, overtakes, now);
 }

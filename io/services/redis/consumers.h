@@ -17,9 +17,9 @@ namespace patronus::redis {
 // True if a write gets a place in the cluster's queues while it waits.
 [[nodiscard]] bool takes_place(const Task& task);
 // nullopt if the command would change the state, or takes more work than a poll.
-[[nodiscard]] std::optional<Ran> run_as_read(const Gateway& gateway, const Connection& one, const Unit& unit,
-                                             Now now);
+[[nodiscard]] std::optional<Ran> run_as_read(const Gateway& gateway, const Connection& client,
+                                             const Unit& unit, Now now);
 // True if the client's group is a consumer's command that would change nothing in this node's state.
-[[nodiscard]] bool is_idle_poll(const Gateway& gateway, const Connection& one, Now now);
+[[nodiscard]] bool is_idle_poll(const Gateway& gateway, const Connection& client, Now now);
 
 }  // namespace patronus::redis

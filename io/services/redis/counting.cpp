@@ -30,21 +30,22 @@ std::vector<std::string> slow_arguments(const Task& task) {
 }
 
 // For CLIENT REPLY. The confirmation of a subscription counts as a message, which the client always gets.
-void drop_reply(Connection& one, std::string_view command, size_t reply_at) {
-  if (!command.ends_with("subscribe") || one.output[reply_at] == '-') one.output.resize(reply_at);
-  Replies& replies = one.session.replies;
+void drop_reply(Connection& connection, std::string_view command, size_t reply_at) {
+  if (!command.ends_with("subscribe") || connection.output[reply_at] == '-')
+    connection.output.resize(reply_at);
+  Replies& replies = connection.session.replies;
   if (replies != Replies::kOff) replies = replies == Replies::kSkipsTwo ? Replies::kSkipsOne : Replies::kOn;
 }
 
 }  // namespace
 
-void CommandCounter::count(Connection& one, const Task& task, size_t reply_at, const Cost& cost) {
+void CommandCounter::count(Connection& connection, const Task& task, size_t reply_at, const Cost& cost) {
   const CommandInfo* info = task.info;
   const std::string_view name = info == nullptr       ? kUnknownName
                                 : info->is_internal() ? kConfigName
                                                       : info->name;
-  const bool has_failed = cost.sent_bytes == 0 && one.output[reply_at] == '-';
-  if (one.session.replies != Replies::kOn) drop_reply(one, name, reply_at);
+  const bool has_failed = cost.sent_bytes == 0 && connection.output[reply_at] == '-';
+  if (connection.session.replies != Replies::kOn) drop_reply(connection, name, reply_at);
   uint64_t*& of_node = command_counts_[name.data()][has_failed ? 1 : 0];
   if (of_node == nullptr) of_node = &metrics_.redis_commands[{name, has_failed}];
   ++*of_node;
@@ -53,9 +54,9 @@ void CommandCounter::count(Connection& one, const Task& task, size_t reply_at, c
     ++metrics_.redis_timed_commands;
     metrics_.redis_time += now_.mono - task.began;
   }
-  activity::Ledger* ledger = one.client.ledger().get();
+  activity::Ledger* ledger = connection.client.ledger().get();
   if (ledger == nullptr) return;
-  ++one.client.requests;
+  ++connection.client.requests;
   const activity::Served served{
       .protocol = activity::Protocol::kRedis,
       .command = name,
@@ -63,20 +64,21 @@ void CommandCounter::count(Connection& one, const Task& task, size_t reply_at, c
       .latency = is_timed ? std::optional(now_.mono - task.began) : std::nullopt,
       .work = cost.work + limits::kRedisParsingWork + work_of_bytes(task.sent_bytes),
       .bytes_in = task.sent_bytes,
-      .bytes_out = cost.sent_bytes + one.output.size() - reply_at,
+      .bytes_out = cost.sent_bytes + connection.output.size() - reply_at,
       .hits = cost.hits,
       .misses = cost.misses};
   ledger->count(served);
-  one.uncharged += served.work;
-  if (served.is_slow()) note_slow(one, task, served);
+  connection.uncharged += served.work;
+  if (served.is_slow()) note_slow(connection, task, served);
 }
 
-void CommandCounter::note_slow(const Connection& one, const Task& task, const activity::Served& served) {
+void CommandCounter::note_slow(const Connection& connection, const Task& task,
+                               const activity::Served& served) {
   activity::SlowEntry entry = activity_.new_slow_entry(now_);
   const bool is_shared = task.info != nullptr && task.info->has(kShared);
-  entry.ns = is_shared ? one.session.first_namespace : one.session.ns();
+  entry.ns = is_shared ? connection.session.first_namespace : connection.session.ns();
   entry.arguments = slow_arguments(task);
-  one.client.ledger()->note_slow(served, std::move(entry), &one.client);
+  connection.client.ledger()->note_slow(served, std::move(entry), &connection.client);
 }
 
 }  // namespace patronus::redis

@@ -19,10 +19,10 @@ class CommandCounter {
   // The time of the event that is being served.
   void set_time(Now now) { now_ = now; }
   // The command's reply begins at this position of the output, and is removed if the client wants none.
-  void count(Connection& one, const Task& task, size_t reply_at, const Cost& cost = {});
+  void count(Connection& connection, const Task& task, size_t reply_at, const Cost& cost = {});
 
  private:
-  void note_slow(const Connection& one, const Task& task, const activity::Served& served);
+  void note_slow(const Connection& connection, const Task& task, const activity::Served& served);
 
   activity::Activity& activity_;
   Metrics& metrics_;

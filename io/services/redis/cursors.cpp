@@ -35,18 +35,18 @@ std::optional<std::string> last_place_in(const activity::Gathered& all) {
 
 }  // namespace
 
-std::optional<uint64_t> Server::foreign_cursor(const Conn& one, const Task& task) const {
+std::optional<uint64_t> Server::foreign_cursor(const Conn& connection, const Task& task) const {
   if (task.read.empty() || task.info->name != "scan") return std::nullopt;
   // EXEC looks for the further cursors of a transaction, within one limit for all of them.
-  if (one.transaction.lists()) return std::nullopt;
+  if (connection.transaction.lists()) return std::nullopt;
   const StateView& store = gateway_.store();
-  return cursors_.needs_search(task.read[1], selected_namespace(one), store.kv(), store.change_log());
+  return cursors_.needs_search(task.read[1], selected_namespace(connection), store.kv(), store.change_log());
 }
 
-void Server::begin_lookup(ConnId conn, Conn& one, Task&& task, Now now) {
+void Server::begin_lookup(ConnId conn, Conn& connection, Task&& task, Now now) {
   const uint64_t cursor = *std::exchange(task.foreign_cursor, std::nullopt);
-  one.lookup =
-      std::make_unique<CursorLookup>(CursorLookup{{selected_namespace(one), cursor}, std::move(task)});
+  connection.lookup =
+      std::make_unique<CursorLookup>(CursorLookup{{selected_namespace(connection), cursor}, std::move(task)});
   const auto done = [this, conn, cursor](const std::shared_ptr<const activity::Gathered>& all) {
     Connection* client = clients_.find(conn);
     if (client == nullptr) return;
@@ -56,30 +56,30 @@ void Server::begin_lookup(ConnId conn, Conn& one, Task&& task, Now now) {
     clients_.touch(*client);
   };
   activity::Query query{.topic = activity::Topic::kRedisCursor,
-                        .application = std::string(gateway_.application_of(one.session.caller.user)),
+                        .application = std::string(gateway_.application_of(connection.session.caller.user)),
                         .arguments = {std::to_string(cursor)}};
   // The reports may come at once.
-  one.lookup->awaits_nodes = true;
-  if (!activity_.gatherer().ask(std::move(query), done, now)) one.lookup->awaits_nodes = false;
+  connection.lookup->awaits_nodes = true;
+  if (!activity_.gatherer().ask(std::move(query), done, now)) connection.lookup->awaits_nodes = false;
 }
 
-void Server::continue_lookup(Conn& one) {
+void Server::continue_lookup(Conn& connection) {
   const StateView& store = gateway_.store();
-  CursorSearch& search = one.lookup->search;
+  CursorSearch& search = connection.lookup->search;
   const auto is_found = [&] { return cursors_.remembered(search.cursor()) != nullptr; };
   if (!is_found() && !search.step(store.kv(), store.change_log(), cursors_)) return;
-  Task& task = one.lookup->task;
+  Task& task = connection.lookup->task;
   // In a transaction, EXEC replaces the cursor by its place.
   if (task.kind == TaskKind::kRead) {
     // It would be useless to search again.
     size_t looks = is_found() ? 0 : limits::kRedisCursorLooksMax;
     std::string packed;
-    pack_with_place(packed, Unpacker(task.unit.commands.view()).next(), cursors_, one.session.ns(),
+    pack_with_place(packed, Unpacker(task.unit.commands.view()).next(), cursors_, connection.session.ns(),
                     store.kv(), store.change_log(), looks);
     task.unit.commands = Blob(std::move(packed));
   }
-  one.tasks.push_front(std::move(task));
-  one.lookup.reset();
+  connection.tasks.push_front(std::move(task));
+  connection.lookup.reset();
 }
 
 void Server::report_place(const activity::Query& query, activity::RedisReport& report) const {

@@ -29,8 +29,7 @@ void Holder::lose(uint64_t id) { is_lost_ = is_lost_ || id == id_; }
 
 bool Holder::take_loss(Now now) {
   // Lease time stands still while a leader is elected.
-  const Duration patience =
-      std::chrono::milliseconds(limits::kRedisHolderMs) + 2 * gateway_.contact_timeout();
+  const Duration patience = std::chrono::milliseconds(limits::kRedisHolderMs) + 2 * gateway_.contact_timeout();
   if (!std::exchange(is_lost_, false) && (id_ == 0 || now.mono - renewed_ < patience)) return false;
   id_ = 0;
   confirmed_ += notes_.size();
@@ -48,10 +47,10 @@ void Holder::submit(RedisHolderOp&& op, Now now) {
 void Holder::send_notes(Now now) {
   RedisHolderOp op{id_, !has_begun_};
   size_t bytes = 0;
-  for (const Subscription& one : notes_) {
+  for (const Subscription& subscription : notes_) {
     if (op.subscriptions.size() == limits::kRedisUnitsMax || bytes > limits::kMiB) break;
-    bytes += one.name.size();
-    op.subscriptions.push_back(one);
+    bytes += subscription.name.size();
+    op.subscriptions.push_back(subscription);
   }
   notes_ticket_ = last_ticket_ + 1;
   submit(std::move(op), now);
@@ -110,9 +109,9 @@ void Holder::answered(RequestId ticket, const Answer& answer, Now now) {
   if (result.outcome == Outcome::kOk) return;
   refused_ = confirmed_;
   // Those that need no room were refused with the others. Later notes may replace them.
-  for (const Subscription& one : op.subscriptions) {
-    const auto is_same = [&](const Subscription& later) { return later.name == one.name; };
-    if (one.clients == 0 && std::ranges::none_of(notes_, is_same)) notes_.push_back(one);
+  for (const Subscription& subscription : op.subscriptions) {
+    const auto is_same = [&](const Subscription& later) { return later.name == subscription.name; };
+    if (subscription.clients == 0 && std::ranges::none_of(notes_, is_same)) notes_.push_back(subscription);
   }
 }
 

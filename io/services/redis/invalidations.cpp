@@ -40,8 +40,8 @@ bool Tracker::Listener::skips(const Change& change) const {
   return change.is_requested && own != own_changes.end() && own->second < change.number;
 }
 
-void Tracker::note_reply(Connection& one, const Task& task, const Footprint& footprint, Now now) {
-  const Tracking& tracking = one.session.tracking;
+void Tracker::note_reply(Connection& client, const Task& task, const Footprint& footprint, Now now) {
+  const Tracking& tracking = client.session.tracking;
   Listener& listener = listeners_.at(tracking.listener);
   if (footprint.last_change > footprint.change_before) {
     listener.last_own_change = footprint.last_change;
@@ -86,13 +86,13 @@ void Tracker::remember(uint64_t number, const KeyRead& read, uint64_t seen, Now 
   key_bytes_ = others + group.keys.bytes();
 }
 
-void Tracker::note_subscriber(Connection& one) {
-  if (std::exchange(one.session.tracking.has_missed, false)) write(one, true, {});
+void Tracker::note_subscriber(Connection& client) {
+  if (std::exchange(client.session.tracking.has_missed, false)) write(client, true, {});
 }
 
-bool Tracker::holds_back(const Connection& one) const {
-  if (!one.session.tracking.is_on()) return false;
-  const Listener& listener = listeners_.at(one.session.tracking.listener);
+bool Tracker::holds_back(const Connection& client) const {
+  if (!client.session.tracking.is_on()) return false;
+  const Listener& listener = listeners_.at(client.session.tracking.listener);
   const std::deque<Change>& backlog = groups_.at(listener.group).backlog;
   return listener.last_own_change > (backlog.empty() ? last_taken_ : backlog.front().number - 1);
 }
@@ -221,11 +221,12 @@ void Tracker::tell_batch(Batch& batch, Now now) {
 void Tracker::tell(Listener& listener, const Keys& keys, Now now) {
   gateway_.meter().add(limits::kRedisDeliveryWork);
   if (listener.is_remote() || !keeps_rights(listener, now)) return;
-  Connection& one = *listener.client;
-  const uint64_t redirect = one.session.tracking.mode.redirect;
-  if (listener.is_proxy || redirect == 0) return write(one, listener.is_proxy, keys);
-  Connection* target = find_target(redirect, one.place.application, listener.group, listener.databases, now);
-  target != nullptr ? write(*target, true, keys) : break_redirect(one);
+  Connection& client = *listener.client;
+  const uint64_t redirect = client.session.tracking.mode.redirect;
+  if (listener.is_proxy || redirect == 0) return write(client, listener.is_proxy, keys);
+  Connection* target =
+      find_target(redirect, client.place.application, listener.group, listener.databases, now);
+  target != nullptr ? write(*target, true, keys) : break_redirect(client);
 }
 
 void Tracker::write(Connection& to, bool is_redirected, const Keys& keys) {

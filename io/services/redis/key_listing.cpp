@@ -18,16 +18,16 @@ bool KeyListing::step(const StateView& store, ReplyWriter out) {
   ReplyWriter names(names_, out.protocol());
   uint64_t work = 0;
   bool is_done = true;
-  const auto visit = [&](const KeyView& one, bool exists) {
+  const auto visit = [&](const KeyView& entry, bool exists) {
     if (work >= limits::kRedisEntryWork / 4) {
-      next_ = one.key;
+      next_ = entry.key;
       return is_done = false;
     }
-    work += limits::kRedisFindWork + pattern.work_for(one.key);
-    if (!exists || (one.expires_lease_ms != 0 && one.expires_lease_ms <= lease_ms_) ||
-        !pattern.matches(one.key))
+    work += limits::kRedisFindWork + pattern.work_for(entry.key);
+    if (!exists || (entry.expires_lease_ms != 0 && entry.expires_lease_ms <= lease_ms_) ||
+        !pattern.matches(entry.key))
       return true;
-    names.text(one.key);
+    names.text(entry.key);
     ++count_;
     return true;
   };

@@ -14,39 +14,39 @@ namespace {
 
 size_t piece_bytes() { return reply_step_work() * limits::kRedisBytesPerWork; }
 
-bool port_takes_piece(const Connection& one) {
-  return one.long_output->bytes > 0 && one.place.output - one.long_output->bytes < piece_bytes();
+bool port_takes_piece(const Connection& client) {
+  return client.long_output->bytes > 0 && client.place.output - client.long_output->bytes < piece_bytes();
 }
 
 }  // namespace
 
-void LongOutputs::add_piece(Connection& one, std::string&& bytes) {
-  if (!one.long_output) one.long_output = std::make_unique<LongOutput>();
-  one.long_output->bytes += bytes.size();
-  table_.set_output(one.place, one.place.output + bytes.size());
-  one.long_output->pieces.push_back(std::move(bytes));
+void LongOutputs::add_piece(Connection& client, std::string&& bytes) {
+  if (!client.long_output) client.long_output = std::make_unique<LongOutput>();
+  client.long_output->bytes += bytes.size();
+  table_.set_output(client.place, client.place.output + bytes.size());
+  client.long_output->pieces.push_back(std::move(bytes));
 }
 
-void LongOutputs::begin_reply(Connection& one, Task&& task, Ran&& ran) {
-  one.out().raw(ran.result.reply);
-  add_piece(one, std::exchange(one.output, {}));
+void LongOutputs::begin_reply(Connection& client, Task&& task, Ran&& ran) {
+  client.out().raw(ran.result.reply);
+  add_piece(client, std::exchange(client.output, {}));
   const Cost cost{ran.work + limits::kRequestWork, ran.hits, ran.misses, ran.result.reply.size()};
-  const std::string application(one.place.application);
-  one.long_output->reply = LongReply{std::move(ran.rest), std::move(task), cost, application};
+  const std::string application(client.place.application);
+  client.long_output->reply = LongReply{std::move(ran.rest), std::move(task), cost, application};
   replies_.try_emplace(application);
 }
 
-void LongOutputs::end_reply(Connection& one) {
-  if (!one.long_output || !one.long_output->reply) return;
-  auto waiting = replies_.extract(one.long_output->reply->application);
+void LongOutputs::end_reply(Connection& client) {
+  if (!client.long_output || !client.long_output->reply) return;
+  auto waiting = replies_.extract(client.long_output->reply->application);
   for (PostponedReads::Read& read : waiting.mapped()) resumed_.add(waiting.key(), std::move(read));
-  one.long_output->reply.reset();
+  client.long_output->reply.reset();
 }
 
-void LongOutputs::queue(ConnId conn, Connection& one) {
-  LongOutput& output = *one.long_output;
-  if ((output.reply || port_takes_piece(one)) && !std::exchange(output.is_queued, true))
-    queued_.add(one.place.application, conn);
+void LongOutputs::queue(ConnId conn, Connection& client) {
+  LongOutput& output = *client.long_output;
+  if ((output.reply || port_takes_piece(client)) && !std::exchange(output.is_queued, true))
+    queued_.add(client.place.application, conn);
 }
 
 void LongOutputs::serve(Now now) {
@@ -56,24 +56,24 @@ void LongOutputs::serve(Now now) {
     const ConnId conn = queued_.take();
     Connection* client = clients_.find(conn);
     if (client == nullptr) continue;
-    Connection& one = *client;
-    LongOutput& output = *one.long_output;
+    Connection& connection = *client;
+    LongOutput& output = *connection.long_output;
     output.is_queued = false;
     // However slowly the client reads, since its application's other long replies wait for this one.
-    if (output.reply) write_reply_step(one, now);
-    if (port_takes_piece(one)) send_piece(conn, one);
+    if (output.reply) write_reply_step(connection, now);
+    if (port_takes_piece(connection)) send_piece(conn, connection);
     if (output.reply || output.bytes > 0) {
-      queue(conn, one);
+      queue(conn, connection);
     } else {
-      one.long_output.reset();
-      clients_.touch(one);
+      connection.long_output.reset();
+      clients_.touch(connection);
     }
   }
 }
 
-void LongOutputs::write_reply_step(Connection& one, Now now) {
-  LongReply& reply = *one.long_output->reply;
-  Context context = context_of(gateway_, one, now);
+void LongOutputs::write_reply_step(Connection& client, Now now) {
+  LongReply& reply = *client.long_output->reply;
+  Context context = context_of(gateway_, client, now);
   context.step_work = reply_step_work();
   // A step ends after the element that exceeds its work, and each element must get out.
   context.work_max = UINT64_MAX;
@@ -83,14 +83,14 @@ void LongOutputs::write_reply_step(Connection& one, Now now) {
   const bool is_complete = reply.next_step(call);
   reply.cost.work += call.work();
   reply.cost.sent_bytes += bytes.size();
-  add_piece(one, std::move(bytes));
+  add_piece(client, std::move(bytes));
   if (!is_complete) return;
-  counter_.count(one, reply.task, one.output.size(), reply.cost);
-  end_reply(one);
+  counter_.count(client, reply.task, client.output.size(), reply.cost);
+  end_reply(client);
 }
 
-void LongOutputs::send_piece(ConnId conn, Connection& one) {
-  LongOutput& output = *one.long_output;
+void LongOutputs::send_piece(ConnId conn, Connection& client) {
+  LongOutput& output = *client.long_output;
   std::string& first = output.pieces.front();
   // A step's piece is a little larger than piece_bytes(), and needs no copy.
   const bool is_whole = output.sent_of_first == 0 && first.size() <= 2 * piece_bytes();
@@ -103,7 +103,7 @@ void LongOutputs::send_piece(ConnId conn, Connection& one) {
   }
   output.bytes -= size;
   const size_t sent = ports_.write(conn, std::move(bytes));
-  table_.set_output(one.place, one.place.output - sent);
+  table_.set_output(client.place, client.place.output - sent);
   gateway_.meter().add(limits::kSocketWork + work_of_bytes(size));
 }
 

@@ -35,23 +35,23 @@ class LongOutputs {
         resumed_(parts.resumed) {}
 
   // To the connection's long output, which this may begin.
-  void add_piece(Connection& one, std::string&& bytes);
+  void add_piece(Connection& client, std::string&& bytes);
   // The reads that wait for the application's long reply; null if it has none under way. It has one at a
   // time, since each keeps an old copy of its value.
   [[nodiscard]] std::vector<PostponedReads::Read>* waiting_reads(std::string_view application) {
     const auto found = replies_.find(application);
     return found == replies_.end() ? nullptr : &found->second;
   }
-  void begin_reply(Connection& one, Task&& task, Ran&& ran);
-  void end_reply(Connection& one);
+  void begin_reply(Connection& client, Task&& task, Ran&& ran);
+  void end_reply(Connection& client);
   // Queues it for serve(), if there is something to do.
-  void queue(ConnId conn, Connection& one);
+  void queue(ConnId conn, Connection& client);
   void serve(Now now);
   [[nodiscard]] bool has_queued() const { return !queued_.empty(); }
 
  private:
-  void write_reply_step(Connection& one, Now now);
-  void send_piece(ConnId conn, Connection& one);
+  void write_reply_step(Connection& client, Now now);
+  void send_piece(ConnId conn, Connection& client);
 
   Gateway& gateway_;
   Ports& ports_;

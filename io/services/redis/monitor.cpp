@@ -34,12 +34,12 @@ void append_quoted(std::string& line, std::string_view word) {
   line += '"';
 }
 
-std::string monitor_line(const Connection& one, Words words, bool is_secret, int64_t database,
+std::string monitor_line(const Connection& connection, Words words, bool is_secret, int64_t database,
                          int64_t wall_ms) {
   // Redis has microseconds.
   std::string line = std::to_string(wall_ms / 1'000) + "." +
                      std::to_string(1'000 + wall_ms % 1'000).substr(1) + "000 [" + std::to_string(database) +
-                     " " + one.client.address.text() + "]";
+                     " " + connection.client.address.text() + "]";
   for (const std::string& word : activity::shortened(is_secret ? words.first(1) : words, kMonitorArguments))
     append_quoted(line, word);
   if (is_secret && words.size() > 1) append_quoted(line, "(redacted)");
@@ -48,16 +48,17 @@ std::string monitor_line(const Connection& one, Words words, bool is_secret, int
 
 }  // namespace
 
-void Monitoring::tap(const Connection& one, const Task& task, Words words, int64_t database, Now now) {
-  const auto taps = taps_.find(one.client.ledger()->name);
+void Monitoring::tap(const Connection& connection, const Task& task, Words words, int64_t database, Now now) {
+  const auto taps = taps_.find(connection.client.ledger()->name);
   const std::string_view name = task.info->name;
   // Redis doesn't show these either.
   if (taps == taps_.end() || task.info->is_internal() || name == "config" || name == "slowlog" ||
       name == "monitor")
     return;
   const activity::MonitorLine line{
-      now.wall.unix_ms, redis_database(one.session.first_namespace, task.info->has(kShared) ? 0 : database),
-      monitor_line(one, words, task.is(Handling::kGreet), database, now.wall.unix_ms)};
+      now.wall.unix_ms,
+      redis_database(connection.session.first_namespace, task.info->has(kShared) ? 0 : database),
+      monitor_line(connection, words, task.is(Handling::kGreet), database, now.wall.unix_ms)};
   const size_t bytes = sizeof(line) + line.ns.size() + line.text.size();
   gateway_.meter().add(taps->second.size() * limits::kRedisChangeWork + line.text.size() / 2);
   for (auto& [node, tap] : taps->second) {
@@ -79,36 +80,38 @@ void Monitoring::drain_tap(const std::string& application, const NodeId& asker, 
   report.has_lost_lines = drained.has_lost_lines;
 }
 
-void Monitoring::begin(ConnId conn, Connection& one, const Task& task) {
-  const size_t reply_at = one.output.size();
+void Monitoring::begin(ConnId conn, Connection& connection, const Task& task) {
+  const size_t reply_at = connection.output.size();
   // Redis ignores a second one too.
-  if (one.is_monitor) return;
-  Monitors& monitors = monitors_[one.client.ledger()->name];
+  if (connection.is_monitor) return;
+  Monitors& monitors = monitors_[connection.client.ledger()->name];
   if (monitors.all.size() == limits::kRedisMonitorsMax) {
-    one.out().error("ERR an application can have at most " + std::to_string(limits::kRedisMonitorsMax) +
-                    " monitors per node");
-    return counter_.count(one, task, reply_at);
+    connection.out().error("ERR an application can have at most " +
+                           std::to_string(limits::kRedisMonitorsMax) + " monitors per node");
+    return counter_.count(connection, task, reply_at);
   }
-  one.is_monitor = true;
-  one.gathering = std::make_unique<Gathering>(Gathering{task});
+  connection.is_monitor = true;
+  connection.gathering = std::make_unique<Gathering>(Gathering{task});
   monitors.all[conn] = monitors.polls + 1;
   next_look_ = Instant{};
 }
 
-void Monitoring::end(ConnId conn, Connection& one) {
-  if (std::exchange(one.is_monitor, false)) monitors_.at(one.client.ledger()->name).all.erase(conn);
+void Monitoring::end(ConnId conn, Connection& connection) {
+  if (std::exchange(connection.is_monitor, false))
+    monitors_.at(connection.client.ledger()->name).all.erase(conn);
 }
 
 void Monitoring::serve(Now now) {
   next_look_ = now.mono + limits::kRedisMonitorInterval;
   for (auto& [application, taps] : taps_) {
-    std::erase_if(taps, [&](const auto& one) {
-      if (one.second.until <= now.mono) tapped_bytes_ -= one.second.bytes;
-      return one.second.until <= now.mono;
+    std::erase_if(taps, [&](const auto& entry) {
+      if (entry.second.until <= now.mono) tapped_bytes_ -= entry.second.bytes;
+      return entry.second.until <= now.mono;
     });
   }
-  std::erase_if(taps_, [](const auto& one) { return one.second.empty(); });
-  std::erase_if(monitors_, [](const auto& one) { return one.second.all.empty() && !one.second.is_polling; });
+  std::erase_if(taps_, [](const auto& entry) { return entry.second.empty(); });
+  std::erase_if(monitors_,
+                [](const auto& entry) { return entry.second.all.empty() && !entry.second.is_polling; });
   for (auto& [application, monitors] : monitors_) {
     if (std::exchange(monitors.is_polling, true)) continue;
     ++monitors.polls;
@@ -129,25 +132,28 @@ void Monitoring::show_lines(const Monitors& monitors, const activity::Gathered& 
   }
   std::ranges::stable_sort(lines, {}, &activity::MonitorLine::wall_ms);
   for (const auto& [conn, first_poll] : monitors.all) {
-    Connection& one = clients_.at(conn);
-    if (first_poll > monitors.polls || one.is_killed) continue;
-    clients_.touch(one);
-    if (one.gathering && one.gathering->task.is(Handling::kMonitor)) {
+    Connection& connection = clients_.at(conn);
+    if (first_poll > monitors.polls || connection.is_killed) continue;
+    clients_.touch(connection);
+    if (connection.gathering && connection.gathering->task.is(Handling::kMonitor)) {
       // All nodes have a tap now, so the monitor sees whatever a client sends after this reply.
-      const size_t reply_at = one.output.size();
-      one.out().ok();
-      counter_.count(one, std::exchange(one.gathering, nullptr)->task, reply_at);
+      const size_t reply_at = connection.output.size();
+      connection.out().ok();
+      counter_.count(connection, std::exchange(connection.gathering, nullptr)->task, reply_at);
       continue;
     }
     const auto may_read = [&](std::string_view ns) {
-      return gateway_.authorize(one.session.caller, Action::kRead, ns) == Permission::kGiven;
+      return gateway_.authorize(connection.session.caller, Action::kRead, ns) == Permission::kGiven;
     };
-    one.is_killed = has_lost_lines || one.output.size() + one.place.output > limits::kRedisMonitorBytesMax ||
-                    !gateway_.confirm(one.session.caller, now) || !may_read(one.session.first_namespace);
-    if (one.is_killed) continue;
+    connection.is_killed =
+        has_lost_lines ||
+        connection.output.size() + connection.place.output > limits::kRedisMonitorBytesMax ||
+        !gateway_.confirm(connection.session.caller, now) || !may_read(connection.session.first_namespace);
+    if (connection.is_killed) continue;
     for (const activity::MonitorLine* line : lines) {
       gateway_.meter().add(limits::kRedisDeliveryWork + work_of_bytes(line->text.size()));
-      if (line->ns == one.session.first_namespace || may_read(line->ns)) one.out().simple(line->text);
+      if (line->ns == connection.session.first_namespace || may_read(line->ns))
+        connection.out().simple(line->text);
     }
   }
 }

@@ -22,10 +22,10 @@ class Monitoring {
              CommandCounter& counter)
       : gateway_(gateway), ports_(ports), gatherer_(gatherer), clients_(clients), counter_(counter) {}
 
-  void begin(ConnId conn, Connection& one, const Task& task);
-  void end(ConnId conn, Connection& one);
+  void begin(ConnId conn, Connection& connection, const Task& task);
+  void end(ConnId conn, Connection& connection);
   [[nodiscard]] bool has_taps() const { return !taps_.empty(); }
-  void tap(const Connection& one, const Task& task, Words words, int64_t database, Now now);
+  void tap(const Connection& connection, const Task& task, Words words, int64_t database, Now now);
   void drain_tap(const std::string& application, const NodeId& asker, activity::RedisReport& report, Now now);
   // Call it at the deadline.
   void serve(Now now);

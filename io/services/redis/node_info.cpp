@@ -85,7 +85,8 @@ Fields keyspace_fields(const Asked& asked) {
 }
 
 // The sum over the databases that the caller may read.
-uint64_t sum_of_databases(const Asked& asked, const std::function<uint64_t(std::string_view ns)>& count_of) {
+uint64_t sum_of_databases(const Asked& asked,
+                          const std::function<uint64_t(std::string_view ns)>& count_of) {
   uint64_t all = 0;
   for (int64_t database = 0; database < limits::kRedisDatabases; ++database) {
     const std::string ns = redis_database(asked.session.first_namespace, database);
@@ -123,15 +124,15 @@ Fields stats_fields(const Asked& asked, const activity::Gathered& all,
 // Nodes don't tell commands that they refuse from those that fail.
 Fields command_fields(const std::vector<activity::CommandCount>& commands) {
   Fields fields;
-  for (const activity::CommandCount& one : commands) {
-    if (one.command == "unknown") continue;
-    const uint64_t hundredths = one.latency_ns / 10 / std::max<uint64_t>(one.calls, 1);
-    fields.emplace_back("cmdstat_" + one.command,
-                        "calls=" + std::to_string(one.calls) +
-                            ",usec=" + std::to_string(one.latency_ns / 1'000) +
+  for (const activity::CommandCount& counts : commands) {
+    if (counts.command == "unknown") continue;
+    const uint64_t hundredths = counts.latency_ns / 10 / std::max<uint64_t>(counts.calls, 1);
+    fields.emplace_back("cmdstat_" + counts.command,
+                        "calls=" + std::to_string(counts.calls) +
+                            ",usec=" + std::to_string(counts.latency_ns / 1'000) +
                             ",usec_per_call=" + std::to_string(hundredths / 100) + "." +
                             std::to_string(100 + hundredths % 100).substr(1) +
-                            ",rejected_calls=0,failed_calls=" + std::to_string(one.errors));
+                            ",rejected_calls=0,failed_calls=" + std::to_string(counts.errors));
   }
   return fields;
 }
@@ -271,9 +272,9 @@ void get_settings(const Asked& asked) {
 // To set notify-keyspace-events is a write, and doesn't come here.
 void refuse_setting(const Asked& asked) {
   asked.out.error("ERR Unknown option or number of arguments for CONFIG SET - '" +
-                  std::string(asked.words[2].substr(0, 128)) +
-                  "'; only notify-keyspace-events can be set. For memory and eviction settings, use "
-                  "patronusctl app set or namespace set");
+                    std::string(asked.words[2].substr(0, 128)) +
+                    "'; only notify-keyspace-events can be set. For memory and eviction settings, use "
+                    "patronusctl app set or namespace set");
 }
 
 void answer_role(const Asked& asked) {

@@ -36,8 +36,8 @@ Query Tracker::redirect_query(const Connection& source, const TrackingMode& mode
                            static_cast<uint32_t>(readable(source, now).to_ulong()),
                            present.is_on() && present.mode.redirect != mode.redirect}};
   // A shorter prefix only brings more invalidations.
-  const auto add = [&](std::string_view one) {
-    query.arguments.emplace_back(one.substr(0, Query::kArgumentBytesMax));
+  const auto add = [&](std::string_view prefix) {
+    query.arguments.emplace_back(prefix.substr(0, Query::kArgumentBytesMax));
   };
   std::ranges::for_each(present.prefixes, add);
   std::ranges::for_each(prefixes, add);
@@ -47,8 +47,8 @@ Query Tracker::redirect_query(const Connection& source, const TrackingMode& mode
 
 void Tracker::add_source(const Query& query, activity::RedisReport& report, Now now) {
   const activity::Redirect& wanted = query.redirect;
-  Connection* target =
-      find_target(wanted.targets.front(), query.application, wanted.first_namespace, wanted.databases, now);
+  Connection* target = find_target(wanted.targets.front(), query.application, wanted.first_namespace,
+                                   wanted.databases, now);
   if (target == nullptr) return;
   uint64_t& number = target->session.tracking.proxy;
   if (number == 0) number = add_listener(*target, now);
@@ -115,12 +115,12 @@ void Tracker::poll_targets(Now now) {
   };
   std::map<std::string, Poll> polls;  // by application
   for (const auto& [number, listener] : listeners_) {
-    const Connection& one = *listener.client;
-    if (!listener.is_remote() || one.session.tracking.is_redirect_broken) continue;
-    Poll& poll = polls[one.place.application];
+    const Connection& client = *listener.client;
+    if (!listener.is_remote() || client.session.tracking.is_redirect_broken) continue;
+    Poll& poll = polls[client.place.application];
     poll.listeners.push_back(number);
     if (poll.targets.size() < activity::Redirect::kTargetsMax)
-      poll.targets.insert(one.session.tracking.mode.redirect);
+      poll.targets.insert(client.session.tracking.mode.redirect);
   }
   for (auto& [application, poll] : polls) {
     if (!polling_.insert(application).second) continue;

@@ -16,12 +16,12 @@ namespace {
 
 std::string in_two_words(const Address& address) { return address.host + " " + std::to_string(address.port); }
 
-void tell_listener(Connection& one, std::string_view channel, const std::string& text) {
-  for (const auto& [kind, name] : one.subscriptions) {
+void tell_listener(Connection& client, std::string_view channel, const std::string& text) {
+  for (const auto& [kind, name] : client.subscriptions) {
     const bool is_pattern = kind == ChannelKind::kPattern;
-    if (kind == ChannelKind::kShard || !(one.is_at_sentinel_port || is_sentinel_channel(name))) continue;
+    if (kind == ChannelKind::kShard || !(client.is_at_sentinel_port || is_sentinel_channel(name))) continue;
     if (is_pattern ? !glob_matches(name, channel) : name != channel) continue;
-    ReplyWriter out = one.out();
+    ReplyWriter out = client.out();
     out.push(is_pattern ? 4 : 3);
     out.text(is_pattern ? "pmessage" : "message");
     if (is_pattern) out.text(name);
@@ -149,17 +149,18 @@ void FailoverNotices::serve(Now now) {
 
 void FailoverNotices::announce_switch(bool at_sentinel_port, const Address& from, const Address& to) {
   for (const ConnId conn : listeners_) {
-    Connection& one = clients_.at(conn);
-    if (one.is_at_sentinel_port != at_sentinel_port) continue;
-    gateway_.meter().add(limits::kRedisDeliveryWork + one.subscriptions.size() * limits::kRedisFindWork);
+    Connection& client = clients_.at(conn);
+    if (client.is_at_sentinel_port != at_sentinel_port) continue;
+    gateway_.meter().add(limits::kRedisDeliveryWork + client.subscriptions.size() * limits::kRedisFindWork);
     const auto tell = [&](std::string_view name) {
       const std::string old = std::string(name) + " " + in_two_words(from);
       // A leader that has handed over is not down.
-      if (!at_sentinel_port) tell_listener(one, "+sdown", "master " + old);
-      tell_listener(one, "+switch-master", old + " " + in_two_words(to));
+      if (!at_sentinel_port) tell_listener(client, "+sdown", "master " + old);
+      tell_listener(client, "+switch-master", old + " " + in_two_words(to));
     };
-    one.session.master.empty() ? void(std::ranges::for_each(kMasterNames, tell)) : tell(one.session.master);
-    clients_.touch(one);
+    client.session.master.empty() ? void(std::ranges::for_each(kMasterNames, tell))
+                                  : tell(client.session.master);
+    clients_.touch(client);
   }
 }
 

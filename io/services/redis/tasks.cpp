@@ -14,11 +14,11 @@ namespace patronus::redis {
 namespace {
 
 // Clients of a Sentinel introduce themselves, ask, and listen for a failover, often without a login.
-bool is_for_sentinel(const Task& task, const Connection& one, Words words) {
+bool is_for_sentinel(const Task& task, const Connection& connection, Words words) {
   if (task.is(Handling::kSubscribe)) return std::ranges::all_of(words.subspan(1), is_sentinel_channel);
   if (task.info->name == "client")
     return !is_word(words[1], "list") && !is_word(words[1], "info") && !is_word(words[1], "kill");
-  return task.info->name == "sentinel" || (!one.subscriptions.empty() && task.suits_subscriber());
+  return task.info->name == "sentinel" || (!connection.subscriptions.empty() && task.suits_subscriber());
 }
 
 std::string too_large() {
@@ -33,10 +33,11 @@ std::string too_large_to_block() {
 
 }  // namespace
 
-void Server::understand(const Request& request, Conn& one, Task& task, Now now) {
-  if (one.is_at_sentinel_port)
-    return request.is_too_large ? task.fail(too_large()) : understand_as_sentinel(request.words, one, task);
-  Session& session = one.session;
+void Server::understand(const Request& request, Conn& connection, Task& task, Now now) {
+  if (connection.is_at_sentinel_port)
+    return request.is_too_large ? task.fail(too_large())
+                                : understand_as_sentinel(request.words, connection, task);
+  Session& session = connection.session;
   const std::span<std::string_view> own = request.words;
   const bool sets_events = own.size() == 4 && is_word(own[0], "config") && is_word(own[1], "set") &&
                            is_word(own[2], "notify-keyspace-events");
@@ -50,66 +51,68 @@ void Server::understand(const Request& request, Conn& one, Task& task, Now now) 
   if (task.info == nullptr) return task.fail(unknown_command(words));
   if (!task.info->takes(words.size())) return task.fail(wrong_word_count(task.info->name));
   // A client whose token was revoked keeps its user, and must not go on in the shared databases.
-  if (one.needs_no_password && session.user.empty() && !task.is(Handling::kGreet)) {
-    const std::string_view error = log_in(one, api::identify_without_password(gateway_, now), now);
+  if (connection.needs_no_password && session.user.empty() && !task.is(Handling::kGreet)) {
+    const std::string_view error = log_in(connection, api::identify_without_password(gateway_, now), now);
     if (!error.empty()) return task.fail(error);
   }
   const std::pair moment(now.mono, gateway_.store().applied());
-  if (session.is_known() && std::exchange(one.confirmed, moment) != moment &&
+  if (session.is_known() && std::exchange(connection.confirmed, moment) != moment &&
       !gateway_.confirm(session.caller, now)) {
-    one.closes = one.is_monitor;
-    log_out(one);
+    connection.closes = connection.is_monitor;
+    log_out(connection);
   }
   const bool is_for_all = task.is(Handling::kGreet) || task.is(Handling::kQuit) ||
                           task.is(Handling::kReset) ||
-                          (!session.is_known() && is_for_sentinel(task, one, words));
-  const int64_t database = one.transaction.database().value_or(session.database);
+                          (!session.is_known() && is_for_sentinel(task, connection, words));
+  const int64_t database = connection.transaction.database().value_or(session.database);
   if (const auto refusal = is_for_all ? std::nullopt : obstacle(gateway_, session, *task.info, database, now))
     return task.fail(*refusal);
-  if (session.protocol == 2 && !one.subscriptions.empty() && !task.suits_subscriber())
+  if (session.protocol == 2 && !connection.subscriptions.empty() && !task.suits_subscriber())
     return task.fail(not_for_subscribers(*task.info));
-  if (!one.was_served && task.info->name == "ping" && one.subscriptions.empty() && !gateway_.vouches(now))
+  if (!connection.was_served && task.info->name == "ping" && connection.subscriptions.empty() &&
+      !gateway_.vouches(now))
     return task.fail(kNoLeader);
-  if (one.is_monitor && kind_of(task.info->flags) != TaskKind::kLocal && !task.is(Handling::kMonitor))
+  if (connection.is_monitor && kind_of(task.info->flags) != TaskKind::kLocal && !task.is(Handling::kMonitor))
     return task.fail("ERR keys and channels cannot be accessed in MONITOR mode; send RESET first");
-  one.client.last_command = task.info->name;
-  if (one.client.ledger()) observe(one, task, words, database, now);
+  connection.client.last_command = task.info->name;
+  if (connection.client.ledger()) observe(connection, task, words, database, now);
   task.kind = task.is(Handling::kSubscribe) || task.is(Handling::kMonitor) ? TaskKind::kLocal
                                                                            : kind_of(task.info->flags);
-  if (task.info->name.ends_with("publish")) one.has_published = true;
+  if (task.info->name.ends_with("publish")) connection.has_published = true;
   task.read = words;
 }
 
-std::optional<Task> Server::next_task(Conn& one, Now now) {
+std::optional<Task> Server::next_task(Conn& connection, Now now) {
   std::optional<Task> task;
-  if (!one.tasks.empty()) {
-    task.emplace(std::move(one.tasks.front()));
-    one.tasks.pop_front();
-  } else if (const std::optional<Request> request = one.reader.next()) {
-    read_task(*request, one, task.emplace(), now);
-    one.reader.release();
+  if (!connection.tasks.empty()) {
+    task.emplace(std::move(connection.tasks.front()));
+    connection.tasks.pop_front();
+  } else if (const std::optional<Request> request = connection.reader.next()) {
+    read_task(*request, connection, task.emplace(), now);
+    connection.reader.release();
   }
   return task;
 }
 
-void Server::read_task(const Request& request, Conn& one, Task& task, Now now) {
+void Server::read_task(const Request& request, Conn& connection, Task& task, Now now) {
   size_t sent_bytes = 0;
   for (const std::string_view word : request.words) sent_bytes += word.size();
-  understand(request, one, task, now);
-  const std::optional<uint64_t> cursor = foreign_cursor(one, task);
-  one.transaction.take(task);
+  understand(request, connection, task, now);
+  const std::optional<uint64_t> cursor = foreign_cursor(connection, task);
+  connection.transaction.take(task);
   task.foreign_cursor = cursor;
-  Tracking& tracking = one.session.tracking;
+  Tracking& tracking = connection.session.tracking;
   const bool was_tracked = tracking.covers_next_read();
   // This runs the transaction's CLIENT commands.
-  if (task.needs_node) complete_transaction(one, task, now);
-  if (task.unit.is_transaction) task.unit.watched = one.watched;
-  if (std::ranges::contains(task.unit.watched, Index{}, &Watched::revision)) task.watch_set = one.watch_set;
+  if (task.needs_node) complete_transaction(connection, task, now);
+  if (task.unit.is_transaction) task.unit.watched = connection.watched;
+  if (std::ranges::contains(task.unit.watched, Index{}, &Watched::revision))
+    task.watch_set = connection.watch_set;
   task.is_tracked = was_tracked || tracking.covers_next_read();
-  if (tracking.has_caching && !one.transaction.is_open())
+  if (tracking.has_caching && !connection.transaction.is_open())
     tracking.has_caching = task.info != nullptr && task.info->name == "client";
-  if (task.is(Handling::kExec) || task.is(Handling::kDiscard)) one.unwatch();
-  if (task.kind != TaskKind::kLocal) make_unit(one, task);
+  if (task.is(Handling::kExec) || task.is(Handling::kDiscard)) connection.unwatch();
+  if (task.kind != TaskKind::kLocal) make_unit(connection, task);
   if (const Words unpacked = std::exchange(task.read, {}); !unpacked.empty()) {
     task.words = std::vector<std::string>(unpacked.begin(), unpacked.end());
     task.bytes += sent_bytes;
@@ -121,36 +124,37 @@ void Server::read_task(const Request& request, Conn& one, Task& task, Now now) {
 }
 
 // The node answers its own commands at once, so the unit has only their replies.
-void Server::complete_transaction(Conn& one, Task& task, Now now) {
+void Server::complete_transaction(Conn& connection, Task& task, Now now) {
   std::string packed;
   size_t looks = 0;
-  int64_t database = one.session.database;
+  int64_t database = connection.session.database;
   Unpacker commands(task.unit.commands.view());
   for (Words words = commands.next(); !words.empty() && packed.size() <= limits::kRedisRequestBytesMax;
        words = commands.next()) {
     if (const NodeCommand* own = find_node_command(words[0])) {
       std::string reply;
-      answer_own(one, *own, words, {reply, one.session.protocol}, false, now);
+      answer_own(connection, *own, words, {reply, connection.session.protocol}, false, now);
       pack(packed, {"@reply", reply});
     } else if (task.kind == TaskKind::kScript) {
       pack(packed, words);  // the leader finds the places of scans
     } else {
       database = selected_by(words).value_or(database);
-      pack_with_place(packed, words, cursors_, redis_database(one.session.first_namespace, database),
+      pack_with_place(packed, words, cursors_, redis_database(connection.session.first_namespace, database),
                       gateway_.store().kv(), gateway_.store().change_log(), looks);
     }
   }
   task.unit.commands = Blob(std::move(packed));
 }
 
-void Server::make_unit(Conn& one, Task& task) {
+void Server::make_unit(Conn& connection, Task& task) {
   const StateView& store = gateway_.store();
   if (task.is(Handling::kWatch) || task.info->name == "keys") return;
   if (!task.unit.is_transaction) {
     std::string packed;
     if (task.lists() && !task.foreign_cursor) {
       size_t looks = 0;
-      pack_with_place(packed, task.read, cursors_, one.session.ns(), store.kv(), store.change_log(), looks);
+      pack_with_place(packed, task.read, cursors_, connection.session.ns(), store.kv(), store.change_log(),
+                      looks);
     } else {
       size_t bytes = 0;
       for (const std::string_view word : task.read) bytes += word.size() + 3;
@@ -161,7 +165,7 @@ void Server::make_unit(Conn& one, Task& task) {
   }
   task.word_count += task.read.size() + task.unit.watched.size();
   task.read = {};
-  task.unit.database = static_cast<uint8_t>(one.session.database);
+  task.unit.database = static_cast<uint8_t>(connection.session.database);
   task.bytes = task.unit.bytes();
   const size_t own_bytes = task.unit.commands.size();
   const bool is_logged = task.kind != TaskKind::kRead;
@@ -178,84 +182,84 @@ void Server::make_unit(Conn& one, Task& task) {
   }
 }
 
-void Server::answer_own(Conn& one, const NodeCommand& command, Words words, ReplyWriter out, bool may_wait,
-                        Now now) {
+void Server::answer_own(Conn& connection, const NodeCommand& command, Words words, ReplyWriter out,
+                        bool may_wait, Now now) {
   if (command.answer == nullptr) return out.ok();
   const auto ask = [&](activity::Query&& query) -> const activity::Gathered* {
-    if (may_wait || !query.changes_nodes()) return ask_nodes(one, std::move(query), may_wait, now);
+    if (may_wait || !query.changes_nodes()) return ask_nodes(connection, std::move(query), may_wait, now);
     out.error("ERR Command not allowed inside a transaction");
     return nullptr;
   };
   const ServerView view{gateway_,
                         options_.version,
-                        one.is_at_sentinel_port ? options_.sentinel_address : options_.address,
+                        connection.is_at_sentinel_port ? options_.sentinel_address : options_.address,
                         table_.limits().redis.connections,
                         now.mono - started_,
                         gateway_.vouches(now) && !gateway_.is_draining(),
                         now,
-                        one,
+                        connection,
                         ask,
                         tracker_,
                         peaks_};
-  command.answer({words, one.session, view, out});
+  command.answer({words, connection.session, view, out});
 }
 
-void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
-  const size_t reply_at = one.output.size();
+void Server::run(ConnId conn, Conn& connection, Task&& task, bool caught_up, Now now) {
+  const size_t reply_at = connection.output.size();
   const std::vector<std::string_view> words = views_of(task.words);
-  ReplyWriter out = one.out();
+  ReplyWriter out = connection.out();
   if (!task.error.empty()) {
-    if (task.error == kNoLeader) one.refusal = kNoLeader;
-    out.error(task.error == kNoLeader ? one.no_leader() : task.error);
+    if (task.error == kNoLeader) connection.refusal = kNoLeader;
+    out.error(task.error == kNoLeader ? connection.no_leader() : task.error);
   } else if (!task.reply.empty()) {
     out.simple(task.reply);
   } else if (task.is(Handling::kGreet)) {
-    if (!greet(one, task, caught_up, now)) {
-      one.group.push_back(std::move(task));
+    if (!greet(connection, task, caught_up, now)) {
+      connection.group.push_back(std::move(task));
       return begin_reads(conn, false, now);
     }
   } else if (task.is(Handling::kSubscribe) || task.is(Handling::kUnsubscribe)) {
-    const std::string error = channels_.change_subscriptions(conn, one, task, now);
+    const std::string error = channels_.change_subscriptions(conn, connection, task, now);
     if (error.empty()) return;
-    return run(conn, one, Task::failed(task.info, error), true, now);
+    return run(conn, connection, Task::failed(task.info, error), true, now);
   } else if (task.is(Handling::kMonitor)) {
-    return monitoring_.begin(conn, one, task);
+    return monitoring_.begin(conn, connection, task);
   } else if (task.is(Handling::kReset)) {
-    one.unwatch();
-    channels_.end_subscriptions(conn, one, now);
-    one.transaction = {};
-    tracker_.reset(one, now);
-    log_out(one);
-    one.session = {.id = one.session.id, .library = std::move(one.session.library)};
+    connection.unwatch();
+    channels_.end_subscriptions(conn, connection, now);
+    connection.transaction = {};
+    tracker_.reset(connection, now);
+    log_out(connection);
+    connection.session = {.id = connection.session.id, .library = std::move(connection.session.library)};
     out.simple("RESET");
   } else if (task.own != nullptr) {
-    if (task.is(Handling::kUnwatch)) one.unwatch();
-    one.closes = task.is(Handling::kQuit);
-    answer_own(one, *task.own, words, out, true, now);
-    if (one.gathering) {
-      one.gathering->task = std::move(task);
+    if (task.is(Handling::kUnwatch)) connection.unwatch();
+    connection.closes = task.is(Handling::kQuit);
+    answer_own(connection, *task.own, words, out, true, now);
+    if (connection.gathering) {
+      connection.gathering->task = std::move(task);
       return;
     }
-  } else if (one.session.protocol == 2 && !one.subscriptions.empty() && words.size() <= 2) {
+  } else if (connection.session.protocol == 2 && !connection.subscriptions.empty() && words.size() <= 2) {
     out.array(2);
     out.text("pong");
     out.text(words.size() == 2 ? words[1] : "");
   } else {
     Overlay keys(&gateway_.store().kv());
-    Call call(keys, context_of(gateway_, one, now), one.output);
+    Call call(keys, context_of(gateway_, connection, now), connection.output);
     call.execute(words);
-    one.session.database = call.context.database;
+    connection.session.database = call.context.database;
   }
-  counter_.count(one, task, reply_at);
+  counter_.count(connection, task, reply_at);
 }
 
-std::string_view Server::log_in(Conn& one, Identification&& who, Now now) {
-  Session& session = one.session;
+std::string_view Server::log_in(Conn& connection, Identification&& who, Now now) {
+  Session& session = connection.session;
   auto* caller = std::get_if<Caller>(&who);
-  if (std::holds_alternative<CannotVouch>(who)) return one.no_leader();
+  if (std::holds_alternative<CannotVouch>(who)) return connection.no_leader();
   if (caller == nullptr) return kWrongPassword;
-  if (!table_.claim(one.place, gateway_.application_of(caller->user))) {
-    one.closes = true;
+  if (!table_.claim(connection.place, gateway_.application_of(caller->user))) {
+    connection.closes = true;
     ++activity_.ledger_of(*caller)->refused;
     return "ERR max number of clients reached";
   }
@@ -263,21 +267,21 @@ std::string_view Server::log_in(Conn& one, Identification&& who, Now now) {
   const std::string_view application =
       token.redis_namespace.empty() ? kSharedNamespace : token.redis_namespace;
   if (application != session.first_namespace) {
-    one.unwatch();
-    channels_.end_subscriptions(one.place.conn, one, now);
+    connection.unwatch();
+    channels_.end_subscriptions(connection.place.conn, connection, now);
   }
   session.caller = std::move(*caller);
-  one.confirmed.reset();
-  join_application(one);
+  connection.confirmed.reset();
+  join_application(connection);
   session.user = token.name;
   session.first_namespace = application;
-  one.reader.trust();
+  connection.reader.trust();
   return {};
 }
 
-bool Server::greet(Conn& one, const Task& task, bool caught_up, Now now) {
+bool Server::greet(Conn& connection, const Task& task, bool caught_up, Now now) {
   const auto refuse = [&](std::string_view error) {
-    one.out().error(error);
+    connection.out().error(error);
     return true;
   };
   const bool is_auth = task.info->name == "auth";
@@ -291,38 +295,39 @@ bool Server::greet(Conn& one, const Task& task, bool caught_up, Now now) {
     if (name != "default") password.name = name;
     Identification who = gateway_.identify(password, now, caught_up);
     if (std::holds_alternative<NotYet>(who)) return false;
-    if (const std::string_view error = log_in(one, std::move(who), now); !error.empty()) return refuse(error);
+    if (const std::string_view error = log_in(connection, std::move(who), now); !error.empty())
+      return refuse(error);
   }
   if (is_auth) {
-    one.out().ok();
+    connection.out().ok();
     return true;
   }
-  answer_hello(greeting, one);
+  answer_hello(greeting, connection);
   return true;
 }
 
-void Server::join_application(Conn& one) {
-  const std::shared_ptr<activity::Ledger> ledger = activity_.ledger_of(one.session.caller);
-  if (ledger == one.client.ledger()) return;
-  monitoring_.end(one.place.conn, one);
+void Server::join_application(Conn& connection) {
+  const std::shared_ptr<activity::Ledger> ledger = activity_.ledger_of(connection.session.caller);
+  if (ledger == connection.client.ledger()) return;
+  monitoring_.end(connection.place.conn, connection);
   ++ledger->accepted_redis;
-  one.client.join(ledger);
+  connection.client.join(ledger);
 }
 
-void Server::observe(Conn& one, const Task& task, Words words, int64_t database, Now now) {
-  activity::Ledger& ledger = *one.client.ledger();
+void Server::observe(Conn& connection, const Task& task, Words words, int64_t database, Now now) {
+  activity::Ledger& ledger = *connection.client.ledger();
   // EVAL and its kin have the number of their keys before the first one.
   const bool is_script = task.info->has(kRunsScripts) && words.size() > 3 && words[2] != "0";
   const size_t key_at = is_script ? 3 : static_cast<size_t>(task.info->keys.first);
   if (key_at > 0 && key_at < words.size() && ledger.keys.wants_sample())
-    ledger.keys.add(redis_database(one.session.first_namespace, database), words[key_at]);
-  if (monitoring_.has_taps()) monitoring_.tap(one, task, words, database, now);
+    ledger.keys.add(redis_database(connection.session.first_namespace, database), words[key_at]);
+  if (monitoring_.has_taps()) monitoring_.tap(connection, task, words, database, now);
 }
 
-void Server::log_out(Conn& one) {
-  monitoring_.end(one.place.conn, one);
-  one.client.join(nullptr);
-  one.session.caller = {};
+void Server::log_out(Conn& connection) {
+  monitoring_.end(connection.place.conn, connection);
+  connection.client.join(nullptr);
+  connection.session.caller = {};
 }
 
 }  // namespace patronus::redis

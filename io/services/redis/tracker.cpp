@@ -8,8 +8,8 @@
 
 namespace patronus::redis {
 
-uint64_t Tracker::add_listener(Connection& one, Now now) {
-  const std::string& first = one.session.first_namespace;
+uint64_t Tracker::add_listener(Connection& client, Now now) {
+  const std::string& first = client.session.first_namespace;
   const auto [group, is_new] = groups_.try_emplace(first);
   for (uint8_t database = 0; is_new && database < limits::kRedisDatabases; ++database) {
     gateway_.meter().add(limits::kRedisChangeWork);
@@ -17,7 +17,7 @@ uint64_t Tracker::add_listener(Connection& one, Now now) {
     databases_.emplace(redis_database(first, database), std::pair(first, database));
   }
   group->second.listeners.insert(++last_listener_);
-  listeners_.emplace(last_listener_, Listener{&one, first, readable(one, now), feed().last()});
+  listeners_.emplace(last_listener_, Listener{&client, first, readable(client, now), feed().last()});
   return last_listener_;
 }
 
@@ -32,7 +32,8 @@ void Tracker::end_listener(uint64_t& number) {
     const std::string ns = redis_database(first, database);
     feed().unfollow(ns);
     const auto [begin, end] = databases_.equal_range(ns);
-    databases_.erase(std::find_if(begin, end, [&](const auto& one) { return one.second.first == first; }));
+    databases_.erase(
+        std::find_if(begin, end, [&](const auto& entry) { return entry.second.first == first; }));
   }
   retire_keys(group);
   backlog_bytes_ -= group.backlog_bytes;
@@ -45,10 +46,10 @@ void Tracker::retire_keys(Group& group) {
   if (group.keys.reads() > 0) retired_.push_back(group.keys.take_all());
 }
 
-bool Tracker::has_space_for(const Connection& one, Words prefixes) const {
+bool Tracker::has_space_for(const Connection& client, Words prefixes) const {
   size_t more = 0;
   for (const std::string_view prefix : prefixes) more += TrackedPrefixes::bytes_of(prefix);
-  const auto group = groups_.find(one.session.first_namespace);
+  const auto group = groups_.find(client.session.first_namespace);
   const size_t own = group == groups_.end() ? 0 : group->second.prefixes.bytes();
   // An application may have as much as is left for the others.
   return more == 0 || own + prefix_bytes_ + 2 * more <= limits::kTrackedPrefixesBytesMax;
@@ -73,11 +74,11 @@ void Tracker::remove_prefixes(uint64_t listener) {
 }
 
 void Tracker::turn_on(uint64_t client, const TrackingMode& mode, Words prefixes, Now now) {
-  Connection& one = *clients_.at(client);
-  Tracking& tracking = one.session.tracking;
+  Connection& connection = *clients_.at(client);
+  Tracking& tracking = connection.session.tracking;
   const bool was_remote = tracking.mode.is_remote;
-  if (was_remote && tracking.mode.redirect != mode.redirect) leave_remote_target(one, now);
-  if (!tracking.is_on()) tracking.listener = add_listener(one, now);
+  if (was_remote && tracking.mode.redirect != mode.redirect) leave_remote_target(connection, now);
+  if (!tracking.is_on()) tracking.listener = add_listener(connection, now);
   tracking.mode = mode;
   tracking.has_caching = tracking.has_caching && (mode.opts_in || mode.opts_out);
   tracking.is_redirect_broken = false;
@@ -89,24 +90,24 @@ void Tracker::turn_on(uint64_t client, const TrackingMode& mode, Words prefixes,
 }
 
 void Tracker::turn_off(uint64_t client, Now now) {
-  Connection& one = *clients_.at(client);
-  Tracking& tracking = one.session.tracking;
-  if (tracking.mode.is_remote) leave_remote_target(one, now);
+  Connection& connection = *clients_.at(client);
+  Tracking& tracking = connection.session.tracking;
+  if (tracking.mode.is_remote) leave_remote_target(connection, now);
   end_listener(tracking.listener);
   tracking = {.proxy = tracking.proxy, .has_missed = tracking.has_missed};
 }
 
-void Tracker::reset(Connection& one, Now now) {
-  turn_off(one.session.id, now);
-  end_listener(one.session.tracking.proxy);
+void Tracker::reset(Connection& client, Now now) {
+  turn_off(client.session.id, now);
+  end_listener(client.session.tracking.proxy);
 }
 
 // A target at another node isn't told. It goes on getting invalidations, since its program may keep the cache
 // and only replace this connection.
-void Tracker::remove(Connection& one) {
-  end_listener(one.session.tracking.listener);
-  end_listener(one.session.tracking.proxy);
-  clients_.erase(one.session.id);
+void Tracker::remove(Connection& client) {
+  end_listener(client.session.tracking.listener);
+  end_listener(client.session.tracking.proxy);
+  clients_.erase(client.session.id);
 }
 
 void Tracker::report(const std::string& first_namespace, activity::RedisReport& report) const {
@@ -117,10 +118,10 @@ void Tracker::report(const std::string& first_namespace, activity::RedisReport& 
   report.tracked_prefixes += group->second.prefixes.count();
 }
 
-Tracker::Databases Tracker::readable(const Connection& one, Now now) {
+Tracker::Databases Tracker::readable(const Connection& client, Now now) {
   const std::pair moment(now.mono, gateway_.store().applied());
   if (std::exchange(rights_at_, moment) != moment) rights_.clear();
-  const Session& session = one.session;
+  const Session& session = client.session;
   const auto [known, is_new] = rights_.try_emplace(session.caller.user);
   if (!is_new || !session.is_known() || !gateway_.confirm(session.caller, now)) return known->second;
   gateway_.meter().add(limits::kRedisDatabases * limits::kRedisFindWork);
@@ -146,10 +147,10 @@ bool Tracker::keeps_rights(Listener& listener, Now now) {
 }
 
 void Tracker::disconnect(Listener& listener) {
-  Connection& one = *listener.client;
-  one.is_killed = true;
-  touch_(one);
-  const auto target = clients_.find(listener.is_proxy ? 0 : one.session.tracking.mode.redirect);
+  Connection& client = *listener.client;
+  client.is_killed = true;
+  touch_(client);
+  const auto target = clients_.find(listener.is_proxy ? 0 : client.session.tracking.mode.redirect);
   if (target == clients_.end() || target->second->session.first_namespace != listener.group) return;
   target->second->is_killed = true;
   touch_(*target->second);

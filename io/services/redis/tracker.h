@@ -28,7 +28,7 @@ namespace patronus::redis {
 class Tracker {
  public:
   // Makes the server write a connection's output, or close it, later in this turn.
-  using Touch = std::function<void(Connection& one)>;
+  using Touch = std::function<void(Connection& client)>;
 
   // Gateway and gatherer must outlive it.
   Tracker(Gateway& gateway, activity::Gatherer& gatherer, Touch touch)
@@ -37,12 +37,12 @@ class Tracker {
   Tracker& operator=(const Tracker&) = delete;
 
   // tracker.cpp: listeners. It knows all connections, since any can become the target of a redirection.
-  void add(Connection& one) { clients_.emplace(one.session.id, &one); }
-  void remove(Connection& one);
+  void add(Connection& client) { clients_.emplace(client.session.id, &client); }
+  void remove(Connection& client);
   // For RESET: the client tracks no more, and is no target for other nodes.
-  void reset(Connection& one, Now now);
-  [[nodiscard]] bool may_read_any(const Connection& one, Now now) { return readable(one, now).any(); }
-  [[nodiscard]] bool has_space_for(const Connection& one, Words prefixes) const;
+  void reset(Connection& client, Now now);
+  [[nodiscard]] bool may_read_any(const Connection& client, Now now) { return readable(client, now).any(); }
+  [[nodiscard]] bool has_space_for(const Connection& client, Words prefixes) const;
   // The prefixes come in addition to those that the client has.
   void turn_on(uint64_t client, const TrackingMode& mode, Words prefixes, Now now);
   void turn_off(uint64_t client, Now now);
@@ -51,11 +51,11 @@ class Tracker {
 
   // invalidations.cpp
   // The output of a client that tracks ends with the reply to this task.
-  void note_reply(Connection& one, const Task& task, const Footprint& footprint, Now now);
+  void note_reply(Connection& client, const Task& task, const Footprint& footprint, Now now);
   // The client has subscribed to a channel, so it can get invalidations in version 2 of the protocol.
-  void note_subscriber(Connection& one);
+  void note_subscriber(Connection& client);
   // True while the client's output must wait for the invalidations that its own writes have caused.
-  [[nodiscard]] bool holds_back(const Connection& one) const;
+  [[nodiscard]] bool holds_back(const Connection& client) const;
   // Takes all changes of the feed, in order.
   void note_changes(std::span<const KeyFeed::Change> changes, Now now);
   // Call it in each turn, after the replies to the entries that were applied.
@@ -118,13 +118,13 @@ class Tracker {
 
   // tracker.cpp
   [[nodiscard]] KeyFeed& feed() const { return gateway_.store().change_log().feed(); }
-  [[nodiscard]] uint64_t add_listener(Connection& one, Now now);
+  [[nodiscard]] uint64_t add_listener(Connection& client, Now now);
   // Sets `number` to 0.
   void end_listener(uint64_t& number);
   void add_prefix(uint64_t listener, std::string_view prefix);
   void remove_prefixes(uint64_t listener);
   void retire_keys(Group& group);
-  [[nodiscard]] Databases readable(const Connection& one, Now now);
+  [[nodiscard]] Databases readable(const Connection& client, Now now);
   // Otherwise the client is disconnected.
   bool keeps_rights(Listener& listener, Now now);
   // Also its target at this node, on whose connection a client learns that its cache is void.

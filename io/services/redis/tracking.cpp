@@ -70,7 +70,7 @@ std::string check_tracking_mode(const TrackingRequest& wanted, const Tracking& p
 
 std::string check_prefixes(Words wanted, const Tracking& present, WorkMeter& meter) {
   const size_t count = wanted.size() + present.prefixes.size();
-  const auto is_long = [](std::string_view one) { return one.size() > limits::kTrackedPrefixBytesMax; };
+  const auto is_long = [](std::string_view prefix) { return prefix.size() > limits::kTrackedPrefixBytesMax; };
   if (count > limits::kTrackedPrefixesMax || std::ranges::any_of(wanted, is_long)) {
     return "ERR a connection can track at most " + std::to_string(limits::kTrackedPrefixesMax) +
            " prefixes of up to " + std::to_string(limits::kTrackedPrefixBytesMax) + " bytes each";
@@ -118,7 +118,7 @@ void turn_tracking_on(const Asked& asked, TrackingRequest&& wanted) {
     const activity::Gathered* all =
         server.ask_nodes(tracker.redirect_query(server.own, mode, wanted.prefixes, server.now));
     if (all == nullptr) return;
-    const auto has_target = [](const auto& one) { return !one.second.redis.targets.empty(); };
+    const auto has_target = [](const auto& report) { return !report.second.redis.targets.empty(); };
     if (std::ranges::none_of(all->reports, has_target)) return asked.out.error(kNoTarget);
   }
   tracker.turn_on(asked.session.id, mode, wanted.prefixes, server.now);
@@ -168,7 +168,7 @@ void describe_tracking(const Asked& asked) {
   ReplyWriter& out = asked.out;
   out.map(3);
   out.text("flags");
-  out.set(static_cast<size_t>(std::ranges::count_if(flags, [](const auto& one) { return one.second; })));
+  out.set(static_cast<size_t>(std::ranges::count_if(flags, [](const auto& flag) { return flag.second; })));
   for (const auto& [name, is_set] : flags) {
     if (is_set) out.text(name);
   }

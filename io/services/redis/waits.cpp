@@ -10,66 +10,67 @@
 
 namespace patronus::redis {
 
-void Waits::block(ConnId conn, Connection& one, Task&& task, const UnitResult& result, Now now) {
-  const std::string ns = one.session.ns();
+void Waits::block(ConnId conn, Connection& client, Task&& task, const UnitResult& result, Now now) {
+  const std::string ns = client.session.ns();
   const Wait& wait = *result.wait;
   const std::optional<Waiter> waiter = task.unit.waiter;
-  if (!one.blocked) {
+  if (!client.blocked) {
     const std::string_view name = task.info->name;
     const ValueType type = !waiter                  ? ValueType::kStream
                            : name.starts_with("bz") ? ValueType::kSortedSet
                                                     : ValueType::kList;
     const std::chrono::milliseconds time(std::min(wait.timeout_ms, limits::kKeyTtlSecondsMax * 1'000));
     if (!wait.again.empty()) task.unit.commands = wait.again;
-    one.blocked = {std::move(task),
-                   wait.keys,
-                   type,
-                   wait.timeout_ms == 0 ? Instant::never() : now.mono + time,
-                   result.reply,
-                   waiter ? waiter->ticket : ++last_ticket_};
-    blocked_.emplace(one.blocked->until, conn);
-    if (reads_group(one.blocked->task)) {
-      enlist_consumer(conn, one);
+    client.blocked = {std::move(task),
+                      wait.keys,
+                      type,
+                      wait.timeout_ms == 0 ? Instant::never() : now.mono + time,
+                      result.reply,
+                      waiter ? waiter->ticket : ++last_ticket_};
+    blocked_.emplace(client.blocked->until, conn);
+    if (reads_group(client.blocked->task)) {
+      enlist_consumer(conn, client);
     } else {
       for (const std::string& key : wait.keys)
-        interests_[{ns, key}].blocked.emplace(one.blocked->ticket, conn);
+        interests_[{ns, key}].blocked.emplace(client.blocked->ticket, conn);
       // A reader holds nothing, but must learn when this node is cut off.
       (void)holder_.id(now);
     }
   }
-  if (now.mono >= one.blocked->until) return give_up(conn, one);
+  if (now.mono >= client.blocked->until) return give_up(conn, client);
   // Entries after that of the pop may be applied already.
-  if (!waiter && !one.blocked->group) return;
-  for (const std::string& key : one.blocked->keys) to_offer_.emplace(ns, key);
+  if (!waiter && !client.blocked->group) return;
+  for (const std::string& key : client.blocked->keys) to_offer_.emplace(ns, key);
 }
 
-void Waits::unblock(ConnId conn, Connection& one) {
-  if (!one.blocked) return;
-  blocked_.erase({one.blocked->until, conn});
-  KeyName name(one.session.ns(), "");
-  for (const std::string& key : one.blocked->keys) {
+void Waits::unblock(ConnId conn, Connection& client) {
+  if (!client.blocked) return;
+  blocked_.erase({client.blocked->until, conn});
+  KeyName name(client.session.ns(), "");
+  for (const std::string& key : client.blocked->keys) {
     name.second = key;
     const auto interest = interests_.find(name);
     if (interest == interests_.end()) continue;  // the command has named the key twice
-    interest->second.blocked.erase(one.blocked->ticket);
+    interest->second.blocked.erase(client.blocked->ticket);
     auto& groups = interest->second.groups;
-    if (const auto group = one.blocked->group ? groups.find(*one.blocked->group) : groups.end();
+    if (const auto group = client.blocked->group ? groups.find(*client.blocked->group) : groups.end();
         group != groups.end()) {
-      group->second.blocked.erase(one.blocked->ticket);
+      group->second.blocked.erase(client.blocked->ticket);
       if (group->second.blocked.empty()) groups.erase(group);
     }
     if (interest->second.empty()) interests_.erase(interest);
   }
-  one.blocked.reset();
+  client.blocked.reset();
 }
 
-void Waits::give_up(ConnId conn, Connection& one) {
-  const size_t reply_at = one.output.size();
-  one.output += one.blocked->reply;
-  counter_.count(one, one.blocked->task, reply_at);
-  if (const std::optional<Waiter>& waiter = one.blocked->task.unit.waiter) holder_.end_wait(*waiter, false);
-  unblock(conn, one);
-  clients_.touch(one);
+void Waits::give_up(ConnId conn, Connection& client) {
+  const size_t reply_at = client.output.size();
+  client.output += client.blocked->reply;
+  counter_.count(client, client.blocked->task, reply_at);
+  if (const std::optional<Waiter>& waiter = client.blocked->task.unit.waiter)
+    holder_.end_wait(*waiter, false);
+  unblock(conn, client);
+  clients_.touch(client);
 }
 
 void Waits::follow_changes() {
@@ -104,9 +105,9 @@ void Waits::wake_blocked(Now now) {
   for (auto at = blocked_.begin(); at != blocked_.end() && at->first <= now.mono; ++at)
     late.push_back(at->second);
   for (const ConnId conn : late) {
-    Connection& one = clients_.at(conn);
+    Connection& client = clients_.at(conn);
     // One whose command is under way gives up when that has found nothing.
-    if (!one.is_busy) give_up(conn, one);
+    if (!client.is_busy) give_up(conn, client);
   }
   for (const auto& [name, stall] : stalls_) {
     if (stall.until <= now.mono) to_offer_.insert(name);
@@ -129,9 +130,9 @@ void Waits::offer(const KeyName& name, Now now) {
   std::vector<ConnId> chosen;
   std::optional<ConnId> next;
   for (const auto& [ticket, conn] : interest->second.blocked) {
-    const Connection& one = clients_.at(conn);
-    if (one.is_busy || one.blocked->type != key->type) continue;
-    const std::optional<Waiter>& waiter = one.blocked->task.unit.waiter;
+    const Connection& client = clients_.at(conn);
+    if (client.is_busy || client.blocked->type != key->type) continue;
+    const std::optional<Waiter>& waiter = client.blocked->task.unit.waiter;
     if (!waiter || std::ranges::find(first, *waiter) != first.end()) {
       chosen.push_back(conn);
     } else {
@@ -144,8 +145,8 @@ void Waits::offer(const KeyName& name, Now now) {
     const auto later = interest->second.blocked.find(waiter.ticket);
     if (later == interest->second.blocked.end() || waiter.ticket <= clients_.at(*next).blocked->ticket)
       continue;
-    const Connection& one = clients_.at(later->second);
-    if (!one.is_busy && one.blocked->type == key->type && one.blocked->task.unit.waiter == waiter)
+    const Connection& client = clients_.at(later->second);
+    if (!client.is_busy && client.blocked->type == key->type && client.blocked->task.unit.waiter == waiter)
       chosen.push_back(later->second);
   }
   const bool overtakes = next && is_stalled && stall.mapped().until <= now.mono;
@@ -166,7 +167,7 @@ std::set<ConnId> Waits::all() const {
 Instant Waits::deadline() const {
   if (!to_offer_.empty()) return Instant{};
   const auto idle =
-      std::ranges::find_if(blocked_, [&](const auto& one) { return !clients_.at(one.second).is_busy; });
+      std::ranges::find_if(blocked_, [&](const auto& entry) { return !clients_.at(entry.second).is_busy; });
   Instant next = idle == blocked_.end() ? Instant::never() : idle->first;
   for (const auto& [name, stall] : stalls_) next = std::min(next, stall.until);
   return next;

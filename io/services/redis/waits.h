@@ -36,8 +36,8 @@ class Waits {
 
   // For a command that takes a place in the cluster's queues.
   [[nodiscard]] Waiter new_waiter(Now now) { return {holder_.id(now), ++last_ticket_}; }
-  void block(ConnId conn, Connection& one, Task&& task, const UnitResult& result, Now now);
-  void unblock(ConnId conn, Connection& one);
+  void block(ConnId conn, Connection& client, Task&& task, const UnitResult& result, Now now);
+  void unblock(ConnId conn, Connection& client);
   void wake_blocked(Now now);
   [[nodiscard]] Instant deadline() const;
   [[nodiscard]] bool empty() const { return blocked_.empty(); }
@@ -63,13 +63,13 @@ class Waits {
   };
 
   // Its time is over.
-  void give_up(ConnId conn, Connection& one);
+  void give_up(ConnId conn, Connection& client);
   // Finds those that the entries since the last call concern.
   void follow_changes();
   void offer(const KeyName& name, Now now);
 
   // consumers.cpp
-  void enlist_consumer(ConnId conn, Connection& one);
+  void enlist_consumer(ConnId conn, Connection& client);
   void choose_consumers(const KeyName& name, const std::string& group, Consumers& waiting, size_t entries,
                         std::vector<std::pair<ConnId, bool>>& chosen, Now now);
   void offer_to_consumers(const KeyName& name, Now now);

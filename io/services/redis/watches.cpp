@@ -9,25 +9,25 @@
 
 namespace patronus::redis {
 
-void Server::watch(Conn& one, const Task& task) {
+void Server::watch(Conn& client, const Task& task) {
   gateway_.meter().add(task.words.size() * limits::kRedisChangeWork);
-  const size_t reply_at = one.output.size();
+  const size_t reply_at = client.output.size();
   const StateView& store = gateway_.store();
-  const std::string ns = one.session.ns();
-  if (one.watched.size() + task.words.size() - 1 > limits::kRedisWatchedMax) {
-    one.out().error("ERR a connection can watch at most " + std::to_string(limits::kRedisWatchedMax) +
-                    " keys");
-    return counter_.count(one, task, reply_at);
+  const std::string ns = client.session.ns();
+  if (client.watched.size() + task.words.size() - 1 > limits::kRedisWatchedMax) {
+    client.out().error("ERR a connection can watch at most " + std::to_string(limits::kRedisWatchedMax) +
+                       " keys");
+    return counter_.count(client, task, reply_at);
   }
-  if (!one.watch_set) one.watch_set = std::make_shared<WatchSet>(watched_keys_);
+  if (!client.watch_set) client.watch_set = std::make_shared<WatchSet>(watched_keys_);
   for (const std::string& key : std::span(task.words).subspan(1)) {
-    if (key_fault(key) || !one.watch_set->add(ns, key)) continue;
+    if (key_fault(key) || !client.watch_set->add(ns, key)) continue;
     const Index revision = store.get(ns, key).value_or(KeyView{}).mod_revision;
-    one.watched.push_back({static_cast<uint8_t>(one.session.database), key, revision});
-    one.watched_bytes += key.size();
+    client.watched.push_back({static_cast<uint8_t>(client.session.database), key, revision});
+    client.watched_bytes += key.size();
   }
-  one.out().ok();
-  counter_.count(one, task, reply_at);
+  client.out().ok();
+  counter_.count(client, task, reply_at);
 }
 
 void Server::take_key_changes(Now now) {

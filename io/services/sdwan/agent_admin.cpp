@@ -60,7 +60,7 @@ Checked<std::vector<std::string>> sites_to_invite(const Tables& tables,
   }
   if (ids.empty())
     return Problem::invalid("no_such_site", wanted.all ? "no sites are configured"
-                                                       : "no site has the tag \"" + wanted.tag + "\"");
+                                                        : "no site has the tag \"" + wanted.tag + "\"");
   std::ranges::sort(ids);
   ids.erase(std::ranges::unique(ids).begin(), ids.end());
   return ids;
@@ -135,7 +135,8 @@ Step list_site_invitations(View& node, Call&, Now now) {
         may_still_invite(node.state, invitation.inviter))
       list.items.push_back(site_invitation_view(node, id, invitation));
   }
-  std::ranges::stable_sort(list.items, {}, [](const auto& one) { return one.expires_at.unix_ms; });
+  std::ranges::stable_sort(list.items, {},
+                           [](const auto& invitation) { return invitation.expires_at.unix_ms; });
   return respond_with(list);
 }
 

@@ -187,17 +187,17 @@ std::vector<findings::Finding> SdwanService::alarm_findings(Now now) const {
                      "set it to a duration such as 1s to resume probing", "", false, "warning"});
   }
   for (const contract::AlarmView& alarm : list.items) {
-    findings::Finding& one = found.emplace_back();
-    one.alarm = alarm.severity;
+    findings::Finding& finding = found.emplace_back();
+    finding.alarm = alarm.severity;
     if (found.size() > limits::kAlarmFindingsMax) {
-      one.code = "more_alarms";
-      one.text = "additional alarms not shown: " + std::to_string(list.total - limits::kAlarmFindingsMax);
-      one.remedy = "run `patronusctl alarm list` to see all alarms";
+      finding.code = "more_alarms";
+      finding.text = "additional alarms not shown: " + std::to_string(list.total - limits::kAlarmFindingsMax);
+      finding.remedy = "run `patronusctl alarm list` to see all alarms";
       break;
     }
-    one.code = alarm.code;
-    one.text = alarm.text;
-    one.remedy = alarm.remedy;
+    finding.code = alarm.code;
+    finding.text = alarm.text;
+    finding.remedy = alarm.remedy;
   }
   return found;
 }
@@ -217,13 +217,13 @@ events::Scan SdwanService::scan_alarms(const events::SubjectIds& subjects, Now n
         : subject.kind == contract::SubjectKind::kPolicy ? "patronusctl policy show " + subject.id
                                                          : "patronusctl alarm list";
     survey.problems.push_back({.code = std::string(alarm.code),
-                               .subject = subject,
-                               .severity = alarm.is_critical ? contract::EventSeverity::kCritical
-                                                             : contract::EventSeverity::kWarning,
-                               .text = std::move(alarm.text),
-                               .remedy = alarm.remedy + ". For details, run: " + command,
-                               .command = command,
-                               .began_at = {alarm.code.ends_with("_down") ? alarm.since_wall_ms : 0}});
+                             .subject = subject,
+                             .severity = alarm.is_critical ? contract::EventSeverity::kCritical
+                                                           : contract::EventSeverity::kWarning,
+                             .text = std::move(alarm.text),
+                             .remedy = alarm.remedy + ". For details, run: " + command,
+                             .command = command,
+                             .began_at = {alarm.code.ends_with("_down") ? alarm.since_wall_ms : 0}});
   }
   return survey;
 }

@@ -141,7 +141,7 @@ sheets::Choices choices_in(std::string_view text, std::span<const sheets::Column
           column == columns.end() ? sheets::kNoColumn : static_cast<size_t>(column - columns.begin());
     } else if (!trimmed(line).empty()) {
       std::string names;
-      for (const sheets::Column& one : columns) names.append(one.name).append(", ");
+      for (const sheets::Column& known : columns) names.append(known.name).append(", ");
       errors.push_back({"column mapping:", sheets::shown(line) +
                                                " must have the form HEADING=COLUMN, where COLUMN is one of " +
                                                names + "none"});

@@ -69,8 +69,8 @@ bool removes_something(const Tables& tables, const SiteContent& a, const SiteCon
     return std::ranges::count(b.endpoints, line.address, &SiteEndpoint::address) == 0 ||
            (!had.gateway.empty() && has.gateway.empty()) || (!had.interface.empty() && has.interface.empty());
   };
-  const auto loses_network = [&](const Network& one) {
-    return std::ranges::count(b.details.networks, one) == 0;
+  const auto loses_network = [&](const Network& network) {
+    return std::ranges::count(b.details.networks, network) == 0;
   };
   const auto loses_policy = [&](const std::string& tag) {
     return std::ranges::count(b.details.tags, tag) == 0 && !tables.index().policies_from(tag).empty();

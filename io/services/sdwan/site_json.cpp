@@ -177,9 +177,9 @@ std::optional<std::vector<Network>> read_networks(json::Fields& in) {
 
 ImportedSite read_site_fields(json::Fields& in, LinesRead& lines, const Site* before) {
   ImportedSite site{{in.required_string("name", {.bytes_max = limits::kTableNameBytesMax}), {}, 0}};
-  in.required_objects("endpoints", limits::kSiteEndpointsMax, [&](json::Fields& one) {
-    const SiteEndpoint& line = site.fields.endpoints.emplace_back(read_site_line(one, lines, before));
-    ExitChange exit = read_line_exit(one, line.address);
+  in.required_objects("endpoints", limits::kSiteEndpointsMax, [&](json::Fields& item) {
+    const SiteEndpoint& line = site.fields.endpoints.emplace_back(read_site_line(item, lines, before));
+    ExitChange exit = read_line_exit(item, line.address);
     if (exit.gateway || exit.interface) site.details.exits.push_back(std::move(exit));
   });
   site.details.tags = read_tags(in, "tags");

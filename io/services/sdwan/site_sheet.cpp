@@ -208,8 +208,8 @@ class Reader {
     if (has(kAddress)) read_line(row, content);
     content.details.networks =
         value_of(row, kNetworks, typed::networks_in(sheets::text_in(row.cells[kNetworks])));
-    const auto is_tiny = [](const Network& one) {
-      return !one.is_v6 && one.length >= kTransferNetworkLengthMin;
+    const auto is_tiny = [](const Network& network) {
+      return !network.is_v6 && network.length >= kTransferNetworkLengthMin;
     };
     if (!has_heading(kNetworks, "networks") && std::ranges::any_of(content.details.networks, is_tiny))
       require_confirmation(row, kNetworks, "looks like the subnet of an uplink, not a local network");

@@ -89,8 +89,8 @@ Result<std::vector<SegmentName>> Archive::segments(uint64_t folder) {
   backup::Listing listed = TRY(list(log_folder_path(folder)));
   std::vector<SegmentName> all;
   for (const backup::Object& object : listed.objects) {
-    if (std::optional<SegmentName> one = SegmentName::parse(folder, object.name))
-      all.push_back(std::move(*one));
+    if (std::optional<SegmentName> segment = SegmentName::parse(folder, object.name))
+      all.push_back(std::move(*segment));
   }
   return all;
 }

@@ -96,8 +96,8 @@ std::string operation_name(const Command& command) {
 void describe(const Command& command, const std::vector<std::string>& wanted, const NoteChange& note) {
   if (const auto* redis = std::get_if<RedisOp>(&command.op)) return describe_redis(*redis, wanted, note);
   if (const auto* op = std::get_if<ApplicationOp>(&command.op)) {
-    const auto name_in = [](const auto& one) {
-      if constexpr (requires { one.name; }) return one.name;
+    const auto name_in = [](const auto& concrete) {
+      if constexpr (requires { concrete.name; }) return concrete.name;
       return std::string(kApiTokenNamespace);
     };
     const std::string name = std::visit(name_in, *op);
@@ -163,8 +163,9 @@ Result<std::optional<SegmentName>> first_segment(Archive& archive, const ChangeQ
   for (size_t low = 0, high = folders.size(); low < high;) {
     const size_t middle = low + (high - low) / 2;
     std::vector<SegmentName> segments = TRY(archive.segments(folders[middle]));
-    const auto found = std::ranges::find_if(segments, [&](const SegmentName& one) {
-      return one.last > query.after && one.wall_ms >= query.since_ms && one.folder >= first_folder;
+    const auto found = std::ranges::find_if(segments, [&](const SegmentName& segment) {
+      return segment.last > query.after && segment.wall_ms >= query.since_ms &&
+             segment.folder >= first_folder;
     });
     if (found == segments.end()) {
       low = middle + 1;

@@ -24,13 +24,14 @@ Result<Coverage> survey(Archive& archive, const Head& known, const NodeId& self)
   for (const uint64_t folder : folders) {
     if (folder < first_folder && folder != folders.back()) continue;
     std::vector<SegmentName> segments = TRY(archive.segments(folder));
-    for (SegmentName& one : segments) {
-      if (!found.tip || one.last > found.tip->last) found.tip = one;
-      has_known_end = has_known_end || one.last == known.index;
-      if (one.writer != self && !one.merged_ms()) found.by_others = std::max(found.by_others, one.last);
-      if (one.last > std::max(head.base, known.index) && found.recent.size() < limits::kArchiveRecentMax)
-        found.recent.push_back(one);
-      if (head.base && one.last > head.index) beyond.push_back(std::move(one));
+    for (SegmentName& segment : segments) {
+      if (!found.tip || segment.last > found.tip->last) found.tip = segment;
+      has_known_end = has_known_end || segment.last == known.index;
+      if (segment.writer != self && !segment.merged_ms())
+        found.by_others = std::max(found.by_others, segment.last);
+      if (segment.last > std::max(head.base, known.index) && found.recent.size() < limits::kArchiveRecentMax)
+        found.recent.push_back(segment);
+      if (head.base && segment.last > head.index) beyond.push_back(std::move(segment));
     }
     std::ranges::sort(beyond);
     auto next = beyond.begin();

@@ -54,7 +54,7 @@ Result<Inspection> inspect(Archive& archive, size_t part_bytes) {
   const std::vector<uint64_t> folders = TRY(archive.log_folders());
   for (const uint64_t folder : folders) {
     const std::vector<SegmentName> segments = TRY(archive.segments(folder));
-    for (const SegmentName& one : segments) runs.add(one.first, one.last);
+    for (const SegmentName& segment : segments) runs.add(segment.first, segment.last);
   }
   // After the log, since retention removes a base before the segments that follow it.
   const std::vector<BaseName> bases = TRY(archive.bases());

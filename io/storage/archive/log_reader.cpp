@@ -18,10 +18,10 @@ Result<> LogReader::list_next_folder(Index next) {
   std::vector<SegmentName> listed = TRY(archive_.segments(folders_->front()));
   folders_->pop_front();
   std::vector<std::string> paths;
-  for (SegmentName& one : listed) {
-    if (one.last < next) continue;
-    paths.push_back(one.path());
-    segments_.insert(std::move(one));
+  for (SegmentName& segment : listed) {
+    if (segment.last < next) continue;
+    paths.push_back(segment.path());
+    segments_.insert(std::move(segment));
   }
   archive_.expect(std::move(paths));
   return {};

@@ -29,8 +29,8 @@ bool is_within(const SegmentName& original, const SegmentName& merged) {
 // `originals` are in ascending order.
 bool have_all_entries_of(const Names& originals, const SegmentName& merged) {
   Index reached = merged.first.prev();
-  for (const SegmentName& one : originals) {
-    if (one.first <= reached.next()) reached = std::max(reached, one.last);
+  for (const SegmentName& segment : originals) {
+    if (segment.first <= reached.next()) reached = std::max(reached, segment.last);
   }
   return reached >= merged.last;
 }
@@ -76,14 +76,14 @@ class MergeStep {
   }
 
  private:
-  bool is_in_step(const SegmentName& one) const {
-    return one.folder < result_.next_folder.value_or(UINT64_MAX);
+  bool is_in_step(const SegmentName& segment) const {
+    return segment.folder < result_.next_folder.value_or(UINT64_MAX);
   }
 
   // Lease time sets a lower bound, in case the wall clock was set back.
-  Duration age_of(const SegmentName& one) const {
-    const Duration by_wall = std::chrono::milliseconds(now_.wall_ms - one.wall_ms);
-    return one.folder + kFoldersOfMerged < folder_at(now_) ? std::max(by_wall, rules_.span) : by_wall;
+  Duration age_of(const SegmentName& segment) const {
+    const Duration by_wall = std::chrono::milliseconds(now_.wall_ms - segment.wall_ms);
+    return segment.folder + kFoldersOfMerged < folder_at(now_) ? std::max(by_wall, rules_.span) : by_wall;
   }
 
   void note_pending(const SegmentName& first, Duration wait) {
@@ -95,11 +95,11 @@ class MergeStep {
     // Earlier segments are about to be pruned, or have a secret that is retired.
     const std::vector<BaseName> bases = TRY(archive_.bases());
     const auto base =
-        std::ranges::find_if(bases, [&](const BaseName& one) { return archive_.has_key(one.secret); });
+        std::ranges::find_if(bases, [&](const BaseName& name) { return archive_.has_key(name.secret); });
     if (base == bases.end()) return {};
     std::vector<uint64_t> folders = TRY(archive_.log_folders());
     std::erase_if(folders,
-                  [&](uint64_t one) { return one < std::max(first_folder, folder_at(base->stamp)); });
+                  [&](uint64_t folder) { return folder < std::max(first_folder, folder_at(base->stamp)); });
     if (folders.size() > kFoldersOfStep + kFoldersOfMerged) {
       folders.resize(kFoldersOfStep + kFoldersOfMerged);
       result_.next_folder = folders[kFoldersOfStep];
@@ -110,16 +110,17 @@ class MergeStep {
     Names originals;
     for (const uint64_t folder : folders) {
       Names listed = TRY(archive_.segments(folder));
-      for (SegmentName& one : listed) (one.merged_ms() ? merged : originals).push_back(std::move(one));
+      for (SegmentName& segment : listed)
+        (segment.merged_ms() ? merged : originals).push_back(std::move(segment));
     }
     std::ranges::sort(originals);
-    for (SegmentName& one : originals) {
+    for (SegmentName& segment : originals) {
       const auto in =
-          std::ranges::find_if(merged, [&](const SegmentName& all) { return is_within(one, all); });
-      if (in == merged.end() && one.last > base->index)
-        loose_.push_back(std::move(one));
-      else if (in != merged.end() && is_in_step(one))
-        covered_[*in].push_back(std::move(one));
+          std::ranges::find_if(merged, [&](const SegmentName& all) { return is_within(segment, all); });
+      if (in == merged.end() && segment.last > base->index)
+        loose_.push_back(std::move(segment));
+      else if (in != merged.end() && is_in_step(segment))
+        covered_[*in].push_back(std::move(segment));
     }
     return {};
   }
@@ -147,11 +148,11 @@ class MergeStep {
       return remove(merged);
     }
     // From the end, so that a search for the first segment of a time never finds the middle of the hour.
-    for (const SegmentName& one : std::views::reverse(originals)) {
-      const uint64_t last = one.last.value - merged.first.value;
-      const bool is_foreign =
-          loaded.ok() && last < loaded->entries.size() && loaded->entries[last].stamp.wall_ms != one.wall_ms;
-      if (!is_foreign) TRY(remove(one));
+    for (const SegmentName& segment : std::views::reverse(originals)) {
+      const uint64_t last = segment.last.value - merged.first.value;
+      const bool is_foreign = loaded.ok() && last < loaded->entries.size() &&
+                              loaded->entries[last].stamp.wall_ms != segment.wall_ms;
+      if (!is_foreign) TRY(remove(segment));
     }
     return {};
   }
@@ -162,14 +163,14 @@ class MergeStep {
     Index reached = first.first;
     uint64_t bytes = 0;
     size_t count = 0;
-    for (const SegmentName& one : all) {
-      bytes += one.bytes;
-      const bool fits = bytes <= rules_.bytes_max && one.bytes <= rules_.bytes_max / kLargeSegmentShare &&
-                        one.last.value - first.first.value < limits::kArchiveSegmentEntries &&
-                        one.folder < first.folder + kFoldersOfMerged &&
-                        one.wall_ms - first.wall_ms <= in_ms(rules_.span);
-      if (!fits || one.first > reached.next() || age_of(one) < rules_.settled) break;
-      reached = std::max(reached, one.last);
+    for (const SegmentName& segment : all) {
+      bytes += segment.bytes;
+      const bool fits = bytes <= rules_.bytes_max && segment.bytes <= rules_.bytes_max / kLargeSegmentShare &&
+                        segment.last.value - first.first.value < limits::kArchiveSegmentEntries &&
+                        segment.folder < first.folder + kFoldersOfMerged &&
+                        segment.wall_ms - first.wall_ms <= in_ms(rules_.span);
+      if (!fits || segment.first > reached.next() || age_of(segment) < rules_.settled) break;
+      reached = std::max(reached, segment.last);
       ++count;
     }
     return std::max<size_t>(count, 1);
@@ -180,7 +181,7 @@ class MergeStep {
   Result<size_t> merge_first(std::span<const SegmentName> group) {
     if (group.size() < 2) return size_t{1};
     std::vector<std::string> paths;
-    for (const SegmentName& one : group) paths.push_back(one.path());
+    for (const SegmentName& segment : group) paths.push_back(segment.path());
     archive_.expect(std::move(paths));
     std::optional<Segment> whole;
     std::string secret;

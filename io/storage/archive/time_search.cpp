@@ -47,13 +47,13 @@ class TimeSearch {
     const std::vector<Span>& spans = passes_.empty() ? jumps_ : passes_;
     if (spans.empty()) return Index{};
     // A jump that nothing has corrected is an outage or a gap.
-    const auto overlaps = [&](const Span& one) {
-      return one.from_ms < spans.front().to_ms && spans.front().from_ms < one.to_ms;
+    const auto overlaps = [&](const Span& span) {
+      return span.from_ms < spans.front().to_ms && spans.front().from_ms < span.to_ms;
     };
     if (spans.size() == 1 && std::ranges::none_of(corrections_, overlaps)) return spans.front().after;
     std::string revisions;
-    for (const Span& one : spans)
-      revisions += (revisions.empty() ? "" : " or ") + std::to_string(one.after.value);
+    for (const Span& span : spans)
+      revisions += (revisions.empty() ? "" : " or ") + std::to_string(span.after.value);
     return Error::invalid("the cluster's clock was wrong, so the state at " + rfc3339(at_ms_) +
                           " is uncertain; choose another time, or a revision such as " + revisions);
   }

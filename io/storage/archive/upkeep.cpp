@@ -43,10 +43,10 @@ Result<> add_old_segments(Archive& archive, const BaseName& kept, std::vector<st
   for (const uint64_t folder : folders) {
     if (paths.size() > limits::kArchiveRemovalsMax || folder > folder_at(kept.stamp)) break;
     std::vector<SegmentName> segments = TRY(archive.segments(folder));
-    for (const SegmentName& one : segments) {
+    for (const SegmentName& segment : segments) {
       // The segment that ends at the base stays, so that the log of an idle cluster has a tip.
-      if ((MUTANT(kPruneLogAfterBase) ? one.first.prev().prev() : one.last) < kept.index)
-        paths.push_back(one.path());
+      if ((MUTANT(kPruneLogAfterBase) ? segment.first.prev().prev() : segment.last) < kept.index)
+        paths.push_back(segment.path());
     }
   }
   return {};

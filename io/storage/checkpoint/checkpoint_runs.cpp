@@ -200,9 +200,9 @@ void RunMerge::enter(RunBlocks& blocks, size_t number) {
   input.row_bytes = kRunRowHeadBytes + key_bytes + (input.value_code == 0 ? 0 : input.value_code - 1);
   if (input.row_bytes > input.run.bytes()) blocks.note(kDamagedRun);
   input.key = read(blocks, input, input.run.begin + kRunRowHeadBytes, key_bytes);
-  const auto comes_later = [this](size_t one, size_t other) {
-    const int order = inputs_[one].key.compare(inputs_[other].key);
-    return order != 0 ? order > 0 : (one < other) != MUTANT(kOldestRunWins);
+  const auto comes_later = [this](size_t first, size_t other) {
+    const int order = inputs_[first].key.compare(inputs_[other].key);
+    return order != 0 ? order > 0 : (first < other) != MUTANT(kOldestRunWins);
   };
   // A large run mostly has the next key too.
   const bool is_next = order_.empty() || comes_later(order_.back(), number);

@@ -53,9 +53,9 @@ std::vector<std::string> spellings(std::string word) {
 // The words that mean something where a node may stand, so that no node can be named so.
 bool is_reserved(const std::string& word) {
   std::string words = std::string(kWordsOfRoles) + " for within through by as";
-  for (const Statement& one : statements()) {
-    if (one.kind == Statement::Kind::kCondition)
-      words += " " + std::string(one.form.substr(0, one.form.find(' ')));
+  for (const Statement& statement : statements()) {
+    if (statement.kind == Statement::Kind::kCondition)
+      words += " " + std::string(statement.form.substr(0, statement.form.find(' ')));
   }
   const std::vector<std::string> all = spellings(words + " never always status value success failure");
   return std::ranges::find(all, word) != all.end() || (word.starts_with('n') && whole_number(word.substr(1)));
@@ -261,9 +261,9 @@ std::string Matcher::describe_mismatch() const {
   if (furthest_ == 0) text = "no statement begins with \"" + word + "\"";
   std::set<std::string> known;
   std::string list;
-  for (const std::string& one : wanted_) {
-    if (one.starts_with('"')) known.insert(one.substr(1, one.size() - 2));
-    list += (list.empty() ? "" : one == *wanted_.rbegin() ? " or " : ", ") + one;
+  for (const std::string& expected : wanted_) {
+    if (expected.starts_with('"')) known.insert(expected.substr(1, expected.size() - 2));
+    list += (list.empty() ? "" : expected == *wanted_.rbegin() ? " or " : ", ") + expected;
   }
   if (wanted_.contains(std::string(kWantsNodes))) {
     known.insert(names_.begin(), names_.end());

@@ -166,7 +166,7 @@ Runner::Hosts Runner::machines() const {
 
 bool Runner::has_own_name(const Host* host) const {
   return std::ranges::any_of(
-      names_, [&](const auto& one) { return one.second.size() == 1 && one.second[0] == host; });
+      names_, [&](const auto& named) { return named.second.size() == 1 && named.second[0] == host; });
 }
 
 Runner::Hosts Runner::fitting(const NodeSelector& selector) const {
@@ -304,8 +304,8 @@ std::string Runner::describe(const Host& host, const Step& condition) const {
   }
   if (status_of(host.node(), host.clock()).ready) return text + ", is ready";
   text += ", is not ready";
-  for (const ComponentView& one : components_of(host.node(), host.clock())) {
-    if (!one.allows_ready()) return text + " (" + one.name + ": " + one.reason + ")";
+  for (const ComponentView& component : components_of(host.node(), host.clock())) {
+    if (!component.allows_ready()) return text + " (" + component.name + ": " + component.reason + ")";
   }
   return text;
 }

@@ -103,8 +103,8 @@ void Runner::clone(const Hosts& originals, const std::string& name) {
 
 // A clone that has waited for long enough counts as its original, which has moved.
 bool Runner::clone_may_take_part() const {
-  return std::ranges::any_of(clone_down_at_, [&](const auto& one) {
-    return world_.events_.now() - one.second > limits::kOtherAddressPatience - 5s;
+  return std::ranges::any_of(clone_down_at_, [&](const auto& clone) {
+    return world_.events_.now() - clone.second > limits::kOtherAddressPatience - 5s;
   });
 }
 

@@ -248,10 +248,10 @@ std::string describe_statements() {
   std::string text;
   for (size_t kind = 0; kind < std::size(kHeadings); ++kind) {
     text += "### " + std::string(kHeadings[kind]) + "\n\n";
-    for (const Statement& one : statements()) {
-      if (static_cast<size_t>(one.kind) != kind) continue;
-      text += std::string("- `") + (one.kind == kCondition ? "NODES " : "") + std::string(one.form) +
-              "`: " + std::string(one.help) + "\n";
+    for (const Statement& statement : statements()) {
+      if (static_cast<size_t>(statement.kind) != kind) continue;
+      text += std::string("- `") + (statement.kind == kCondition ? "NODES " : "") +
+              std::string(statement.form) + "`: " + std::string(statement.help) + "\n";
     }
     text += "\n";
   }

@@ -88,11 +88,11 @@ Line split_line(std::string_view raw) {
 std::string nearest_word(const std::string& word, const std::set<std::string>& known) {
   std::string nearest;
   size_t least = std::min<size_t>(word.size() / 3, 2) + 1;
-  for (const std::string& one : known) {
-    const size_t edits = edits_between(word, one);
+  for (const std::string& candidate : known) {
+    const size_t edits = edits_between(word, candidate);
     if (edits == 0 || edits >= least) continue;
     least = edits;
-    nearest = one;
+    nearest = candidate;
   }
   return nearest;
 }

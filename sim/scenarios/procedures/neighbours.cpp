@@ -94,24 +94,24 @@ Profile NeighbourTrials::crowded_profile() const {
 }
 
 void NeighbourTrials::say(const model::Words& command, int count) {
-  for (Talk& one : greedy_) {
-    one.heard().clear();
-    if (count-- > 0) one.say(encode_redis({command}));
+  for (Talk& talk : greedy_) {
+    talk.heard().clear();
+    if (count-- > 0) talk.say(encode_redis({command}));
   }
 }
 
 int NeighbourTrials::answered() {
   int count = 0;
-  for (Talk& one : greedy_) {
-    if (one.heard().starts_with('-')) fail("a greedy client gets " + one.heard());
-    count += one.heard().ends_with('\n') ? 1 : 0;
+  for (Talk& talk : greedy_) {
+    if (talk.heard().starts_with('-')) fail("a greedy client gets " + talk.heard());
+    count += talk.heard().ends_with('\n') ? 1 : 0;
   }
   return count;
 }
 
 Work NeighbourTrials::longest_turn() {
   Work longest = 0;
-  for (Host* one : nodes_) longest = std::max(longest, one->take_longest_turn());
+  for (Host* node : nodes_) longest = std::max(longest, node->take_longest_turn());
   return longest;
 }
 
@@ -158,13 +158,13 @@ void NeighbourTrials::wait_under_load(const model::Words& command, const std::st
                                       const std::function<bool()>& holds) {
   world().wait_until(what + " under load", 20s, [&] {
     (void)answered();
-    for (Talk& one : greedy_) {
-      if (!one.heard().ends_with('\n')) continue;
-      one.heard().clear();
-      one.say(encode_redis({command}));
+    for (Talk& talk : greedy_) {
+      if (!talk.heard().ends_with('\n')) continue;
+      talk.heard().clear();
+      talk.say(encode_redis({command}));
     }
-    for (const Host* one : nodes_) {
-      if (one->is_up()) memory_.after_step(*one);
+    for (const Host* node : nodes_) {
+      if (node->is_up()) memory_.after_step(*node);
     }
     return holds();
   });
@@ -221,12 +221,12 @@ void NeighbourTrials::crowd_long_write() {
   for (int i = 0; i < 2 * kGreedyMembers; ++i) many.insert(many.end(), {std::to_string(i), "v"});
   say(many, 1);
   world().wait_until("a long write doesn't begin", 20s, [&] { return state.kv().is_held("g"); });
-  for (Talk& one : greedy_ | std::views::drop(1))
-    one.say(encode_redis({{"SET", "k", std::string(300, 'v')}}));
+  for (Talk& talk : greedy_ | std::views::drop(1))
+    talk.say(encode_redis({{"SET", "k", std::string(300, 'v')}}));
   world().wait_until("a long write doesn't finish while writes wait for it", 20s,
                      [&] { return greedy_.front().heard() == "+OK\r\n"; });
   world().wait_until("writes that have waited for a long write get no reply", 20s, [&] {
-    return std::ranges::all_of(greedy_, [](Talk& one) { return one.heard().ends_with('\n'); });
+    return std::ranges::all_of(greedy_, [](Talk& talk) { return talk.heard().ends_with('\n'); });
   });
 }
 

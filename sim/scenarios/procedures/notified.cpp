@@ -114,11 +114,11 @@ void NotificationTrials::notify_of(NotifiedProblem problem) {
   Receiver receiver(events, tape.track("receiver"));
   ArchiveTarget archive(faults, events, tape, [](const auto&, const auto&) {});
   lines.emplace(profile, events, tape, [&world]() -> const Tables& { return world.checkers().tables(); });
-  for (Host* one : world.examination().nodes) {
-    one->use_receiver(receiver);
-    if (profile.probes) one->use_lines(*lines);
+  for (Host* node : world.examination().nodes) {
+    node->use_receiver(receiver);
+    if (profile.probes) node->use_lines(*lines);
     if (problem == NotifiedProblem::kFailingBackup || problem == NotifiedProblem::kArchiveGap)
-      one->use_archive(archive);
+      node->use_archive(archive);
   }
   world.found();
   NotifiedCluster cluster(world, receiver);
@@ -156,14 +156,14 @@ void NotifiedCluster::add_target() {
 
 const Host* NotifiedCluster::find_leader() const {
   const auto found = std::ranges::find_if(
-      nodes_, [](const Host* one) { return one->is_up() && one->node().knows_as_leader(); });
+      nodes_, [](const Host* node) { return node->is_up() && node->node().knows_as_leader(); });
   return found == nodes_.end() ? nullptr : *found;
 }
 
 bool NotifiedCluster::has_attempt(const std::string& code, const std::string& state,
                                   bool must_be_taken) const {
-  return std::ranges::any_of(receiver_.attempts(), [&](const Receiver::Attempt& one) {
-    return one.code == code && one.state == state && (one.is_taken || !must_be_taken);
+  return std::ranges::any_of(receiver_.attempts(), [&](const Receiver::Attempt& attempt) {
+    return attempt.code == code && attempt.state == state && (attempt.is_taken || !must_be_taken);
   });
 }
 
@@ -261,7 +261,7 @@ void NotifiedCluster::outrun_the_archive(ArchiveProfile& faults) {
   faults.outage_permille = 1'000;
   pass(1s);
   const Index unarchived = leader()->node().raft().log().last_index().next();
-  const auto has_it = [&](const Host* one) { return one->node().raft().log().stored_base() <= unarchived; };
+  const auto has_it = [&](const Host* node) { return node->node().raft().log().stored_base() <= unarchived; };
   for (int writes = 0; std::ranges::any_of(nodes_, has_it); ++writes) {
     expect_that(writes < 200, "a node keeps more log for the archive than it may");
     expect_written(ask(put(any(), "filler", std::string(600, 'f'))), "a write while the target is away");
@@ -282,10 +282,10 @@ bool NotifiedCluster::is_everything_resolved() const {
       !advanced(progress.record(), {.name = "ops"}, notify::happenings_in(state), 2).outbox.empty())
     return false;
   std::map<std::string, std::string> states;
-  for (const Receiver::Attempt& one : receiver_.attempts()) {
-    if (one.is_taken) states[one.key] = one.state;
+  for (const Receiver::Attempt& attempt : receiver_.attempts()) {
+    if (attempt.is_taken) states[attempt.key] = attempt.state;
   }
-  return std::ranges::all_of(states, [](const auto& one) { return one.second == "resolved"; });
+  return std::ranges::all_of(states, [](const auto& entry) { return entry.second == "resolved"; });
 }
 
 void NotifiedCluster::check_all_notifications() {
@@ -296,16 +296,16 @@ void NotifiedCluster::check_all_notifications() {
     expect_that(events_.now() < limit + shown, "a notification has no all-clear");
   }
   std::map<std::pair<std::string, std::string>, std::string> ids;  // by event and state
-  for (const Receiver::Attempt& one : receiver_.attempts()) {
-    if (one.id.ends_with("-raised")) continue;
-    const std::string& id = ids.try_emplace({one.event, one.state}, one.id).first->second;
-    expect_that(id == one.id, "a repeat of " + id + " has the id " + one.id);
+  for (const Receiver::Attempt& attempt : receiver_.attempts()) {
+    if (attempt.id.ends_with("-raised")) continue;
+    const std::string& id = ids.try_emplace({attempt.event, attempt.state}, attempt.id).first->second;
+    expect_that(id == attempt.id, "a repeat of " + id + " has the id " + attempt.id);
   }
   const Host& first = *leader();
   for (const events::StoredEvent& stored : events::all_events(first.node().store())) {
     for (const std::string state : {"firing", "resolved"}) {
-      const bool is_taken = std::ranges::any_of(receiver_.attempts(), [&](const Receiver::Attempt& one) {
-        return one.event == stored.event.id && one.state == state && one.is_taken;
+      const bool is_taken = std::ranges::any_of(receiver_.attempts(), [&](const Receiver::Attempt& attempt) {
+        return attempt.event == stored.event.id && attempt.state == state && attempt.is_taken;
       });
       expect_that(is_taken, "the receiver never gets " + stored.event.id + " (" + state + ")");
     }

@@ -121,22 +121,23 @@ void ReplicaTrials::replicas_come_and_go() {
   const std::vector<Host*> replicas{&world().host(kReplicasVoters), &world().host(kReplicasVoters + 1)};
   const Term term = leader()->node().raft().term();
   nodes_.insert(nodes_.end(), replicas.begin(), replicas.end());
-  for (Host* one : replicas) {
-    one->special().is_replica = true;
-    start_empty(*one);
+  for (Host* replica : replicas) {
+    replica->special().is_replica = true;
+    start_empty(*replica);
     // Load balancers send it clients before it is ready. It may start again, with a snapshot.
-    begin(1, put(one->id(), "early", "v"));
-    if (const std::optional<HttpAnswer> early = answer_of(1); early && one->boots() == 1)
+    begin(1, put(replica->id(), "early", "v"));
+    if (const std::optional<HttpAnswer> early = answer_of(1); early && replica->boots() == 1)
       expect_written(*early, "a write through a replica that has just started");
-    wait_for(*one);
+    wait_for(*replica);
   }
   expect_that(leader()->node().raft().term() == term, "replicas cause an election");
   for (uint32_t round = 0; round < 4; ++round) {
     write_during_fault(*replicas[tape_.choose(2)]);
     const std::string value = std::to_string(round);
     (void)insist(put(any(), "r" + value, value), 201, "a write");
-    for (const Host* one : replicas)
-      (void)insist(get(one->id(), "/api/v1/state/exam/r" + value), 200, "a read at a replica after a write");
+    for (const Host* replica : replicas)
+      (void)insist(get(replica->id(), "/api/v1/state/exam/r" + value), 200,
+                   "a read at a replica after a write");
   }
   nodes_.resize(kReplicasVoters);
   const Incarnation last = replicas[0]->disk().incarnation();

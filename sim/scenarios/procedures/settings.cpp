@@ -37,7 +37,7 @@ class SettingTrials final : public ApartTrials {
   Host& follower() { return host(others(leader()->id())[tape_.choose(2)]); }
   // Repeats it while the nodes' reports or the leader's work are missing.
   void post_until_done(const std::string& path, const std::string& body);
-  void give_secrets(Host& one, std::vector<std::string_view> secrets);
+  void give_secrets(Host& node, std::vector<std::string_view> secrets);
   // Returns the status.
   int refresh(Session& session);
 };
@@ -87,18 +87,18 @@ void SettingTrials::timings_change_without_an_election() {
   }
   expect_that(leader()->node().raft().term() == term, "a change of timings causes an election");
   down.start();
-  for (const Host* one : nodes_)
-    world().wait_until(one->name() + " doesn't take the cluster's timings", 30s,
-                       [&] { return one->is_up() && one->node().raft().contact_timeout() == timeout; });
+  for (const Host* node : nodes_)
+    world().wait_until(node->name() + " doesn't take the cluster's timings", 30s,
+                       [&] { return node->is_up() && node->node().raft().contact_timeout() == timeout; });
 }
 
 // A node that was away during the last switch starts with the other mode.
 void SettingTrials::failover_switches_between_its_modes() {
   become_program();
   const Term term = leader()->node().raft().term();
-  const auto has_mode = [&](const Host* one, bool is_fast) {
-    return one->is_up() && one->node().vouches(one->clock()) &&
-           (one->node().raft().timeouts().election < profile_.election_timeout) == is_fast;
+  const auto has_mode = [&](const Host* node, bool is_fast) {
+    return node->is_up() && node->node().vouches(node->clock()) &&
+           (node->node().raft().timeouts().election < profile_.election_timeout) == is_fast;
   };
   for (const bool is_fast : {true, false, true}) {
     Host& away = follower();
@@ -107,11 +107,11 @@ void SettingTrials::failover_switches_between_its_modes() {
               is_fast ? R"({"failover":"fast"})" : R"({"failover":null})");
     pass(tape_.between(0ms, 2 * profile_.election_timeout));
     away.start();
-    for (const Host* one : nodes_)
-      world().wait_until(one->name() + " doesn't take the cluster's mode", 30s,
-                         [&] { return has_mode(one, is_fast); });
-    for (const Host* one : nodes_)
-      expect_written(ask(put(one->id(), "k", "v")), "a write after a switch of modes");
+    for (const Host* node : nodes_)
+      world().wait_until(node->name() + " doesn't take the cluster's mode", 30s,
+                         [&] { return has_mode(node, is_fast); });
+    for (const Host* node : nodes_)
+      expect_written(ask(put(node->id(), "k", "v")), "a write after a switch of modes");
   }
   expect_that(leader()->node().raft().term() == term, "a switch of modes causes an election");
 
@@ -192,10 +192,10 @@ void SettingTrials::a_canary_does_not_lead() {
   };
   world().wait_until("a canary keeps leading", 10s, other_leads);
   expect_one_state();
-  for (const Host* one : nodes_) {
-    const HttpAnswer told = ask({one->id(), "GET", "/health/weight?of=" + canary.name(), "", "", ""});
+  for (const Host* node : nodes_) {
+    const HttpAnswer told = ask({node->id(), "GET", "/health/weight?of=" + canary.name(), "", "", ""});
     expect_that(json::text_of(read(told), "weight") == "5",
-                one->name() + " tells another weight: " + told.body);
+                node->name() + " tells another weight: " + told.body);
   }
   // A faulty canary is rebuilt while it is one still.
   const Incarnation faulty = canary.node().context().boot.incarnation;
@@ -227,15 +227,15 @@ void SettingTrials::post_until_done(const std::string& path, const std::string& 
   expect(answer, 200, path);
 }
 
-void SettingTrials::give_secrets(Host& one, std::vector<std::string_view> secrets) {
-  one.special().secrets = std::move(secrets);
-  if (tape_.chance(700)) return one.reload();
-  restart(one);
+void SettingTrials::give_secrets(Host& node, std::vector<std::string_view> secrets) {
+  node.special().secrets = std::move(secrets);
+  if (tape_.chance(700)) return node.reload();
+  restart(node);
 }
 
 int SettingTrials::refresh(Session& session) {
   Question question{any(), "POST", "/api/v1/auth/refresh",
-                    "",    "",     "Cookie: patronus_refresh=" + session.cookie + "\r\n"};
+                   "",    "",     "Cookie: patronus_refresh=" + session.cookie + "\r\n"};
   const HttpAnswer answer = ask(question);
   if (answer.status == 503) throw GiveUp{};
   if (answer.status == 200) session.cookie = text_between(answer.headers, "patronus_refresh=", ";");
@@ -255,11 +255,11 @@ void SettingTrials::the_secret_is_replaced() {
   const std::string probe_key = insist(get(any(), key_path), 200, "a probe key").body;
   SimCrypto next(kNextSecret, 0);
   const std::string to = R"({"to":")" + auth::fingerprint_of(next) + R"("})";
-  for (Host* one : nodes_) {
+  for (Host* node : nodes_) {
     const int status = ask(ask_as_admin(any(), "POST", "/api/v1/cluster/secret/switch", to)).status;
-    expect_that(status != 200, "the secret is switched although " + one->name() + " lacks the new one");
-    give_secrets(*one, tape_.chance(500) ? std::vector{kClusterSecret, kNextSecret}
-                                         : std::vector{kNextSecret, kClusterSecret});
+    expect_that(status != 200, "the secret is switched although " + node->name() + " lacks the new one");
+    give_secrets(*node, tape_.chance(500) ? std::vector{kClusterSecret, kNextSecret}
+                                          : std::vector{kNextSecret, kClusterSecret});
     expect_that(refresh(active) == 200, "a user is logged out while the new secret is added");
   }
   post_until_done("/api/v1/cluster/secret/switch", to);
@@ -268,10 +268,10 @@ void SettingTrials::the_secret_is_replaced() {
   post_until_done("/api/v1/cluster/secret/retire", "");
   expect_one_state();
   expect_that(refresh(idle) == 401, "the retired secret is still accepted");
-  for (Host* one : nodes_) {
-    give_secrets(*one, {kNextSecret});
+  for (Host* node : nodes_) {
+    give_secrets(*node, {kNextSecret});
     expect_that(refresh(active) == 200, "a user who was active is logged out");
-    expect_that(insist(get(one->id(), key_path), 200, "a program's token").body == probe_key,
+    expect_that(insist(get(node->id(), key_path), 200, "a program's token").body == probe_key,
                 "a site's probe key has changed");
   }
 }

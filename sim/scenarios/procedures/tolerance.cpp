@@ -58,9 +58,9 @@ Profile ToleranceTrials::linked_profile(uint32_t nodes) const {
 }
 
 Host* ToleranceTrials::serving() const {
-  const auto found = std::ranges::find_if(nodes_, [](const Host* one) {
-    return one->is_up() && one->node().raft().is_leader() &&
-           status_of(one->node(), one->clock()).writes == WriteService::kServed;
+  const auto found = std::ranges::find_if(nodes_, [](const Host* node) {
+    return node->is_up() && node->node().raft().is_leader() &&
+           status_of(node->node(), node->clock()).writes == WriteService::kServed;
   });
   return found == nodes_.end() ? nullptr : *found;
 }
@@ -76,8 +76,8 @@ bool ToleranceTrials::keeps_a_leader(HostId leader, std::vector<HostId> left) co
   std::ranges::sort(left);
   for (bool has_order = true; has_order; has_order = std::ranges::next_permutation(left).found) {
     bool has_winner = false;
-    for (auto one = left.begin(); one != left.end(); ++one)
-      has_winner = has_winner || has_majority_before(*one, one + 1);
+    for (auto first = left.begin(); first != left.end(); ++first)
+      has_winner = has_winner || has_majority_before(*first, first + 1);
     if (!has_winner) return false;
   }
   return true;
@@ -108,11 +108,11 @@ void ToleranceTrials::the_reported_tolerance_is_the_real_one() {
   pass(3 * limits::kLinkSilenceMin);
   if (first == nullptr || serving() != first) throw GiveUp{};
   const size_t real = real_tolerance(first->id());
-  for (const Host* one : nodes_) {
-    const size_t reported = status_of(one->node(), one->clock()).failure_tolerance;
+  for (const Host* node : nodes_) {
+    const size_t reported = status_of(node->node(), node->clock()).failure_tolerance;
     // A follower may lack what only the leader hears.
-    expect_that(one == first ? reported == real : reported <= real,
-                one->name() + " reports a tolerance of " + std::to_string(reported) + ", but it is " +
+    expect_that(node == first ? reported == real : reported <= real,
+                node->name() + " reports a tolerance of " + std::to_string(reported) + ", but it is " +
                     std::to_string(real));
   }
   expect_written(ask(put(first->id(), "link", "before")), "a write with broken links");
@@ -126,8 +126,8 @@ void ToleranceTrials::the_reported_tolerance_is_the_real_one() {
   world().wait_until("no leader after the failures that were reported as tolerable",
                      20 * profile_.election_timeout, [&] { return serving() != nullptr; });
   network_.heal_all();
-  for (Host* one : nodes_) {
-    if (!one->is_up()) one->start();
+  for (Host* node : nodes_) {
+    if (!node->is_up()) node->start();
   }
   world().wait_until_ready();
 }

@@ -76,8 +76,8 @@ class Layout {
   template <typename Element, typename... Limits>
   void list(auto count_max, auto /*bytes_each*/, Limits... limits) {
     add("list", count_max);
-    Element one{};
-    (*this)(one, limits...);
+    Element element{};
+    (*this)(element, limits...);
     add("end");
   }
 
@@ -93,7 +93,7 @@ std::string layout_of(T value, int version) {
 }
 template <typename... Ts>
 std::string layout_of(const std::variant<Ts...>& value, int version) {
-  return std::visit([&](const auto& one) { return layout_of(one, version); }, value);
+  return std::visit([&](const auto& alternative) { return layout_of(alternative, version); }, value);
 }
 
 }  // namespace patronus::formats

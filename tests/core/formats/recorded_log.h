@@ -63,7 +63,7 @@ inline std::string visible_part(const WriteResult& result) {
   for (const StepResult& step : result.steps) {
     out.u64(step.count);
     out.boolean(step.branched);
-    for (const KeyRecord& one : step.keys) out.bytes(one.key + serialized(one.record));
+    for (const KeyRecord& key : step.keys) out.bytes(key.key + serialized(key.record));
   }
   for (const EditResult& edit : result.edits) {
     out.u8(static_cast<uint8_t>(edit.outcome));

@@ -74,8 +74,8 @@ class ReadRoundsTest : public ::testing::Test {
   }
   Ready ready() {
     Ready all;
-    for (const ReadReady& one : leader_->take_ready_reads())
-      all.emplace_back(one.ticket.ticket, one.index.value);
+    for (const ReadReady& read : leader_->take_ready_reads())
+      all.emplace_back(read.ticket.ticket, read.index.value);
     return all;
   }
   void learn_round_trip(Duration took) {

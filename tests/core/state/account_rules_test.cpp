@@ -56,7 +56,7 @@ class AccountRules : public WithAndWithoutRestarts {
   [[nodiscard]] const Accounts& accounts() const { return store.accounts(); }
   [[nodiscard]] Ids sessions() const {
     Ids ids;
-    for (const Session& one : accounts().sessions_of("u")) ids.push_back(one.id);
+    for (const Session& session : accounts().sessions_of("u")) ids.push_back(session.id);
     std::sort(ids.begin(), ids.end());
     return ids;
   }
@@ -75,7 +75,7 @@ TEST_P(AccountRules, AUserHasWhatWasWritten) {
   const auto is = [&](const char* email, const char* name, UserRole role, bool disabled, const char* password,
                       uint64_t version) {
     const User wanted{"v",      email,   name,       role,    disabled,
-                      password, version, created_ms, created, store.applied()};
+                        password, version, created_ms, created, store.applied()};
     return fields(*accounts().user("v")) == fields(wanted) &&
            accounts().user_by_email(email) == accounts().user("v");
   };

@@ -27,9 +27,9 @@ class KeyModel {
     expire();
     WriteResult result;
     result.revision = at;
-    if (const auto* one = std::get_if<PutOp>(&op)) run(*one, result);
-    if (const auto* one = std::get_if<DeleteOp>(&op)) run(*one, result);
-    if (const auto* one = std::get_if<BatchOp>(&op)) run(*one, result);
+    if (const auto* put = std::get_if<PutOp>(&op)) run(*put, result);
+    if (const auto* deletion = std::get_if<DeleteOp>(&op)) run(*deletion, result);
+    if (const auto* batch = std::get_if<BatchOp>(&op)) run(*batch, result);
     return result;
   }
   // A key that doesn't exist has version 0.
@@ -54,7 +54,7 @@ class KeyModel {
         due.emplace_back(record.expires_lease_ms, name);
     }
     std::sort(due.begin(), due.end());
-    for (const auto& one : due) erase(one.second);
+    for (const auto& entry : due) erase(entry.second);
   }
   Record put(const Name& name, const Blob& value, const std::string& type, int64_t end_ms) {
     const Record old = find(name);
@@ -100,8 +100,8 @@ class KeyModel {
     for (uint32_t i = 0; i < compares.size(); ++i) {
       std::vector<KeyRecord> found = range(ns, compares[i].key, compares[i].end);
       if (found.empty()) found.emplace_back();
-      for (const KeyRecord& one : found) {
-        if (!holds(compares[i], one.record)) return i;
+      for (const KeyRecord& record : found) {
+        if (!holds(compares[i], record.record)) return i;
       }
     }
     return std::nullopt;
@@ -162,7 +162,7 @@ class KeyModel {
                           keeps_value ? old.content_type : step.content_type,
                           step.keeps_life ? old.expires_lease_ms : end_after(step.ttl_ms));
     } else if (step.kind == StepKind::kDelete || is_prefix) {
-      for (const KeyRecord& one : found) erase({ns, one.key});
+      for (const KeyRecord& record : found) erase({ns, record.key});
       result.deleted = found.size();
     } else if (step.kind == StepKind::kGet && !step.end.empty()) {
       result.keys = found;

@@ -23,7 +23,9 @@ class MemberRules : public WithAndWithoutRestarts {
   }
   Outcome run(const MemberOp& op) {
     const WriteResult result = write(op);
-    EXPECT_EQ(result.id, result.outcome == kOk ? std::visit([](const auto& one) { return one.id; }, op) : "");
+    EXPECT_EQ(result.id, result.outcome == kOk
+                             ? std::visit([](const auto& alternative) { return alternative.id; }, op)
+                             : "");
     return result.outcome;
   }
   void configure_b(uint64_t disk, MemberState state = MemberState::kVoter) {

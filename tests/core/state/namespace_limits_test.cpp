@@ -213,9 +213,9 @@ TEST_P(NamespaceLimits, ANewExpiryDoesNotStoreTheValueAgain) {
     write(EditOp{"n", {{EditKind::kKeep, "k", {}, 0, EditIf::kAlways, EditLife::kLimited, i * 1'000}}});
   EXPECT_LT(store.change_log().bytes("n"), 5'000U);
   put("n", "k");
-  store.keys_at("n", {"k"}, written.next()).value().for_each(1, [&](const KeyView& one) {
-    EXPECT_EQ(one.value.size(), 100'000U);
-    EXPECT_EQ(one.expires_lease_ms, now.lease_ms + 1'000);
+  store.keys_at("n", {"k"}, written.next()).value().for_each(1, [&](const KeyView& view) {
+    EXPECT_EQ(view.value.size(), 100'000U);
+    EXPECT_EQ(view.expires_lease_ms, now.lease_ms + 1'000);
     return true;
   });
   EXPECT_EQ(keys_in("n", written.next()), Texts{"k"});
@@ -232,8 +232,8 @@ TEST_P(NamespaceLimits, DeletedKeysLieTogetherInTheHistory) {
   for (size_t i = 0; i < 200; ++i) op.edits.push_back({EditKind::kDelete, std::to_string(i * 37 % 200)});
   write(op);
   size_t bytes = 0;
-  store.keys_at("n", {"", kNoEnd}, start).value().for_each(SIZE_MAX, [&](const KeyView& one) {
-    bytes += static_cast<size_t>(std::ranges::count(one.value, 'v'));
+  store.keys_at("n", {"", kNoEnd}, start).value().for_each(SIZE_MAX, [&](const KeyView& view) {
+    bytes += static_cast<size_t>(std::ranges::count(view.value, 'v'));
     return true;
   });
   EXPECT_EQ(bytes, 1'200U);

@@ -47,8 +47,9 @@ void check_pairs_and_paths(const Tables& tables) {
     require(is_probed.at(key) || !state, "only a path that is probed has a result");
   for (const auto& [id, site] : tables.sites()) {
     std::vector<PolicyPair> own = all;
-    std::erase_if(own,
-                  [at = &site](const PolicyPair& one) { return one.source != at && one.destination != at; });
+    std::erase_if(own, [at = &site](const PolicyPair& candidate) {
+      return candidate.source != at && candidate.destination != at;
+    });
     require(std::ranges::is_permutation(tables.pairs_of(site), own), "a site has the pairs that end at it");
   }
 }

@@ -43,12 +43,12 @@ std::vector<RestoreOp> restore_of(const Store& store, const RestoreSelection& se
 // The keys that clients see. Without `is_exact`, only those without a lease, and only what a restore keeps.
 KeyTexts content_of(const Store& store, const std::string& ns, bool is_exact) {
   KeyTexts all;
-  store.kv().for_each(ns, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
-    if (one.lease && !is_exact) return true;
-    const int64_t left_ms = one.expires_lease_ms == 0 ? 0 : one.expires_lease_ms - store.kv().lease_ms();
-    std::string& text = all[std::string(one.key)];
-    text = is_exact ? encode_key_row(one).text() : std::string(one.value) + std::to_string(left_ms);
-    const Tree& elements = store.kv().elements().of(CollectionHead::of(one.head).id).rows;
+  store.kv().for_each(ns, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& view) {
+    if (view.lease && !is_exact) return true;
+    const int64_t left_ms = view.expires_lease_ms == 0 ? 0 : view.expires_lease_ms - store.kv().lease_ms();
+    std::string& text = all[std::string(view.key)];
+    text = is_exact ? encode_key_row(view).text() : std::string(view.value) + std::to_string(left_ms);
+    const Tree& elements = store.kv().elements().of(CollectionHead::of(view.head).id).rows;
     for (size_t i = 0; i < elements.size(); ++i) text.append(elements.at(i).key).append(elements.at(i).value);
     return true;
   });
@@ -93,9 +93,9 @@ RC_GTEST_PROP(PartialRestore, ReplacesOnlyItsNamespacesWhateverIsWrittenMeanwhil
   std::array<RestartedState, 2> states;
   const Store& store = states[0].store;
   const auto write = [&](const WriteOp& op, int64_t pause_ms = 0) {
-    for (RestartedState& one : states) {
-      one.pass(pause_ms);
-      one.write(op);
+    for (RestartedState& restarted : states) {
+      restarted.pass(pause_ms);
+      restarted.write(op);
     }
     require(store.hash() == states[1].store.hash(), "nodes agree");
     if (dice.percent(10)) states[1].restart();

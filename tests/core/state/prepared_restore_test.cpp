@@ -41,13 +41,13 @@ RowTexts content_of(const Store& store) {
   RowTexts all;
   for (const auto& [ns, space] : store.kv().spaces()) {
     for (const Item& item : space.items) {
-      KeyView one = item.view();
+      KeyView view = item.view();
       // The versions mark leases differently.
-      const std::string lease = serialized(StoredLease::of(one.value).lease);
-      if (ns == kLeaseNamespace) one.share_value_of({.key = {}, .value = lease});
+      const std::string lease = serialized(StoredLease::of(view.value).lease);
+      if (ns == kLeaseNamespace) view.share_value_of({.key = {}, .value = lease});
       const Tree& elements =
-          store.kv().elements().of(CollectionHead::of(std::exchange(one.head, {})).id).rows;
-      std::string& text = all[ns + "/" + std::string(one.key)] = encode_key_row(one).text();
+          store.kv().elements().of(CollectionHead::of(std::exchange(view.head, {})).id).rows;
+      std::string& text = all[ns + "/" + std::string(view.key)] = encode_key_row(view).text();
       for (size_t i = 0; i < elements.size(); ++i)
         text.append(elements.at(i).key).append(elements.at(i).value);
     }
@@ -77,14 +77,15 @@ WriteOp some_write(Dice& dice) {
 RC_GTEST_PROP(PreparedRestore, HasTheResultOfOneInASingleEntry, (uint64_t seed)) {
   Dice dice(seed);
   std::array<RestartedState, 3> states;
-  for (RestartedState& one : states)
-    one.write(RaiseVersionOp{&one == states.data() ? protocol::kCollections : protocol::kPreparedRestores});
+  for (RestartedState& restarted : states)
+    restarted.write(
+        RaiseVersionOp{&restarted == states.data() ? protocol::kCollections : protocol::kPreparedRestores});
   const auto write = [&](const WriteOp& op, int64_t late_ms = 0) {
     const int64_t pause_ms = dice.percent(20) ? 1'000 : 0;
-    for (RestartedState& one : states) {
-      one.pass(pause_ms + late_ms);
-      one.write(op);
-      one.pass(8 - late_ms);
+    for (RestartedState& restarted : states) {
+      restarted.pass(pause_ms + late_ms);
+      restarted.write(op);
+      restarted.pass(8 - late_ms);
     }
     require(states[1].store.hash() == states[2].store.hash(), "nodes agree");
     if (dice.percent(10)) states[2].restart();

@@ -101,15 +101,15 @@ class StateReports : public WithAndWithoutRestarts {
   }
   void check_audit(const std::optional<Authority>& authority) {
     for (const std::vector<AuditCase>& cases : {account_cases(), other_cases()}) {
-      for (const AuditCase& one : cases) {
+      for (const AuditCase& test_case : cases) {
         pass(1);
-        write(one.op, authority);
+        write(test_case.op, authority);
         const AuditRecord& last = store.audit().rbegin()->second;
         const bool is_new = last.index == store.applied();
-        EXPECT_EQ(is_new ? last.action + "|" + last.object + "|" + last.detail : "", one.record);
-        EXPECT_TRUE(!is_new || (last.wall_ms == now.wall_ms && last.role == one.kind &&
-                                last.user == (authority ? authority->user : one.user)))
-            << one.record;
+        EXPECT_EQ(is_new ? last.action + "|" + last.object + "|" + last.detail : "", test_case.record);
+        EXPECT_TRUE(!is_new || (last.wall_ms == now.wall_ms && last.role == test_case.kind &&
+                                last.user == (authority ? authority->user : test_case.user)))
+            << test_case.record;
       }
     }
   }
@@ -120,9 +120,9 @@ class StateReports : public WithAndWithoutRestarts {
     return result.outcome == outcome && result.number == number;
   }
   [[nodiscard]] bool last_restore_is(const Restoration& wanted) const {
-    const auto fields = [](const Restoration& one) {
+    const auto fields = [](const Restoration& restoration) {
       const auto& [op, by, since, began, stepped, stage, first, next, rows, hash, revision, end, counts,
-                   first_collection, began_lease_ms] = one;
+                   first_collection, began_lease_ms] = restoration;
       return std::tie(op, by, since, began, stepped, stage, first, next, rows, hash, revision, end, counts,
                       first_collection, began_lease_ms);
     };

@@ -58,8 +58,8 @@ class Tenants : public WithAndWithoutRestarts {
   }
   [[nodiscard]] Texts keys_in(const std::string& ns, Index revision = {}) const {
     Texts names;
-    store.keys_at(ns, {"", kNoEnd}, revision).value().for_each(SIZE_MAX, [&](const KeyView& one) {
-      names.emplace_back(one.key);
+    store.keys_at(ns, {"", kNoEnd}, revision).value().for_each(SIZE_MAX, [&](const KeyView& view) {
+      names.emplace_back(view.key);
       return true;
     });
     return names;

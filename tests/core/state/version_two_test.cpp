@@ -47,7 +47,7 @@ class FullQuota : public testing::TestWithParam<protocol::Version> {
     ceilings.set(&low);
   }
   void TearDown() override { ceilings.set(nullptr); }
-  EditOutcome edit(Edit one) { return state.write(EditOp{"n", {std::move(one)}}).edits.at(0).outcome; }
+  EditOutcome edit(Edit change) { return state.write(EditOp{"n", {std::move(change)}}).edits.at(0).outcome; }
   // Of what only version 2 accepts.
   static Outcome expected() { return GetParam() == 1 ? Outcome::kQuotaExceeded : Outcome::kOk; }
 

@@ -107,8 +107,8 @@ TEST(SiteTexts, TypesAndAddresses) {
 }
 
 TEST(SiteTexts, Recurrences) {
-  const auto describe = [](const Recurrence& one) {
-    return recurrence_text(recurrence_view(one)) + std::to_string(one.minutes);
+  const auto describe = [](const Recurrence& recurrence) {
+    return recurrence_text(recurrence_view(recurrence)) + std::to_string(recurrence.minutes);
   };
   expect_read(recurrence_in, describe,
               {{"sun 02:00-04:00", "every sun 02:00-04:00 120"},

@@ -61,7 +61,7 @@ class Callers {
         add_invalid("with a wrong character", {right.name, {}, secret, right.is_cookie});
     }
     add_ended();
-    for (TestCaller& one : all) one.rights.private_spaces = kPrivate;
+    for (TestCaller& caller : all) caller.rights.private_spaces = kPrivate;
   }
 
   // The access token claims the highest role: only the state may decide.

@@ -94,11 +94,11 @@ class Contract : public ::testing::Test {
   // The response must be as described.
   ApiAnswer judge(const Operation& operation, ApiAnswer&& answer) {
     const std::string type = answer.header("Content-Type");
-    const auto result =
-        std::find_if(operation.results.begin(), operation.results.end(), [&](const DeclaredResponse& one) {
-          return one.status == answer.status &&
-                 (operation.schema_of(one).type == Type::kNone ? answer.body.empty()
-                                                               : type.starts_with(one.media_type));
+    const auto result = std::find_if(
+        operation.results.begin(), operation.results.end(), [&](const DeclaredResponse& candidate) {
+          return candidate.status == answer.status && (operation.schema_of(candidate).type == Type::kNone
+                                                           ? answer.body.empty()
+                                                           : type.starts_with(candidate.media_type));
         });
     if (type == "application/problem+json" || (operation.translate != nullptr && answer.status >= 400)) {
       EXPECT_TRUE(errors_of(operation).contains(answer.status)) << answer.body;
@@ -109,7 +109,7 @@ class Contract : public ::testing::Test {
     } else {
       const bool is_described =
           std::any_of(operation.results.begin(), operation.results.end(),
-                      [&](const DeclaredResponse& one) { return one.status == answer.status; });
+                      [&](const DeclaredResponse& candidate) { return candidate.status == answer.status; });
       EXPECT_TRUE(is_described) << answer.head << answer.body.substr(0, 200);
     }
     return std::move(answer);

@@ -90,8 +90,8 @@ class Pipelining : public ::testing::Test {
 TEST_F(Pipelining, EachRequestSeesWhatThoseBeforeItHaveDone) {
   std::vector<Exchange> exchanges;
   while (exchanges.size() < 2 * limits::kHttpPipelineMax) {
-    for (const Exchange& one : life_of_a_key("value " + std::to_string(exchanges.size())))
-      exchanges.push_back(one);
+    for (const Exchange& step : life_of_a_key("value " + std::to_string(exchanges.size())))
+      exchanges.push_back(step);
   }
   std::string text;
   for (size_t i = 0; i < exchanges.size(); ++i)

@@ -158,14 +158,14 @@ void Collection::remove_end(std::string_view row) {
 bool Collection::add_row(ValueType type, const Tree::Entry& row, protocol::Version version) {
   if (type == ValueType::kHash || type == ValueType::kSet || type == ValueType::kSortedSet) {
     if (row.key.size() < kElementHashBytes) return false;
-    const Named one = named(row);
-    if (ElementRow(one.name).name() != row.key) return false;
-    if (version < protocol::kLargeElements && one.name.size() > limits::kWideValueBytesMax) return false;
+    const Named element = named(row);
+    if (ElementRow(element.name).name() != row.key) return false;
+    if (version < protocol::kLargeElements && element.name.size() > limits::kWideValueBytesMax) return false;
     if (type == ValueType::kSortedSet) {
-      if (one.payload.size() != kScoreBytes) return false;
-      by_score.put(score_key(one.payload, one.name), {});
+      if (element.payload.size() != kScoreBytes) return false;
+      by_score.put(score_key(element.payload, element.name), {});
     }
-    if (type == ValueType::kHash) add_end(row.key, one.payload);
+    if (type == ValueType::kHash) add_end(row.key, element.payload);
   }
   if (type == ValueType::kLongString &&
       (row.key.size() != kStringPartNameBytes || row.value.empty() || row.value.size() > kStringPartBytes))

@@ -35,9 +35,9 @@ int64_t time_in_end_key(std::string_view key) {
   return static_cast<int64_t>(std::clamp<uint64_t>(time_ms, 1, kFieldTimeMax));
 }
 
-int64_t first_field_end(const KeyView& one) {
-  if (one.type != ValueType::kHash) return 0;
-  const CollectionHead head = CollectionHead::of(one.head);
+int64_t first_field_end(const KeyView& entry) {
+  if (entry.type != ValueType::kHash) return 0;
+  const CollectionHead head = CollectionHead::of(entry.head);
   return head.first_time_ms == 0 ? 0 : std::max<int64_t>(head.epoch_ms + head.first_time_ms, 1);
 }
 

@@ -29,6 +29,6 @@ struct TimedPayload {
 [[nodiscard]] std::string field_end_key(int64_t time_ms, std::string_view row = {});
 [[nodiscard]] int64_t time_in_end_key(std::string_view key);
 // The lease time at which the key's first field expires; 0 if none does.
-[[nodiscard]] int64_t first_field_end(const KeyView& one);
+[[nodiscard]] int64_t first_field_end(const KeyView& entry);
 
 }  // namespace patronus

@@ -35,9 +35,9 @@ StoredRun first_part_from(const Tree& parts, size_t offset) {
 
 }  // namespace
 
-size_t string_size(const KeyView& one) {
-  if (one.type != ValueType::kLongString) return one.value.size();
-  return std::min<uint64_t>(CollectionHead::of(one.head).added, kBitmapBytesMax);
+size_t string_size(const KeyView& entry) {
+  if (entry.type != ValueType::kLongString) return entry.value.size();
+  return std::min<uint64_t>(CollectionHead::of(entry.head).added, kBitmapBytesMax);
 }
 
 StoredRun run_from(const Tree& parts, size_t offset) {
@@ -74,11 +74,12 @@ size_t write_part(Tree& parts, size_t offset, std::string_view bytes) {
   return copied;
 }
 
-std::optional<std::string> read_long_string(const Keys& keys, std::string_view ns, const KeyView& one) {
-  const std::optional<KeyView> present = keys.find(ns, one.key);
-  if (!present || present->mod_revision != one.mod_revision || present->head != one.head) return std::nullopt;
-  keys.meter().add(work_of_bytes(string_size(one)));
-  return read_parts(keys.elements().of(CollectionHead::id_of(one.head)).rows, 0, string_size(one));
+std::optional<std::string> read_long_string(const Keys& keys, std::string_view ns, const KeyView& entry) {
+  const std::optional<KeyView> present = keys.find(ns, entry.key);
+  if (!present || present->mod_revision != entry.mod_revision || present->head != entry.head)
+    return std::nullopt;
+  keys.meter().add(work_of_bytes(string_size(entry)));
+  return read_parts(keys.elements().of(CollectionHead::id_of(entry.head)).rows, 0, string_size(entry));
 }
 
 }  // namespace patronus

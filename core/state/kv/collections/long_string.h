@@ -27,7 +27,7 @@ inline constexpr size_t kBitmapBytesMax = kBitOffsetsMax / 8 + 8;
 static_assert(kBitmapBytesMax >= limits::kRedisValueBytesMax);
 
 // Of a plain value or a long string; 0 for other types.
-[[nodiscard]] size_t string_size(const KeyView& one);
+[[nodiscard]] size_t string_size(const KeyView& entry);
 
 // Bytes of one part that follow each other.
 struct StoredRun {
@@ -43,6 +43,6 @@ size_t write_part(Tree& parts, size_t offset, std::string_view bytes);
 // The bytes of a long string, which may be of an earlier revision. nullopt if the key has changed since,
 // because histories have only the heads. It counts its work.
 [[nodiscard]] std::optional<std::string> read_long_string(const Keys& keys, std::string_view ns,
-                                                          const KeyView& one);
+                                                          const KeyView& entry);
 
 }  // namespace patronus

@@ -42,8 +42,8 @@ void put_token(KeyView content, FencingToken token, Transaction& keys) {
 
 // Of a lease that hasn't ended.
 std::optional<StoredLease> stored_lease(LeaseId id, const Transaction& keys) {
-  const std::optional<KeyView> one = keys.keys().get(kLeaseNamespace, to_hex(id.value));
-  return one ? std::optional(StoredLease::of(one->value)) : std::nullopt;
+  const std::optional<KeyView> entry = keys.keys().get(kLeaseNamespace, to_hex(id.value));
+  return entry ? std::optional(StoredLease::of(entry->value)) : std::nullopt;
 }
 
 // An ended lease keeps its id until all its keys are deleted.
@@ -170,7 +170,7 @@ WriteResult execute(const ReleaseLockOp& op, Transaction& keys) {
 }  // namespace
 
 WriteResult run(const LeaseOp& op, Transaction& keys) {
-  WriteResult result = std::visit([&](const auto& one) { return execute(one, keys); }, op);
+  WriteResult result = std::visit([&](const auto& operation) { return execute(operation, keys); }, op);
   keys.commit();
   return result;
 }

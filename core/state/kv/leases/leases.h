@@ -35,7 +35,7 @@ class Leases {
   // All that have not ended, in ascending order.
   [[nodiscard]] std::vector<LeaseId> all() const;
   // When the key expires, or its lease ends, by lease time; 0: never.
-  [[nodiscard]] int64_t end_of(const KeyView& one) const;
+  [[nodiscard]] int64_t end_of(const KeyView& entry) const;
   // The lease's keys in this namespace, at most so many.
   [[nodiscard]] std::vector<std::string> keys_of(LeaseId id, std::string_view ns, size_t count_max) const;
   // The first key that belongs to the lease, also if the lease has ended. Null if there is none.
@@ -60,7 +60,7 @@ class Leases {
   [[nodiscard]] static FencingToken token_of(const KeyView& place);
 
   // The namespace in whose quota a lease or a place counts; empty: only in the cluster's.
-  [[nodiscard]] static std::string owner_of(std::string_view ns, const KeyView& one);
+  [[nodiscard]] static std::string owner_of(std::string_view ns, const KeyView& entry);
 
  private:
   const Keys& keys_;

@@ -303,28 +303,28 @@ std::vector<FieldOperation> read_field_operations(Call& c) {
   using Kind = FieldOperation::Kind;
   c.spend(c.count() * limits::kRedisVisitWork);
   std::vector<FieldOperation> all;
-  FieldOperation one;
+  FieldOperation operation;
   for (size_t at = 2; at < c.count();) {
     const size_t left = c.count() - 1 - at;
     if (c.is(at, "overflow") && left >= 1) {
-      one.overflow = read_overflow(c, at + 1);
+      operation.overflow = read_overflow(c, at + 1);
       at += 2;
       continue;
     }
-    one.kind = c.is(at, "set") ? Kind::kSet : c.is(at, "incrby") ? Kind::kAdd : Kind::kGet;
-    if (one.kind == Kind::kGet ? !c.is(at, "get") || left < 2 : left < 3) fail(kSyntaxError);
+    operation.kind = c.is(at, "set") ? Kind::kSet : c.is(at, "incrby") ? Kind::kAdd : Kind::kGet;
+    if (operation.kind == Kind::kGet ? !c.is(at, "get") || left < 2 : left < 3) fail(kSyntaxError);
     const std::string_view type = c[at + 1];
-    one.is_signed = type.starts_with('i');
+    operation.is_signed = type.starts_with('i');
     const int64_t width =
-        one.is_signed || type.starts_with('u') ? exact_number(type.substr(1)).value_or(0) : 0;
-    if (width < 1 || width > (one.is_signed ? 64 : 63))
+        operation.is_signed || type.starts_with('u') ? exact_number(type.substr(1)).value_or(0) : 0;
+    if (width < 1 || width > (operation.is_signed ? 64 : 63))
       fail(
           "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.");
-    one.span.width = static_cast<unsigned>(width);
-    one.span.offset = read_bit_offset(c[at + 2], one.span.width);
+    operation.span.width = static_cast<unsigned>(width);
+    operation.span.offset = read_bit_offset(c[at + 2], operation.span.width);
     at += 3;
-    if (one.kind != Kind::kGet) one.operand = c.integer(at++);
-    all.push_back(one);
+    if (operation.kind != Kind::kGet) operation.operand = c.integer(at++);
+    all.push_back(operation);
   }
   return all;
 }
@@ -333,8 +333,8 @@ void bitfield(Call& c) {
   using Kind = FieldOperation::Kind;
   const std::vector<FieldOperation> operations = read_field_operations(c);
   size_t written_end = 0;
-  for (const FieldOperation& one : operations) {
-    if (one.kind != Kind::kGet) written_end = std::max(written_end, one.span.end_byte());
+  for (const FieldOperation& operation : operations) {
+    if (operation.kind != Kind::kGet) written_end = std::max(written_end, operation.span.end_byte());
   }
   if (written_end > 0 && c.name() == "bitfield_ro") fail("ERR BITFIELD_RO only supports the GET subcommand");
   StoredString bitmap(c, c[1]);
@@ -343,12 +343,12 @@ void bitfield(Call& c) {
   if (grows) bitmap.grow(written_end, plain_bitmap_max());
   bool has_written = false;
   c.out.array(operations.size());
-  for (const FieldOperation& one : operations) {
-    const int64_t old = one.value_of(read_bits(bitmap, one.span));
-    const std::optional<int64_t> next = one.kind == Kind::kGet ? old : one.next_value(old);
-    next ? c.out.number(one.kind == Kind::kAdd ? *next : old) : c.out.null();
-    if (one.kind == Kind::kGet || !next || (*next == old && !grows)) continue;
-    write_bits(bitmap, one.span, static_cast<uint64_t>(*next));
+  for (const FieldOperation& operation : operations) {
+    const int64_t old = operation.value_of(read_bits(bitmap, operation.span));
+    const std::optional<int64_t> next = operation.kind == Kind::kGet ? old : operation.next_value(old);
+    next ? c.out.number(operation.kind == Kind::kAdd ? *next : old) : c.out.null();
+    if (operation.kind == Kind::kGet || !next || (*next == old && !grows)) continue;
+    write_bits(bitmap, operation.span, static_cast<uint64_t>(*next));
     has_written = true;
   }
   if (grows || has_written) bitmap.save();

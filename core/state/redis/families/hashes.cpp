@@ -35,7 +35,7 @@ std::vector<Named> fields_in_order(Call& c, const Object& hash) {
   if (all.size() > kSmallCollection) return all;
   c.spend(all.size() * limits::kRedisFindWork);
   std::ranges::stable_sort(
-      all, {}, [&](const Named& one) { return Field::of(one.payload, c.context.version).arrival; });
+      all, {}, [&](const Named& field) { return Field::of(field.payload, c.context.version).arrival; });
   return all;
 }
 

@@ -114,9 +114,9 @@ void copy_key(Call& c) {
 void random_key(Call& c) {
   const auto& stored = c.keys.state().space(c.ns()).items;
   std::vector<std::string_view> found;
-  const auto collect = [&](const KeyView& one, bool is_there) {
+  const auto collect = [&](const KeyView& entry, bool is_there) {
     c.spend(limits::kRedisFindWork);
-    if (is_there) found.push_back(one.key);
+    if (is_there) found.push_back(entry.key);
     return found.size() < (c.context.is_in_log ? kRandomKeysSeen : 1);
   };
   if (!c.context.is_in_log && !stored.empty())

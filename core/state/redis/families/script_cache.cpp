@@ -78,11 +78,11 @@ Value find_script(Call& c, std::string_view digest) {
 std::vector<CachedScript> cached_scripts(Call& c) {
   std::vector<CachedScript> all;
   const std::string prefix = script_key(c, "");
-  c.keys.for_each(kScriptsNamespace, prefix, [&](const KeyView& one, bool exists) {
+  c.keys.for_each(kScriptsNamespace, prefix, [&](const KeyView& entry, bool exists) {
     c.spend(limits::kRedisFindWork);
-    if (exists && one.key.starts_with(prefix))
-      all.push_back({ScriptLabel::of(one), std::string(one.key), one.value.size()});
-    return one.key.starts_with(prefix);
+    if (exists && entry.key.starts_with(prefix))
+      all.push_back({ScriptLabel::of(entry), std::string(entry.key), entry.value.size()});
+    return entry.key.starts_with(prefix);
   });
   std::ranges::stable_sort(all, {}, [](const CachedScript& script) { return script.label.age; });
   return all;

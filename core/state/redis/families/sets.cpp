@@ -24,8 +24,8 @@ std::vector<Object> open_sets(Call& c, Words keys) {
 std::vector<Named> sorted_if_few(Call& c, std::vector<Named> members) {
   if (members.size() > kSmallCollection) return members;
   c.spend(members.size() * limits::kRedisFindWork);
-  const auto number = [](const Named& one) { return exact_number(one.name); };
-  if (std::ranges::all_of(members, [&](const Named& one) { return number(one).has_value(); })) {
+  const auto number = [](const Named& member) { return exact_number(member.name); };
+  if (std::ranges::all_of(members, [&](const Named& member) { return number(member).has_value(); })) {
     std::ranges::sort(members, {}, number);
   } else {
     std::ranges::sort(members, {}, &Named::name);

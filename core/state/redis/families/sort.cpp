@@ -96,7 +96,7 @@ void sort_elements(Call& c, std::vector<std::string_view>& elements, const SortO
     keyed.emplace_back(*score, is.is_alpha ? std::move(weight) : std::nullopt, element);
   }
   std::ranges::sort(keyed);
-  std::ranges::transform(keyed, elements.begin(), [](const auto& one) { return std::get<2>(one); });
+  std::ranges::transform(keyed, elements.begin(), [](const auto& row) { return std::get<2>(row); });
 }
 
 void sort_key(Call& c) {

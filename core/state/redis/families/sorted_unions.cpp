@@ -148,7 +148,7 @@ void combine_sorted(Call& c) {
   const bool is_difference = c.name().starts_with("zdiff");
   // Redis adds in this order, which shows in the last digit.
   if (!is_difference)
-    std::ranges::stable_sort(is.sources, {}, [](const Source& one) { return one.set.size(); });
+    std::ranges::stable_sort(is.sources, {}, [](const Source& source) { return source.set.size(); });
   if (stores && c.context.step_work > 0 && store_sorted_in_steps(c, is)) return;
   std::vector<Scored> all =
       c.name().starts_with("zunion") ? sorted_union(c, is) : sorted_filter(c, is, !is_difference);

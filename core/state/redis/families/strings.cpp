@@ -226,9 +226,9 @@ Common common_of(std::string_view a, std::string_view b) {
 }
 
 void lcs(Call& c) {
-  const Value one = c.find(c[1]);
+  const Value source = c.find(c[1]);
   const Value other = c.find(c[2]);
-  if ((one && !one.item.view().is_string()) || (other && !other.item.view().is_string()))
+  if ((source && !source.item.view().is_string()) || (other && !other.item.view().is_string()))
     fail("ERR The specified keys must contain string values");
   bool wants_runs = false;
   bool wants_size = false;
@@ -248,7 +248,7 @@ void lcs(Call& c) {
     }
   }
   if (wants_runs && wants_size) fail("ERR If you want both the length and indexes, please just use IDX.");
-  StoredString a(c, c[1], one);
+  StoredString a(c, c[1], source);
   StoredString b(c, c[2], other);
   c.spend((a.size() + 1) * (b.size() + 1) / 4);
   Common common = common_of(a.text(), b.text());

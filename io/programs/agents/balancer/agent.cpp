@@ -89,7 +89,7 @@ class Agent {
     attempt_step(problems, [&] { own_ports_.yield_if(must_yield(heard.answers), holds_address()); });
     problems.insert(problems.end(), followed_.problems.begin(), followed_.problems.end());
     error_.clear();
-    for (const std::string& one : problems) error_ += (error_.empty() ? "" : "; ") + one;
+    for (const std::string& problem : problems) error_ += (error_.empty() ? "" : "; ") + problem;
     log_state(heard.answers.empty() && !heard.failure.empty()
                   ? "all nodes are unreachable; keeping the current configuration"
                   : error_,
@@ -110,10 +110,10 @@ class Agent {
   // By the node that hears the most load balancers.
   void assign_probes(const std::vector<Wanted>& answers) {
     PeerProbes::Task task{known_.cluster_id};
-    for (const Wanted& one : answers) {
-      if (one.cluster_id == known_.cluster_id && one.probe_targets &&
-          one.probe_targets->size() > task.targets.size())
-        task.targets = *one.probe_targets;
+    for (const Wanted& answer : answers) {
+      if (answer.cluster_id == known_.cluster_id && answer.probe_targets &&
+          answer.probe_targets->size() > task.targets.size())
+        task.targets = *answer.probe_targets;
     }
     if (!known_.virtual_address.empty()) task.vrrp_from = parse_ip(self_.address);
     probes_.assign(std::move(task));

@@ -62,7 +62,7 @@ void hold_back_new_connections(const Network& address, std::chrono::seconds dura
 std::vector<pid_t> process_ids_in(const std::string& path) {
   std::vector<pid_t> all;
   std::ifstream file(path);
-  for (pid_t one = 0; file >> one && one > 1;) all.push_back(one);
+  for (pid_t pid = 0; file >> pid && pid > 1;) all.push_back(pid);
   return all;
 }
 
@@ -73,9 +73,9 @@ bool is_held_here(const Network& address) {
 // Waits for the requests of HAProxy's old workers, and then ends these. The clients of WebSockets, of Redis
 // and of idle connections must hear of the end while the address is here.
 void end_workers(const std::vector<pid_t>& workers) {
-  const auto is_running = [](pid_t one) { return ::kill(one, 0) == 0; };
-  const auto is_busy = [&](pid_t one) {
-    return is_running(one) && has_recent_requests(streams_of_worker(one));
+  const auto is_running = [](pid_t pid) { return ::kill(pid, 0) == 0; };
+  const auto is_busy = [&](pid_t pid) {
+    return is_running(pid) && has_recent_requests(streams_of_worker(pid));
   };
   // Twice in a row, since a response may still be on its way out, or a new connection in its handshake.
   int idle_checks = 0;
@@ -83,7 +83,7 @@ void end_workers(const std::vector<pid_t>& workers) {
     idle_checks = std::ranges::any_of(workers, is_busy) ? 0 : idle_checks + 1;
     return idle_checks == 2;
   });
-  for (const pid_t one : workers) ::kill(one, SIGTERM);
+  for (const pid_t pid : workers) ::kill(pid, SIGTERM);
   if (!happens_within(kWorkersEndTimeout, [&] { return std::ranges::none_of(workers, is_running); }))
     throw Stop{kError, "the old HAProxy workers are still running"};
 }
@@ -111,7 +111,7 @@ void drain_address() {
   const std::string id = std::to_string(master.front());
   const std::vector<pid_t> workers = process_ids_in("/proc/" + id + "/task/" + id + "/children");
   // The file may be left from an earlier HAProxy.
-  if (std::ranges::none_of(workers, [&](pid_t one) { return std::to_string(one) == before->worker; }))
+  if (std::ranges::none_of(workers, [&](pid_t pid) { return std::to_string(pid) == before->worker; }))
     throw Stop{kError, "'" + std::string(kHaproxyPidFile) + "' does not match the running HAProxy process"};
   HeldConnections held(*address);
   hold_back_new_connections(*address, kHoldWhileDraining);

@@ -36,8 +36,8 @@ void OwnPorts::observe(const Enrolment& self, const Wanted& cluster, const Hapro
   if (Clock::now() < next_look_) return;
   next_look_ = Clock::now() + limits::kBalancerProbeInterval;
   const std::array<uint64_t, limits::kBalancerPortsMax> wanted{https_listener(text_of(kHaproxyDefaults)).port,
-                                                               cluster.redis_port.value_or(0),
-                                                               cluster.etcd_port.value_or(0)};
+                                                              cluster.redis_port.value_or(0),
+                                                              cluster.etcd_port.value_or(0)};
   for (size_t i = 0; i < frontends_.size(); ++i) {
     const auto port = static_cast<uint16_t>(wanted.at(i));
     // The operator may have bound it to another address or port.
@@ -51,10 +51,11 @@ void OwnPorts::fill(contract::BalancerProbes& report) const {
   report.connections = connections_;
   report.yielded_ms = yielded_ms();
   if (frontends_.front().port == 0) return;
-  for (const Frontend& one : frontends_) {
-    if (one.port == 0) continue;
-    contract::ServedPort& served = report.ports.emplace_back(contract::ServedPort{one.port});
-    if (one.accepted_at) served.idle_ms = static_cast<uint64_t>(in_ms(Clock::now() - *one.accepted_at));
+  for (const Frontend& frontend : frontends_) {
+    if (frontend.port == 0) continue;
+    contract::ServedPort& served = report.ports.emplace_back(contract::ServedPort{frontend.port});
+    if (frontend.accepted_at)
+      served.idle_ms = static_cast<uint64_t>(in_ms(Clock::now() - *frontend.accepted_at));
   }
 }
 

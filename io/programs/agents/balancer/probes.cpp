@@ -91,7 +91,8 @@ std::vector<contract::ProbeResult> PeerProbes::probe_all(const Task& task) {
     history.round = round_;
     targets.push_back(&target);
   }
-  std::erase_if(histories_, [&](const auto& one) { return one.second.round + kRoundsRemembered < round_; });
+  std::erase_if(histories_,
+                [&](const auto& entry) { return entry.second.round + kRoundsRemembered < round_; });
   exchange_vrrp(task);
   std::vector<std::future<contract::ProbeResult>> under_way;
   under_way.reserve(targets.size());
@@ -101,7 +102,7 @@ std::vector<contract::ProbeResult> PeerProbes::probe_all(const Task& task) {
   }
   std::vector<contract::ProbeResult> results;
   results.reserve(targets.size());
-  for (std::future<contract::ProbeResult>& one : under_way) results.push_back(one.get());
+  for (std::future<contract::ProbeResult>& pending : under_way) results.push_back(pending.get());
   return results;
 }
 

@@ -71,9 +71,9 @@ std::vector<recovery::Generation> BackupSource::generations(const ClusterId& ori
   std::vector<recovery::Generation> all = or_stop(
       recovery::generations_at(*objects_, recovery::archive_keys(secrets_), origin, printing_hooks(timer)),
       target_.url() + ": ");
-  for (recovery::Generation& one : all) {
-    if (!one.first) one.last = copied_through(one.id);
-    if (one.first && !one.is_readable) require_secrets(secrets_);
+  for (recovery::Generation& generation : all) {
+    if (!generation.first) generation.last = copied_through(generation.id);
+    if (generation.first && !generation.is_readable) require_secrets(secrets_);
   }
   return all;
 }

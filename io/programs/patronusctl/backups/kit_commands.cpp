@@ -56,13 +56,13 @@ int unpack_kit(const KitOptions& given, Printer printer) {
   write("all-secrets", secret_lines(kit.secrets) + "\n",
         "all secrets, for backup restore --cluster-secret-file");
   std::string variables;
-  for (const recovery::KitTarget& one : kit.targets) {
-    const std::string prefix = "export " + backup::variable_of(or_stop(backup::parse_target(one.url)));
-    variables += "# " + one.url + "\n";
-    if (!one.credentials.key.empty())
-      variables += prefix + "ACCESS_KEY_ID=" + shell_quoted(one.credentials.key) + "\n";
-    if (!one.credentials.secret.empty())
-      variables += prefix + "SECRET_ACCESS_KEY=" + shell_quoted(one.credentials.secret) + "\n";
+  for (const recovery::KitTarget& target : kit.targets) {
+    const std::string prefix = "export " + backup::variable_of(or_stop(backup::parse_target(target.url)));
+    variables += "# " + target.url + "\n";
+    if (!target.credentials.key.empty())
+      variables += prefix + "ACCESS_KEY_ID=" + shell_quoted(target.credentials.key) + "\n";
+    if (!target.credentials.secret.empty())
+      variables += prefix + "SECRET_ACCESS_KEY=" + shell_quoted(target.credentials.secret) + "\n";
   }
   write("targets.sh", variables, "targets and access keys, as shell variables");
   report(files, printer);
@@ -140,9 +140,9 @@ void drill_target(const recovery::Kit& kit, const recovery::KitTarget& target, c
   const int64_t began_ms = wall_now_ms();
   const Scratch scratch;
   const std::string directory = scratch.path() + "/data";
-  RestorePipeline pipeline(
-      kit,
-      {.cluster = given.cluster, .target = or_stop(backup::parse_target(target.url)).name, .is_copy = true});
+  RestorePipeline pipeline(kit, {.cluster = given.cluster,
+                                 .target = or_stop(backup::parse_target(target.url)).name,
+                                 .is_copy = true});
   const RestoreReport restored = pipeline.install(pipeline.plan(scratch.path()), {.directory = directory});
   const SnapshotSummary& written = restored.summary;
   result.restore_ms = static_cast<uint64_t>(in_ms(std::chrono::steady_clock::now() - began));
@@ -160,18 +160,18 @@ void drill_target(const recovery::Kit& kit, const recovery::KitTarget& target, c
   result.detail = verified.detail;
 }
 
-void print_drill(const DrillResult& one) {
-  if (one.cluster_id.empty())
-    return print_rows({{"target", one.target}, {"result", "FAILED: " + one.detail}});
+void print_drill(const DrillResult& result) {
+  if (result.cluster_id.empty())
+    return print_rows({{"target", result.target}, {"result", "FAILED: " + result.detail}});
   const auto spelled = [](uint64_t ms) {
     return spell_duration(std::chrono::milliseconds(ms < 10'000 ? ms : ms / 1000 * 1000));
   };
-  print_rows({{"target", one.target},
-              {"cluster", one.cluster_id},
-              {"restored", "revision " + shown(one.revision) + " (keys: " + shown(one.keys) +
-                               ", users: " + shown(one.users) + ") in " + spelled(one.restore_ms)},
-              {"data age", spelled(one.age_ms) + ": the last archived change was at " + shown(one.at)},
-              {"result", (one.ok ? "ok, " : "FAILED: ") + one.detail}});
+  print_rows({{"target", result.target},
+              {"cluster", result.cluster_id},
+              {"restored", "revision " + shown(result.revision) + " (keys: " + shown(result.keys) +
+                               ", users: " + shown(result.users) + ") in " + spelled(result.restore_ms)},
+              {"data age", spelled(result.age_ms) + ": the last archived change was at " + shown(result.at)},
+              {"result", (result.ok ? "ok, " : "FAILED: ") + result.detail}});
 }
 
 // A drill that has failed may not have found out which cluster descends from the kit's.
@@ -257,15 +257,16 @@ void add_kit_commands(const Verb& backup) {
         "secrets]"},
        Option("--unpack", given.unpacked, "extract FILE into this directory instead of writing a kit")
            .excludes("--no-passphrase --authority --cluster-secret-file")});
-  backup.add("drill",
-             "Restore the cluster from a recovery kit into a temporary directory, read everything back, and "
-             "report the restore time and data age. Does not start a node or write to the targets. If you "
-             "are logged in, the cluster records the result. Exits "
-             "with code 3 if the kit works but is outdated.",
-             {drill, given},
-             {{"KIT", given.file, "recovery kit file created by backup kit"},
-              {"--target", given.target, "test only the target with this name"},
-              {"--cluster", given.cluster, "cluster ID, if the kit's cluster was restored more than once"}});
+  backup.add(
+      "drill",
+      "Restore the cluster from a recovery kit into a temporary directory, read everything back, and "
+      "report the restore time and data age. Does not start a node or write to the targets. If you "
+      "are logged in, the cluster records the result. Exits "
+      "with code 3 if the kit works but is outdated.",
+      {drill, given},
+      {{"KIT", given.file, "recovery kit file created by backup kit"},
+       {"--target", given.target, "test only the target with this name"},
+       {"--cluster", given.cluster, "cluster ID, if the kit's cluster was restored more than once"}});
 }
 
 }  // namespace patronus::ctl

@@ -178,10 +178,10 @@ class TargetKeys {
   }
 
   backup::Credentials in_earlier_kit(const backup::Target& target, const contract::KitTarget& needed) const {
-    for (const recovery::KitTarget& one : earlier_.targets) {
-      const Result<backup::Target> parsed = backup::parse_target(one.url);
-      if (parsed.ok() && parsed->place() == target.place() && one.credentials_id == needed.credentials_id)
-        return one.credentials;
+    for (const recovery::KitTarget& known : earlier_.targets) {
+      const Result<backup::Target> parsed = backup::parse_target(known.url);
+      if (parsed.ok() && parsed->place() == target.place() && known.credentials_id == needed.credentials_id)
+        return known.credentials;
     }
     return {};
   }
@@ -194,8 +194,8 @@ class TargetKeys {
         stored_ = api::stored_targets(state, *recovery::open_secrets(kit_.secrets, ""));
       });
     }
-    for (const api::StoredTarget& one : stored_.value_or(std::vector<api::StoredTarget>())) {
-      if (one.target.place() == target.place() && one.credentials) return *one.credentials;
+    for (const api::StoredTarget& stored : stored_.value_or(std::vector<api::StoredTarget>())) {
+      if (stored.target.place() == target.place() && stored.credentials) return *stored.credentials;
     }
     return {};
   }

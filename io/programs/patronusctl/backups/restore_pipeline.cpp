@@ -118,9 +118,9 @@ recovery::Kit kit_for(const RestoreRequest& request) {
 std::vector<recovery::KitTarget> targets_of(const recovery::Kit& kit, const std::string& name) {
   std::vector<recovery::KitTarget> chosen;
   std::vector<std::string> names;
-  for (const recovery::KitTarget& one : kit.targets) {
-    names.push_back(or_stop(backup::parse_target(one.url)).name);
-    if (name.empty() || names.back() == name) chosen.push_back(one);
+  for (const recovery::KitTarget& target : kit.targets) {
+    names.push_back(or_stop(backup::parse_target(target.url)).name);
+    if (name.empty() || names.back() == name) chosen.push_back(target);
   }
   if (chosen.empty())
     throw Stop{kUsage, "there is no target named " + name + "; available targets: " + shown(names)};
@@ -149,10 +149,10 @@ RestorePipeline::RestorePipeline(const std::string& snapshot_file, RestoreReques
   reading_revocations([&] {
     kit_.secrets = secrets_at_hand(request_.secret_file);
     require_secrets(kit_.secrets);
-    for (const api::StoredTarget& one :
+    for (const api::StoredTarget& target :
          api::stored_targets(state, *recovery::open_secrets(kit_.secrets, ""))) {
-      if (!one.credentials) throw Stop{kError, "the snapshot has another cluster secret"};
-      kit_.targets.push_back({one.target.url(), *one.credentials});
+      if (!target.credentials) throw Stop{kError, "the snapshot has another cluster secret"};
+      kit_.targets.push_back({target.target.url(), *target.credentials});
     }
     choose_source({});
   });
@@ -197,8 +197,8 @@ std::vector<Generation> RestorePipeline::line_at(BackupSource& source, ClusterId
   if (own != all.end() && (!request_.cluster.empty() || origin == running)) return {*own};
   // The other clusters don't matter for a point before all of them.
   const bool is_meant = own != all.end() && (point_.at_ms || point_.revision) &&
-                        std::none_of(own + 1, all.end(), [&](const Generation& one) {
-                          return one.first && has_begun(one, point_);
+                        std::none_of(own + 1, all.end(), [&](const Generation& generation) {
+                          return generation.first && has_begun(generation, point_);
                         });
   if (!is_meant) throw Stop{kConflict, place + line.message()};
   return {*own};
@@ -259,7 +259,8 @@ void RestorePipeline::refuse_if_answering(const std::set<std::string>& endpoints
       HttpClient("", kOriginalTimeout).ask_all(asked, question, [](const HttpReply&) { return false; });
   for (size_t i = 0; i < replies.size(); ++i) {
     const std::string id = Answer<contract::ClusterStatus>(replies[i]).result.cluster_id;
-    if (std::ranges::none_of(line_, [&](const Generation& one) { return one.id.hex() == id; })) continue;
+    if (std::ranges::none_of(line_, [&](const Generation& generation) { return generation.id.hex() == id; }))
+      continue;
     throw Stop{kConflict,
                kNotLost + ("a node of " + id) + " is responding at " + asked[i] +
                    ". Stop all its nodes first. To add this machine to it, use setup --join; to recover a "

@@ -36,7 +36,7 @@ void RestoreReport::print_credentials() const {
   print_section("These later revocations were NOT applied, so the access is back:", kept);
   std::vector<std::string> lines;
   lines.reserve(tokens.size());
-  for (const IssuedToken& one : tokens) lines.push_back(one.app + "  " + one.token);
+  for (const IssuedToken& issued : tokens) lines.push_back(issued.app + "  " + issued.token);
   print_section("These removed applications are back, with new tokens that are shown only once:", lines);
   print_section("Review these items:", to_review);
 }

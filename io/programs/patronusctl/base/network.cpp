@@ -28,11 +28,11 @@ bool accepts_connection(const Address& address, Duration timeout, bool is_tls) {
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> list(first, freeaddrinfo);
   const timeval wait{in_ms(timeout) / 1000, in_ms(timeout) % 1000 * 1000};
   const linger reset{is_tls ? 0 : 1, 0};
-  for (const addrinfo* one = first; one != nullptr; one = one->ai_next) {
-    const File socket(::socket(one->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0), address.text());
+  for (const addrinfo* entry = first; entry != nullptr; entry = entry->ai_next) {
+    const File socket(::socket(entry->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0), address.text());
     setsockopt(socket.fd(), SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof(wait));
     setsockopt(socket.fd(), SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
-    if (::connect(socket.fd(), one->ai_addr, one->ai_addrlen) == 0) return true;
+    if (::connect(socket.fd(), entry->ai_addr, entry->ai_addrlen) == 0) return true;
   }
   return false;
 }
@@ -48,7 +48,7 @@ std::vector<bool> accept_connections(const std::vector<Address>& addresses, Dura
                                    first_is_tls && under_way.empty()));
   std::vector<bool> open;
   open.reserve(addresses.size());
-  for (std::future<bool>& one : under_way) open.push_back(one.get());
+  for (std::future<bool>& attempt : under_way) open.push_back(attempt.get());
   return open;
 }
 
@@ -57,14 +57,14 @@ std::vector<Interface> interfaces_here() {
   ifaddrs* first = nullptr;
   if (getifaddrs(&first) != 0) return all;
   const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> list(first, freeifaddrs);
-  for (const ifaddrs* one = first; one != nullptr; one = one->ifa_next) {
-    std::optional<Network> address = ip_of(one->ifa_addr);
+  for (const ifaddrs* entry = first; entry != nullptr; entry = entry->ifa_next) {
+    std::optional<Network> address = ip_of(entry->ifa_addr);
     if (!address) continue;
     address->length = 0;
-    const Network mask = ip_of(one->ifa_netmask).value_or(Network{});
+    const Network mask = ip_of(entry->ifa_netmask).value_or(Network{});
     for (const uint8_t byte : mask.bytes) address->length += static_cast<uint8_t>(std::popcount(byte));
     // An address may have a label, such as eth0:1.
-    const std::string name = one->ifa_name;
+    const std::string name = entry->ifa_name;
     all.push_back({name.substr(0, name.find(':')), *address});
   }
   return all;
@@ -73,15 +73,16 @@ std::vector<Interface> interfaces_here() {
 const Interface* interface_with(const std::vector<Interface>& all, const std::string& address) {
   const std::optional<Network> wanted = Network::parse(address);
   if (!wanted) return nullptr;
-  const auto found = std::ranges::find_if(
-      all, [&](const Interface& one) { return one.address.address_bytes() == wanted->address_bytes(); });
+  const auto found = std::ranges::find_if(all, [&](const Interface& interface) {
+    return interface.address.address_bytes() == wanted->address_bytes();
+  });
   return found == all.end() ? nullptr : &*found;
 }
 
 const Interface* interface_beside(const std::vector<Interface>& all, const Network& address) {
-  const auto found = std::ranges::find_if(all, [&](const Interface& one) {
-    return one.address.bytes != address.bytes &&
-           one.address.contains({address.is_v6, address.bytes, address.full_length()});
+  const auto found = std::ranges::find_if(all, [&](const Interface& interface) {
+    return interface.address.bytes != address.bytes &&
+           interface.address.contains({address.is_v6, address.bytes, address.full_length()});
   });
   return found == all.end() ? nullptr : &*found;
 }
@@ -95,11 +96,11 @@ std::string source_towards(const std::string& endpoint) {
       getaddrinfo(address->host.c_str(), std::to_string(address->port).c_str(), &hints, &first) != 0)
     return "";
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> list(first, freeaddrinfo);
-  for (const addrinfo* one = first; one != nullptr; one = one->ai_next) {
-    const File socket(::socket(one->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0), endpoint);
+  for (const addrinfo* entry = first; entry != nullptr; entry = entry->ai_next) {
+    const File socket(::socket(entry->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0), endpoint);
     sockaddr_storage own{};
     socklen_t size = sizeof(own);
-    if (::connect(socket.fd(), one->ai_addr, one->ai_addrlen) == 0 &&
+    if (::connect(socket.fd(), entry->ai_addr, entry->ai_addrlen) == 0 &&
         getsockname(socket.fd(), reinterpret_cast<sockaddr*>(&own), &size) == 0)
       return ip_of(reinterpret_cast<sockaddr*>(&own)).value_or(Network{}).address_text();
   }

@@ -59,12 +59,12 @@ Steps losses_by_quota(Cluster& cluster, uint64_t quota_bytes) {
 
 std::vector<contract::ListedToken> tokens_that_name(Cluster& cluster, const std::string& ns) {
   auto tokens = items_of(cluster, to(contract::kListTokens), OnFailure::kSilence);
-  std::erase_if(tokens, [&](const contract::Token& one) {
+  std::erase_if(tokens, [&](const contract::Token& listed) {
     ApiToken token;
-    token.namespaces = one.namespaces;
-    token.redis_namespace = one.redis_namespace;
-    token.etcd_namespace = one.etcd_namespace;
-    return !token.names(ns) || one.role == "member";
+    token.namespaces = listed.namespaces;
+    token.redis_namespace = listed.redis_namespace;
+    token.etcd_namespace = listed.etcd_namespace;
+    return !token.names(ns) || listed.role == "member";
   });
   return tokens;
 }

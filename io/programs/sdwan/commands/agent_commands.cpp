@@ -149,13 +149,14 @@ int invite_site_machines(Cluster& cluster, const SiteInviteOptions& given) {
 }
 
 int print_site_invitations(Cluster& cluster) {
-  return print_list(cluster, to(contract::kListSiteInvitations), [](const contract::SiteInvitationView& one) {
-    const bool has_more = one.open_count > one.open_sites.size();
-    return Rows{{"ID", one.id},
-                {"OPEN", shown(one.open_count) + " of " + shown(one.site_count)},
-                {"OPEN SITES", shown(one.open_sites) + (has_more ? ", …" : "")},
-                {"EXPIRES", shown(one.expires_at)}};
-  });
+  return print_list(
+      cluster, to(contract::kListSiteInvitations), [](const contract::SiteInvitationView& invitation) {
+        const bool has_more = invitation.open_count > invitation.open_sites.size();
+        return Rows{{"ID", invitation.id},
+                    {"OPEN", shown(invitation.open_count) + " of " + shown(invitation.site_count)},
+                    {"OPEN SITES", shown(invitation.open_sites) + (has_more ? ", …" : "")},
+                    {"EXPIRES", shown(invitation.expires_at)}};
+      });
 }
 
 int uninvite_site_machines(Cluster& cluster, const AgentVerbOptions& given) {
@@ -185,14 +186,14 @@ std::string routing_mode_text(RoutingMode mode) {
 int print_site_agents(Cluster& cluster, const AgentVerbOptions& given) {
   auto agents = items_of(cluster, to(contract::kListSiteAgents).query("state", ascii_lower(given.state)));
   std::ranges::sort(agents, {},
-                    [](const contract::SiteAgentView& one) { return ascii_lower(one.site_name); });
+                    [](const contract::SiteAgentView& agent) { return ascii_lower(agent.site_name); });
   std::vector<TableItem> items;
   Table rows;
-  for (const contract::SiteAgentView& one : agents) {
-    items.emplace_back(contract::to_json(one));
-    const AgentStatus status = one.status.value_or(contract::AgentStatusView{});
-    rows.push_back({one.site_name, agent_state_text(one.state), shown(status.host), shown(status.version),
-                    one.status ? routing_mode_text(status.routing) : "-", shown(one.heard_at),
+  for (const contract::SiteAgentView& agent : agents) {
+    items.emplace_back(contract::to_json(agent));
+    const AgentStatus status = agent.status.value_or(contract::AgentStatusView{});
+    rows.push_back({agent.site_name, agent_state_text(agent.state), shown(status.host), shown(status.version),
+                    agent.status ? routing_mode_text(status.routing) : "-", shown(agent.heard_at),
                     shown(status.problem)});
   }
   return print_items(cluster, items, {"SITE", "AGENT", "HOST", "VERSION", "ROUTING", "LAST SEEN", "PROBLEM"},
@@ -256,8 +257,8 @@ void add_agent_admin_commands(const Verb& top) {
            {Option("--state", given.state, "filter by agent state (silent means offline)")
                 .one_of("none online silent revoked")
                 .in_any_case()});
-  site.add("revoke", "Revoke a site's agent and replace the site's probe key.", {revoke_agent_of_site, given},
-           {{"SITE", given.id, "site name or ID"}, dry_run});
+  site.add("revoke", "Revoke a site's agent and replace the site's probe key.",
+           {revoke_agent_of_site, given}, {{"SITE", given.id, "site name or ID"}, dry_run});
 }
 
 }  // namespace patronus::ctl

@@ -112,7 +112,8 @@ contract::DesiredPolicy changed_policy(Cluster& cluster, contract::DesiredPolicy
 }
 
 // A tag that no site has is probably mistyped, although sites may get it later.
-void warn_of_unused_tag(Cluster& cluster, const contract::DesiredPolicy& policy, const PolicyOptions& given) {
+void warn_of_unused_tag(Cluster& cluster, const contract::DesiredPolicy& policy,
+                        const PolicyOptions& given) {
   if (!given.source_tag) return;
   const auto stored =
       contract::from_json<contract::PolicyView>(find_entity(cluster, kPolicyKind, policy.name).json);
@@ -152,11 +153,11 @@ int list_paths(Cluster& cluster, const PolicyOptions& given) {
   const auto sites = names_of_sites(cluster);
   Table rows;
   for (const TableItem& item : found) {
-    const auto one = contract::from_json<contract::PathView>(item.json);
-    rows.push_back({one.id, one.source_endpoint, one.destination_endpoint, shown(one.status),
-                    decimal_of(one.latency_ms), decimal_of(one.jitter_ms), decimal_of(one.packet_loss_pct),
-                    shown(one.score), shown(one.since), name_in(sites, one.source_site),
-                    name_in(sites, one.destination_site)});
+    const auto path = contract::from_json<contract::PathView>(item.json);
+    rows.push_back({path.id, path.source_endpoint, path.destination_endpoint, shown(path.status),
+                    decimal_of(path.latency_ms), decimal_of(path.jitter_ms), decimal_of(path.packet_loss_pct),
+                    shown(path.score), shown(path.since), name_in(sites, path.source_site),
+                    name_in(sites, path.destination_site)});
   }
   std::ranges::stable_sort(rows, {},
                            [](const auto& row) { return std::tie(row[row.size() - 2], row.back()); });
@@ -213,16 +214,16 @@ void add_policy_commands(const Verb& top) {
       "show", "Show a policy's limits, why each path is or is not used, and its recent path changes.",
       {show_policy, given},
       {id, {"--site", given.site, "for a tag-based policy, show only the pair with this source site"}});
-  policy.add("pairs",
-             "List each policy's site pairs, with the selected path and the state applied by the agents.",
-             {list_pairs, given},
-             {{"--policy", given.id, "filter by policy name or ID"},
-              {"--site", given.site, "filter by site at either end"},
-              Option("--compliance", given.compliance, "filter by compliance: within, outside or unmeasured")
-                  .one_of(contract::kCompliance.choices),
-              Option("--state", given.state,
-                     "filter by state at either end: no_agent, silent, not_routing, applied or differs")
-                  .one_of(contract::kEndState.choices)});
+  policy.add(
+      "pairs", "List each policy's site pairs, with the selected path and the state applied by the agents.",
+      {list_pairs, given},
+      {{"--policy", given.id, "filter by policy name or ID"},
+       {"--site", given.site, "filter by site at either end"},
+       Option("--compliance", given.compliance, "filter by compliance: within, outside or unmeasured")
+           .one_of(contract::kCompliance.choices),
+       Option("--state", given.state,
+              "filter by state at either end: no_agent, silent, not_routing, applied or differs")
+           .one_of(contract::kEndState.choices)});
   policy
       .add("add", "Create a policy.", {add_policy, given},
            {{"NAME", given.id}, source, destination.required()})

@@ -56,8 +56,8 @@ std::string lines_of_choice(const contract::PairView& pair, const contract::Path
 
 // The id, with the kinds of its lines if the pair still has it.
 std::string path_title(const contract::PairView& pair, const std::string& id) {
-  const auto known =
-      std::ranges::find_if(pair.paths, [&](const contract::PathChoice& one) { return one.path.id == id; });
+  const auto known = std::ranges::find_if(
+      pair.paths, [&](const contract::PathChoice& choice) { return choice.path.id == id; });
   return known == pair.paths.end() ? shown(id) : id + " (" + lines_of_choice(pair, *known) + ")";
 }
 

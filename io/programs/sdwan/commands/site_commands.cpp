@@ -71,9 +71,9 @@ int list_sites(Cluster& cluster, const SiteListOptions& given) {
   }
   // What needs attention comes first; the names of the three statuses happen to sort that way backwards.
   if (given.sort == "status")
-    std::ranges::stable_sort(found, std::greater{}, [](const auto& one) { return one.first.status; });
+    std::ranges::stable_sort(found, std::greater{}, [](const auto& entry) { return entry.first.status; });
   if (given.sort == "last-seen")
-    std::ranges::stable_sort(found, {}, [](const auto& one) { return one.first.last_seen.unix_ms; });
+    std::ranges::stable_sort(found, {}, [](const auto& entry) { return entry.first.last_seen.unix_ms; });
   std::vector<TableItem> items;
   Table rows;
   for (auto& [site, item] : found) {
@@ -119,10 +119,11 @@ int show_site(Cluster& cluster, const SiteArguments& given) {
   facts.emplace_back("agent", agent_line(cluster, site.id));
   print_rows(facts);
   Table rows;
-  for (const contract::LineView& one : site.endpoints) {
-    const char* reachable = one.reachable.value_or(false) ? "true" : "false";
-    rows.push_back({one.address, one.interface_type, one.cost_unknown ? "-" : decimal_of(one.cost_per_gb),
-                    one.reachable.has_value() ? reachable : "-", shown(one.gateway), shown(one.interface)});
+  for (const contract::LineView& uplink : site.endpoints) {
+    const char* reachable = uplink.reachable.value_or(false) ? "true" : "false";
+    rows.push_back(
+        {uplink.address, uplink.interface_type, uplink.cost_unknown ? "-" : decimal_of(uplink.cost_per_gb),
+         uplink.reachable.has_value() ? reachable : "-", shown(uplink.gateway), shown(uplink.interface)});
   }
   if (rows.empty()) return kOk;
   print_line("");
@@ -132,11 +133,11 @@ int show_site(Cluster& cluster, const SiteArguments& given) {
 
 bool may_take_paths(Cluster& cluster, const contract::SiteView& site) {
   std::vector<std::string> names;
-  for (const auto& one :
+  for (const auto& policy :
        items_of(cluster, to(contract::kListPolicies).query("limit", "1000"), OnFailure::kSilence)) {
-    if (one.fields.source_site == site.id || one.fields.destination_site == site.id ||
-        std::ranges::count(site.tags, one.fields.source_tag) > 0)
-      names.push_back(one.fields.name);
+    if (policy.fields.source_site == site.id || policy.fields.destination_site == site.id ||
+        std::ranges::count(site.tags, policy.fields.source_tag) > 0)
+      names.push_back(policy.fields.name);
   }
   return names.empty() || may_go_on(cluster, "remove paths from these policies: " + some_of(names));
 }
@@ -145,9 +146,9 @@ bool may_take_paths(Cluster& cluster, const contract::SiteView& site) {
 bool may_remove_tags(Cluster& cluster, const std::vector<std::string>& removed) {
   if (removed.empty()) return true;
   std::vector<std::string> names;
-  for (const auto& one :
+  for (const auto& policy :
        items_of(cluster, to(contract::kListPolicies).query("limit", "1000"), OnFailure::kSilence)) {
-    if (std::ranges::count(removed, one.fields.source_tag) > 0) names.push_back(one.fields.name);
+    if (std::ranges::count(removed, policy.fields.source_tag) > 0) names.push_back(policy.fields.name);
   }
   return names.empty() || may_go_on(cluster, "remove sites from these policies: " + some_of(names));
 }
@@ -194,8 +195,7 @@ int set_many_sites(Cluster& cluster, const SiteArguments& given) {
 
 int set_sites(Cluster& cluster, const SiteArguments& typed_in) {
   SiteArguments given = typed_in;
-  const bool has_choice =
-      given.all || !given.chosen.tag.empty() || !sheets::cleaned(given.chosen.find).empty();
+  const bool has_choice = given.all || !given.chosen.tag.empty() || !sheets::cleaned(given.chosen.find).empty();
   // These options take all arguments that follow them, also the site in "site set --uplink LINE Bern".
   for (std::vector<std::string>* list : {&given.fields.endpoints, &given.fields.removed_endpoints}) {
     if (has_choice || !given.sites.empty() || list->size() < 2) continue;
@@ -206,14 +206,14 @@ int set_sites(Cluster& cluster, const SiteArguments& typed_in) {
     throw Stop{kUsage, "either specify sites by name or select them with --tag, --find or --all"};
   if (given.fields.is_empty()) throw Stop{kUsage, "no changes specified; see patronusctl site set --help"};
   return given.sites.size() == 1 ? set_one_site(cluster, given.sites.front(), given)
-                                 : set_many_sites(cluster, given);
+                                : set_many_sites(cluster, given);
 }
 
 int list_alarms(Cluster& cluster) {
   const auto alarms = diagnose(cluster, to(contract::kListAlarms).query("limit", "1000"));
   Table rows;
-  for (const contract::AlarmView& one : alarms->items)
-    rows.push_back({one.severity, shown(one.since), one.text});
+  for (const contract::AlarmView& alarm : alarms->items)
+    rows.push_back({alarm.severity, shown(alarm.since), alarm.text});
   if (!rows.empty() && !cluster.printer().is_json()) print_table({"SEVERITY", "SINCE", "ALARM"}, rows);
   return tell(
       cluster, alarms,
@@ -239,25 +239,23 @@ void add_site_commands(const Verb& top) {
        Option("--sort", list.sort, "sort order; status and last-seen list sites that need attention first")
            .one_of("name status last-seen")
            .with_default()});
-  site.add("show", "Show a site and its uplinks.", {show_site, given},
-           {{"ID", given.site, "site name or ID"}});
-  add_site_options(site.add("add", "Create a site.", {add_site, given}, {{"NAME", given.site}}),
-                   given.fields);
-  const Verb set = site.add(
-      "set",
-      "Update a site, or the tags and maintenance of multiple sites. Unspecified settings are left "
-      "unchanged.",
-      {set_sites, given},
-      {Option("ID", given.sites, "one or more site names or IDs").required(false),
-       {"--tag", given.chosen.tag, "select all sites with this tag"},
-       {"--find", given.chosen.find, "select all sites whose name contains this text"},
-       Option("--all", given.all, "select all sites").excludes("--tag --find"),
-       {"--dry-run", given.dry_run, "show which sites would be changed"},
-       {"--name", given.fields.name, "new site name"},
-       {"--add-tags", given.fields.added_tags, "comma-separated tags to add; existing tags are kept"},
-       {"--remove-tags", given.fields.removed_tags, "comma-separated tags to remove"},
-       {"--remove-uplink", given.fields.removed_endpoints,
-        "address of an uplink to remove; may be repeated"}});
+  site.add("show", "Show a site and its uplinks.", {show_site, given}, {{"ID", given.site, "site name or ID"}});
+  add_site_options(site.add("add", "Create a site.", {add_site, given}, {{"NAME", given.site}}), given.fields);
+  const Verb set =
+      site.add("set",
+               "Update a site, or the tags and maintenance of multiple sites. Unspecified settings are left "
+               "unchanged.",
+               {set_sites, given},
+               {Option("ID", given.sites, "one or more site names or IDs").required(false),
+                {"--tag", given.chosen.tag, "select all sites with this tag"},
+                {"--find", given.chosen.find, "select all sites whose name contains this text"},
+                Option("--all", given.all, "select all sites").excludes("--tag --find"),
+                {"--dry-run", given.dry_run, "show which sites would be changed"},
+                {"--name", given.fields.name, "new site name"},
+                {"--add-tags", given.fields.added_tags, "comma-separated tags to add; existing tags are kept"},
+                {"--remove-tags", given.fields.removed_tags, "comma-separated tags to remove"},
+                {"--remove-uplink", given.fields.removed_endpoints,
+                 "address of an uplink to remove; may be repeated"}});
   add_site_options(set, given.fields);
   add_shared_table_verbs(site, kSiteKind);
 

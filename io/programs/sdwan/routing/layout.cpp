@@ -51,9 +51,9 @@ PrefixMap<std::string_view> untouchable_networks(const Wanted& wanted, const Mac
 
 std::vector<Network> allowed_parts(const Network& network, const std::vector<Network>& allowed) {
   std::vector<Network> parts;
-  for (const Network& one : allowed) {
-    if (one.contains(network)) return {network};
-    if (network.contains(one)) parts.push_back(one);
+  for (const Network& range : allowed) {
+    if (range.contains(network)) return {network};
+    if (network.contains(range)) parts.push_back(range);
   }
   return parts;
 }
@@ -101,7 +101,7 @@ const std::vector<Network>& private_networks() {
 }
 
 bool is_within(const Network& network, const std::vector<Network>& all) {
-  return std::ranges::any_of(all, [&](const Network& one) { return one.contains(network); });
+  return std::ranges::any_of(all, [&](const Network& range) { return range.contains(network); });
 }
 
 }  // namespace

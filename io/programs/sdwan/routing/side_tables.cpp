@@ -37,9 +37,9 @@ void add_uplink(uint32_t table, const DesiredUplink& uplink, const MachineRoutes
     if (given && given->is_v6 == is_v6) hop.gateway = given->address_text();
     hop.is_onlink = !hop.gateway.empty();
     if (learned != machine.defaults.end() || hop.is_onlink) routes[{table, all, kHopMetric}] = hop;
-    for (const Interface& one : machine.interfaces) {
-      if (one.name == hop.device && one.address.is_v6 == is_v6 && one.address.length > 0)
-        routes[{table, one.address.masked(), kHopMetric}] = {"", hop.device};
+    for (const Interface& interface : machine.interfaces) {
+      if (interface.name == hop.device && interface.address.is_v6 == is_v6 && interface.address.length > 0)
+        routes[{table, interface.address.masked(), kHopMetric}] = {"", hop.device};
     }
   }
 }
@@ -48,10 +48,10 @@ void add_uplink(uint32_t table, const DesiredUplink& uplink, const MachineRoutes
 bool defaults_to_internet(const MachineRoutes& machine, bool is_v6) {
   const auto route = std::ranges::find(machine.defaults, Network{.is_v6 = is_v6}, &ListedRoute::network);
   return route != machine.defaults.end() &&
-         std::ranges::any_of(machine.interfaces, [&](const Interface& one) {
-           Network address = one.address;
+         std::ranges::any_of(machine.interfaces, [&](const Interface& interface) {
+           Network address = interface.address;
            address.length = address.full_length();
-           return one.name == route->hop.device && address.is_v6 == is_v6 && is_public(address);
+           return interface.name == route->hop.device && address.is_v6 == is_v6 && is_public(address);
          });
 }
 

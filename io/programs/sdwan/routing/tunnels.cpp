@@ -103,10 +103,10 @@ Result<> Tunnels::set_links(const Wanted& wanted, const std::map<std::string, De
     if (!is_device_up(name))
       commands.push_back("link set " + name + " mtu " + std::to_string(kTunnelMtu) + " up");
     std::set<Network> missing(wanted.tunnel_addresses.begin(), wanted.tunnel_addresses.end());
-    for (const Interface& one : here) {
-      if (one.name == name && missing.erase(one.address) == 0 &&
-          one.address.length == one.address.full_length())
-        commands.push_back("address delete " + one.address.text() + " dev " + name);
+    for (const Interface& interface : here) {
+      if (interface.name == name && missing.erase(interface.address) == 0 &&
+          interface.address.length == interface.address.full_length())
+        commands.push_back("address delete " + interface.address.text() + " dev " + name);
     }
     for (const Network& address : missing)
       commands.push_back("address replace " + address.text() + " dev " + name +

@@ -58,8 +58,8 @@ UnderlayState Underlay::apply(const Wanted& wanted, const RouteLayout& layout, b
   if (!wanted.uplinks.empty()) machine.defaults = default_routes();
   UnderlayState state;
   for (const DesiredUplink& uplink : wanted.uplinks) {
-    const auto route = std::ranges::find_if(machine.defaults, [&](const ListedRoute& one) {
-      return one.hop.device == uplink.device && !one.hop.gateway.empty();
+    const auto route = std::ranges::find_if(machine.defaults, [&](const ListedRoute& listed) {
+      return listed.hop.device == uplink.device && !listed.hop.gateway.empty();
     });
     if (route != machine.defaults.end()) state.gateways.emplace(uplink.device, route->hop.gateway);
   }

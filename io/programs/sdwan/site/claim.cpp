@@ -87,7 +87,7 @@ auth::SiteInvitationText read_invitation(const std::string& typed) {
   auto whole = auth::parse_site_invitation(without_stray_spaces(text));
   // The text may be all that site invite has printed.
   for (const std::string& word : list_items(text)) {
-    if (auto one = auth::parse_site_invitation(word); one.ok()) return std::move(*one);
+    if (auto parsed = auth::parse_site_invitation(word); parsed.ok()) return std::move(*parsed);
   }
   return or_stop(std::move(whole), "the invitation ", kUsage);
 }
@@ -101,9 +101,9 @@ Enrolment claim_site(const Directory& directory, const auth::SiteInvitationText&
   contract::SiteClaim claim{.site = site, .credential = self.credential, .status = status_of(self)};
   // With the claim, so that no peer takes the site for one without tunnels meanwhile.
   if (routing.wireguard) claim.reach.emplace().tunnel_key = public_tunnel_key(directory.key_file());
-  for (const Interface& one : interfaces_here()) {
+  for (const Interface& interface : interfaces_here()) {
     if (site.empty() && claim.addresses.size() < limits::kAgentAddressesMax)
-      claim.addresses.push_back(one.address.address_text());
+      claim.addresses.push_back(interface.address.address_text());
   }
   const Answer<contract::PlannedSite> answer(send_claim(invitation, claim, timeout));
   if (answer.status != 200) throw refusal_of(answer);

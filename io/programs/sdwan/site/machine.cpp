@@ -40,12 +40,12 @@ std::vector<std::string> MachineState::problems() const {
 MachineState look_at_machine(const std::vector<Network>& own_networks,
                              const std::vector<std::string>& devices) {
   MachineState machine;
-  for (const Interface& one : interfaces_here()) {
-    Network address = one.address;
+  for (const Interface& interface : interfaces_here()) {
+    Network address = interface.address;
     address.length = address.full_length();
     const auto has_it = [&](const Network& network) { return network.contains(address); };
     // The agent's tunnels have copies of these addresses.
-    if (machine.inside_of(address.is_v6) == nullptr && !one.name.starts_with("patronus") &&
+    if (machine.inside_of(address.is_v6) == nullptr && !interface.name.starts_with("patronus") &&
         std::ranges::any_of(own_networks, has_it))
       machine.inside.push_back(address);
   }

@@ -264,8 +264,8 @@ void Pairs::on_peer_answer(const probe::Head& head, std::string_view datagram) {
 void Pairs::take_progress() {
   routing::RouterProgress progress = router_.take_progress();
   for (const std::string& line : progress.log) log_line(line);
-  for (routing::PairOutcome& one : progress.outcomes)
-    reports_.take({one.pair.policy, one.pair.peer}, std::move(one.outcome));
+  for (routing::PairOutcome& result : progress.outcomes)
+    reports_.take({result.pair.policy, result.pair.peer}, std::move(result.outcome));
   if (progress.underlay && carriers_.take(std::move(*progress.underlay))) route_all();
 }
 

@@ -13,9 +13,9 @@ namespace {
 // to any of them.
 Placement behind_nat(const Address& any, const std::string& device, const std::vector<Interface>& here) {
   std::vector<std::string> ips;
-  for (const Interface& one : here) {
-    const std::string ip = one.address.address_text();
-    if (one.name == device && one.address.is_v6 == (any.host == "::") && !ip.starts_with("fe80:"))
+  for (const Interface& interface : here) {
+    const std::string ip = interface.address.address_text();
+    if (interface.name == device && interface.address.is_v6 == (any.host == "::") && !ip.starts_with("fe80:"))
       ips.push_back(ip);
   }
   return {ips.size() == 1 ? Address{ips.front(), any.port} : any, device};
@@ -24,9 +24,9 @@ Placement behind_nat(const Address& any, const std::string& device, const std::v
 // IPv4 comes first.
 Result<Placement> at_own_address(const std::string& device, const std::vector<Interface>& here) {
   for (const bool is_v6 : {false, true}) {
-    for (const Interface& one : here) {
-      const std::string ip = one.address.address_text();
-      if (one.name == device && one.address.is_v6 == is_v6 && !ip.starts_with("fe80:") &&
+    for (const Interface& interface : here) {
+      const std::string ip = interface.address.address_text();
+      if (interface.name == device && interface.address.is_v6 == is_v6 && !ip.starts_with("fe80:") &&
           !ip.starts_with("169.254."))
         return Placement{{ip, kAutomaticLinePort}, device};
     }
@@ -52,7 +52,7 @@ Result<Placement> place_line(const contract::PlannedLine& line, const std::strin
   const std::optional<Network> gateway = Network::parse(line.gateway);
   if (!line.interface.empty()) {
     const bool is_ready =
-        std::ranges::any_of(here, [&](const auto& one) { return one.name == line.interface; });
+        std::ranges::any_of(here, [&](const auto& interface) { return interface.name == line.interface; });
     if (!is_ready) return Error::invalid("interface " + line.interface + " is missing or has no address");
     return behind_nat(any, line.interface, here);
   }

@@ -29,12 +29,12 @@ void set_apart(const std::string& id, TunnelPlan& tunnels) {
 // Sites of one policy may lie within each other: both WireGuard and the routes prefer the longest prefix.
 void separate_overlaps(std::vector<PeerNetwork>& all, TunnelPlan& tunnels) {
   // Of equal networks, the first policy's peer keeps its devices when another comes or goes.
-  std::ranges::sort(all, {}, [](const PeerNetwork& one) {
-    return std::tuple(one.network, one.pair->priority == 0, one.pair->priority,
-                      std::string_view(one.pair->peer));
+  std::ranges::sort(all, {}, [](const PeerNetwork& entry) {
+    return std::tuple(entry.network, entry.pair->priority == 0, entry.pair->priority,
+                      std::string_view(entry.pair->peer));
   });
-  const auto is_shared = [&](const PeerNetwork& one) {
-    const TunnelPlan::Peer& peer = tunnels.peers.at(one.pair->peer);
+  const auto is_shared = [&](const PeerNetwork& entry) {
+    const TunnelPlan::Peer& peer = tunnels.peers.at(entry.pair->peer);
     return peer.slot == 0 && peer.obstacle.empty();
   };
   std::vector<PeerNetwork> around;

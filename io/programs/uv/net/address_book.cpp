@@ -32,8 +32,8 @@ AddressBook::AddressBook(uv_loop_t* loop, std::string_view saved, std::function<
 AddressBook::Entry& AddressBook::entry_of(const Address& name) {
   if (entries_.size() >= limits::kKnownNamesMax && !entries_.contains(name.text())) {
     // Those that are being looked up stay, so that no name has two look-ups.
-    const auto rank = [](const auto& one) {
-      return std::pair(one.second.look_up && one.second.look_up->is_asking(), one.second.used);
+    const auto rank = [](const auto& item) {
+      return std::pair(item.second.look_up && item.second.look_up->is_asking(), item.second.used);
     };
     const auto oldest = std::ranges::min_element(entries_, {}, rank);
     if (!rank(*oldest).first) entries_.erase(oldest);

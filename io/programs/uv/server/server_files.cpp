@@ -48,8 +48,8 @@ struct FilesWatch {
 
 std::vector<std::string> needed_files(const Config& config) {
   std::vector<std::string> paths = config.setting_files;
-  for (const std::optional<TlsPaths>& one : {config.https_tls, config.peer_tls}) {
-    if (one) paths.insert(paths.end(), {one->certificate.path, one->key.path, one->authority.path});
+  for (const std::optional<TlsPaths>& files : {config.https_tls, config.peer_tls}) {
+    if (files) paths.insert(paths.end(), {files->certificate.path, files->key.path, files->authority.path});
   }
   if (config.revocations) paths.push_back(config.revocations->path);
   // A pipe, such as /dev/fd/63, may be gone already.

@@ -18,7 +18,8 @@ namespace {
 struct SettingsWatch {
   SettingSources sources;
 
-  [[nodiscard]] std::optional<std::shared_ptr<const NodeSettings>> look(int64_t, tls::AskedBy asked) const {
+  [[nodiscard]] std::optional<std::shared_ptr<const NodeSettings>> look(int64_t,
+                                                                        tls::AskedBy asked) const {
     if (asked != tls::AskedBy::kOperator) return std::nullopt;
     return std::make_shared<const NodeSettings>(read_node_settings(sources, WithCertificates::kNo));
   }
@@ -28,9 +29,10 @@ std::vector<std::string> restart_only_changes(const Config& running, const Confi
   const SettingTexts live = texts_of({});
   const auto before = understood_settings(running);
   std::vector<std::string> variables;
-  for (const auto& one : understood_settings(read)) {
-    const bool is_live = live.contains(setting_name(one.first)) || one.first == "PATRONUS_CLUSTER_SECRET";
-    if (!is_live && std::ranges::find(before, one) == before.end()) variables.push_back(one.first);
+  for (const auto& setting : understood_settings(read)) {
+    const bool is_live =
+        live.contains(setting_name(setting.first)) || setting.first == "PATRONUS_CLUSTER_SECRET";
+    if (!is_live && std::ranges::find(before, setting) == before.end()) variables.push_back(setting.first);
   }
   return variables;
 }
@@ -39,8 +41,8 @@ std::vector<std::string> restart_only_changes(const Config& running, const Confi
 std::optional<std::string> lost_secret(Driver& driver, const std::vector<auth::ClusterSecret>& secrets) {
   auth::Crypto& active = driver.secrets().active();
   const std::string fingerprint = auth::fingerprint_of(active);
-  const auto is_active = [&](const auth::ClusterSecret& one) {
-    return auth::fingerprint_of(*one.crypto) == fingerprint;
+  const auto is_active = [&](const auth::ClusterSecret& secret) {
+    return auth::fingerprint_of(*secret.crypto) == fingerprint;
   };
   if (!auth::opens_signing_key(active, driver.node().store().accounts()) ||
       std::ranges::any_of(secrets, is_active))
@@ -80,8 +82,8 @@ void Server::take_settings(const NodeSettings& read) {
   driver_->reload(read.config.live, std::move(secrets));
   if (std::exchange(config_.cluster_secrets, read.config.cluster_secrets) != read.config.cluster_secrets) {
     std::string names;
-    for (const std::string& one : driver_->secrets().fingerprints())
-      names += (names.empty() ? "" : ", ") + one;
+    for (const std::string& fingerprint : driver_->secrets().fingerprints())
+      names += (names.empty() ? "" : ", ") + fingerprint;
     log_line(LogLevel::kInfo, "reload", "cluster secret fingerprints on this node: " + names);
     worker_->secrets_changed();
   }

@@ -36,9 +36,9 @@ class Relations {
 
   // Empty if there is none of this type, or none with this id if that is given.
   std::string part(std::string_view type, std::string_view id = {}) const {
-    const auto found =
-        id.empty() ? std::ranges::find_if(by_id_, [&](const auto& one) { return one.second.first == type; })
-                   : by_id_.find(std::string(id));
+    const auto found = id.empty() ? std::ranges::find_if(
+                                        by_id_, [&](const auto& entry) { return entry.second.first == type; })
+                                  : by_id_.find(std::string(id));
     return found != by_id_.end() && found->second.first == type ? found->second.second : "";
   }
 

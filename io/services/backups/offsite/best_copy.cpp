@@ -237,11 +237,11 @@ class CopySearch {
   void search_by_time() {
     Result<std::vector<Generation>> listed = list_generations(what_);
     if (!listed.ok()) return best_.unread.push_back(listed.message());
-    for (const Generation& one : *listed) {
-      if (!is_wanted(one.name)) continue;
-      const Tried whole = attempt(what_, {one.name, std::nullopt});
+    for (const Generation& generation : *listed) {
+      if (!is_wanted(generation.name)) continue;
+      const Tried whole = attempt(what_, {generation.name, std::nullopt});
       if (whole != Tried::kTooLate || !wish_.at_ms) continue;
-      for (const Ask& ask : asks_for({one}, *wish_.at_ms)) {
+      for (const Ask& ask : asks_for({generation}, *wish_.at_ms)) {
         if (ask.at_ms && attempt(what_, ask) != Tried::kTooLate) break;
       }
     }
@@ -254,6 +254,8 @@ class CopySearch {
 
 }  // namespace
 
-BestCopy restore_best(const Shipped& what, const CopyWish& wish) { return CopySearch(what, wish).run(); }
+BestCopy restore_best(const Shipped& what, const CopyWish& wish) {
+  return CopySearch(what, wish).run();
+}
 
 }  // namespace patronus::backup

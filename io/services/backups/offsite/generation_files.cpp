@@ -45,19 +45,19 @@ void follow(Chain& chain, const SegmentNames& segments) {
 
 std::vector<Chain> chains_of(const Listing& snapshots, const Listing& wal) {
   SegmentNames segments;
-  for (const Object& one : wal.objects) {
-    std::string_view rest = one.name;
+  for (const Object& object : wal.objects) {
+    std::string_view rest = object.name;
     const std::optional<uint64_t> index = take_hex(rest, "_");
     const std::optional<uint64_t> offset = take_hex(rest, ".wal.lz4");
-    if (index && offset && rest.empty()) segments[{*index, *offset}] = "wal/" + one.name;
+    if (index && offset && rest.empty()) segments[{*index, *offset}] = "wal/" + object.name;
   }
   std::vector<Chain> chains;
-  for (const Object& one : snapshots.objects) {
-    std::string_view rest = one.name;
+  for (const Object& object : snapshots.objects) {
+    std::string_view rest = object.name;
     const std::optional<uint64_t> index = take_hex(rest, ".snapshot.lz4");
     if (!index || !rest.empty()) continue;
     Chain& chain = chains.emplace_back();
-    chain.snapshot = "snapshots/" + one.name;
+    chain.snapshot = "snapshots/" + object.name;
     chain.index = *index;
     follow(chain, segments);
   }

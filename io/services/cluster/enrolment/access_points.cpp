@@ -48,10 +48,10 @@ ClientPort etcd_port(const LiveSettings& settings) {
 std::vector<NodeId> missing_listeners(const ClusterService& node, const ClientPort& port) {
   std::vector<NodeId> missing;
   if (port.wanted_port == 0) return missing;
-  for (const NodeView& one : node.control.node_status().nodes) {
-    if (one.healthy && node.gateway.configuration().find(one.id) != nullptr &&
-        !recorded_address(node.state, port.records, one.id))
-      missing.push_back(one.id);
+  for (const NodeView& view : node.control.node_status().nodes) {
+    if (view.healthy && node.gateway.configuration().find(view.id) != nullptr &&
+        !recorded_address(node.state, port.records, view.id))
+      missing.push_back(view.id);
   }
   return missing;
 }
@@ -70,7 +70,7 @@ std::string balancer_url(const ClusterService& node, const ClientPort& port, Now
     // Agents open the cluster's port within seconds, unless their operator has named another.
     const contract::BalancerList known = known_balancers(node, now);
     const auto serving =
-        std::ranges::find_if(known.items, [](const auto& one) { return one.redis_port != 0; });
+        std::ranges::find_if(known.items, [](const auto& balancer) { return balancer.redis_port != 0; });
     const auto served =
         serving == known.items.end() ? port.wanted_port : static_cast<uint16_t>(serving->redis_port);
     return "rediss://" + Address{shared_host, served}.text();
@@ -81,11 +81,11 @@ std::string balancer_url(const ClusterService& node, const ClientPort& port, Now
 
 contract::AccessPoint access_point(const ClusterService& node, const ClientPort& port, Now now) {
   contract::AccessPoint point;
-  for (const NodeView& one : node.control.node_status().nodes) {
-    const std::optional<Address> address = recorded_address(node.state, port.records, one.id);
+  for (const NodeView& view : node.control.node_status().nodes) {
+    const std::optional<Address> address = recorded_address(node.state, port.records, view.id);
     if (!address) continue;
     point.nodes.push_back(url_of(node, port, *address));
-    if (one.healthy && point.url.empty()) point.url = point.nodes.back();
+    if (view.healthy && point.url.empty()) point.url = point.nodes.back();
   }
   for (const NodeId& id : missing_listeners(node, port)) {
     point.advice += (point.advice.empty() ? "" : " ") + ("Node " + id) + " is not listening on port " +

@@ -198,8 +198,8 @@ Checked<JoinResponder> plan_enrolment(ClusterService& node, const CheckedEnrolme
 bool proves_cluster_secret(const View& node, const http::Request& request) {
   const std::string* header = request.header("authorization");
   const auto token = header == nullptr ? std::nullopt : auth::credentials_of(*header, "renewal");
-  return token && auth::is_authentic(*token, node.crypto, [&](auth::Crypto& one) {
-           return auth::renewal_token(request.body, one);
+  return token && auth::is_authentic(*token, node.crypto, [&](auth::Crypto& secret) {
+           return auth::renewal_token(request.body, secret);
          });
 }
 

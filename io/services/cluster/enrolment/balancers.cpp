@@ -57,8 +57,8 @@ Step remove_balancer(ClusterService& node, Call& call, Now now) {
                                                                     Now at) -> Checked<JoinResponder> {
     const auto all = stored_balancers(node.state);
     const auto found = all.find(name);
-    const auto is_silent_one = [&](const contract::BalancerView& one) {
-      return one.name == name && one.state == contract::BalancerState::kDown;
+    const auto is_silent_one = [&](const contract::BalancerView& view) {
+      return view.name == name && view.state == contract::BalancerState::kDown;
     };
     if (found == all.end() && std::ranges::none_of(known_balancers(node, at).items, is_silent_one)) {
       return Problem::not_found("not_found",
@@ -145,9 +145,9 @@ std::optional<contract::BalancerList> reported_balancers(const ClusterService& n
   // A report that is too long isn't sent at all.
   if (contract::to_json(view).size() > kReportedBalancersBytesMax) {
     constexpr size_t kShortErrorBytes = 40;
-    for (contract::BalancerView& one : view.items) {
-      one.error = one.error.substr(0, kShortErrorBytes);
-      if (one.without_vrrp.size() > 2) one.without_vrrp.resize(2);
+    for (contract::BalancerView& balancer : view.items) {
+      balancer.error = balancer.error.substr(0, kShortErrorBytes);
+      if (balancer.without_vrrp.size() > 2) balancer.without_vrrp.resize(2);
     }
     if (view.uncovered_names.size() > 1) view.uncovered_names.resize(1);
   }
@@ -161,13 +161,13 @@ std::string balancer_metrics(const ClusterService& node, Now now) {
   const contract::BalancerList list = known_balancers(node, now);
   std::string up;
   std::string holds;
-  for (const contract::BalancerView& one : list.items) {
-    if (!one.enrolled || one.state == contract::BalancerState::kUnknown) continue;
+  for (const contract::BalancerView& balancer : list.items) {
+    if (!balancer.enrolled || balancer.state == contract::BalancerState::kUnknown) continue;
     // A name is spelled like a node's id, so it needs no escaping.
-    const std::string label = "{balancer=\"" + one.name + "\"} ";
-    up += "patronus_balancer_up" + label + (one.haproxy_runs == true ? "1\n" : "0\n");
-    if (one.holds_address)
-      holds += "patronus_balancer_holds_address" + label + (*one.holds_address ? "1\n" : "0\n");
+    const std::string label = "{balancer=\"" + balancer.name + "\"} ";
+    up += "patronus_balancer_up" + label + (balancer.haproxy_runs == true ? "1\n" : "0\n");
+    if (balancer.holds_address)
+      holds += "patronus_balancer_holds_address" + label + (*balancer.holds_address ? "1\n" : "0\n");
   }
   const auto gauge = [](const std::string& name, const std::string& help, const std::string& samples) {
     return samples.empty() ? "" : "# HELP " + name + " " + help + "\n# TYPE " + name + " gauge\n" + samples;

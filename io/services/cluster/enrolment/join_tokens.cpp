@@ -90,8 +90,9 @@ Step create_join_token(View& node, Call& call, Now now) {
   if (!authority || configuration.empty()) return no_node_authority();
   auth::JoinToken token{node.crypto.random(auth::kJoinSecretBytes), authority->pin, {}};
   for (const Member& member : configuration.members) token.endpoints.push_back(member.api_address);
-  const int64_t life_ms = wanted.expires_in_seconds ? static_cast<int64_t>(*wanted.expires_in_seconds) * 1000
-                                                    : in_ms(limits::kJoinTokenLife);
+  const int64_t life_ms = wanted.expires_in_seconds
+                              ? static_cast<int64_t>(*wanted.expires_in_seconds) * 1000
+                              : in_ms(limits::kJoinTokenLife);
   StoredToken stored{.expires_ms = node.cluster_stamp(now).wall_ms + life_ms,
                      .is_for_balancers = wanted.kind == InvitationKind::kBalancer,
                      .count = static_cast<uint32_t>(wanted.count.value_or(1)),
@@ -127,7 +128,7 @@ Step list_join_tokens(View& node, Call&, Now now) {
     if (is_valid_token(node, token, now))
       list.items.push_back(view_of_token(key.substr(kTokenPrefix.size()), token));
   }
-  std::ranges::stable_sort(list.items, {}, [](const auto& one) { return one.expires_at.unix_ms; });
+  std::ranges::stable_sort(list.items, {}, [](const auto& view) { return view.expires_at.unix_ms; });
   return respond_with(list);
 }
 

@@ -27,8 +27,8 @@ contract::AuthorityProgress authority_progress(const ClusterService& node, Now n
   contract::AuthorityProgress progress{authority_change(node.state)};
   if (!progress.change || progress.change->step == AuthorityStep::kDone) return progress;
   const Index step = progress.change->revision;
-  const auto add = [&](contract::AuthorityLaggard one) {
-    if (++progress.waiting_count <= kLaggardsShown) progress.waiting.push_back(std::move(one));
+  const auto add = [&](contract::AuthorityLaggard laggard) {
+    if (++progress.waiting_count <= kLaggardsShown) progress.waiting.push_back(std::move(laggard));
   };
   const ReportsById reports = all_reports(node, now);
   const auto add_node = [&](const NodeId& id, bool is_member) {
@@ -81,8 +81,8 @@ Checked<JoinResponder> plan_authority_step(const ClusterService& node,
   contract::AuthorityChange record{
       wanted.step, {}, node.control.node_status().cluster_id.hex(), next.roots, wanted.revocations};
   record.retired = wanted.step != AuthorityStep::kTrust ? progress.change->retired
-                   : stored                             ? stored->roots
-                                                        : wanted.retired;
+                   : stored                              ? stored->roots
+                                                         : wanted.retired;
   if (record.retired.size() + next.roots.size() + next.certificate.size() > limits::kJoinRecordBytesMax)
     return Problem::invalid("invalid_authority",
                             "the old and new CA certificates together are too large to store");

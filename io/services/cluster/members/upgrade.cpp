@@ -37,7 +37,7 @@ std::vector<Speaker> speakers_of(const NodeContext& node) {
 // A node that PATRONUS_PROTOCOL_MAX holds back still knows that there is more.
 protocol::Version highest_of(const std::vector<Speaker>& all) {
   protocol::Version highest = protocol::kNewest;
-  for (const Speaker& one : all) highest = std::max(highest, one.speaks);
+  for (const Speaker& speaker : all) highest = std::max(highest, speaker.speaks);
   return highest;
 }
 
@@ -79,10 +79,11 @@ Step finish_upgrade(ClusterService& node, Call& call, Now) {
   const std::vector<Speaker> all = speakers_of(node.core.context());
   const protocol::Version version = node.state.version();
   std::string lacking;
-  for (const Speaker& one : all) {
-    if (one.speaks > version) continue;
-    lacking += (lacking.empty() ? "node " : ", node ") + one.id +
-               (one.speaks == 0 ? " is unreachable" : " only supports version " + std::to_string(one.speaks));
+  for (const Speaker& speaker : all) {
+    if (speaker.speaks > version) continue;
+    lacking += (lacking.empty() ? "node " : ", node ") + speaker.id +
+               (speaker.speaks == 0 ? " is unreachable"
+                                    : " only supports version " + std::to_string(speaker.speaks));
   }
   if (lacking.empty() || highest_of(all) <= version) return set_hold(node, call, false);
   return Problem::conflict("upgrade_pending", "can't finish the upgrade yet: " + lacking +

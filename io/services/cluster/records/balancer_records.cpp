@@ -33,10 +33,10 @@ template <typename Stored>
 std::map<std::string, Stored> front_records(const StateView& state, std::string_view prefix) {
   std::map<std::string, Stored> all;
   const std::string first(prefix);
-  state.kv().for_each(kJoinNamespace, {first, kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
-    if (!one.key.starts_with(prefix)) return false;
-    if (std::optional<Stored> stored = deserialized<Stored>(one.value))
-      all.emplace(one.key.substr(prefix.size()), std::move(*stored));
+  state.kv().for_each(kJoinNamespace, {first, kNoEnd}, SIZE_MAX, [&](const KeyView& record) {
+    if (!record.key.starts_with(prefix)) return false;
+    if (std::optional<Stored> stored = deserialized<Stored>(record.value))
+      all.emplace(record.key.substr(prefix.size()), std::move(*stored));
     return true;
   });
   return all;

@@ -43,10 +43,10 @@ std::string revoked_name(const std::string& key) { return std::string(kRevokedNo
 std::vector<std::pair<std::string, UsedKey>> used_keys(const StateView& store) {
   std::vector<std::pair<std::string, UsedKey>> keys;
   const std::string first(kUsedPrefix);
-  store.kv().for_each(kJoinNamespace, {first, kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
-    if (!one.key.starts_with(kUsedPrefix)) return false;
-    if (std::optional<UsedKey> used = deserialized<UsedKey>(one.value))
-      keys.emplace_back(one.key.substr(kUsedPrefix.size()), std::move(*used));
+  store.kv().for_each(kJoinNamespace, {first, kNoEnd}, SIZE_MAX, [&](const KeyView& record) {
+    if (!record.key.starts_with(kUsedPrefix)) return false;
+    if (std::optional<UsedKey> used = deserialized<UsedKey>(record.value))
+      keys.emplace_back(record.key.substr(kUsedPrefix.size()), std::move(*used));
     return true;
   });
   return keys;
@@ -88,15 +88,15 @@ BatchOp allow_node_keys(const StateView& store, const NodeId& id) {
   BatchOp op{std::string(kJoinNamespace), {}, {}, std::nullopt};
   const std::string prefix = revoked_name(key_of_node(id, ""));
   store.kv().for_each(kJoinNamespace, {prefix, end_of_prefix(prefix)}, limits::kBatchOpsMax,
-                      [&](const KeyView& one) {
-                        op.then.push_back({StepKind::kDelete, std::string(one.key), Blob(), ""});
+                      [&](const KeyView& record) {
+                        op.then.push_back({StepKind::kDelete, std::string(record.key), Blob(), ""});
                         return true;
                       });
   return op;
 }
 
 bool has_node_keys(const StateView& store, const NodeId& id) {
-  return std::ranges::any_of(used_keys(store), [&](const auto& one) { return one.second.node == id; });
+  return std::ranges::any_of(used_keys(store), [&](const auto& key) { return key.second.node == id; });
 }
 
 bool is_revoked_key(const StateView& store, const Configuration& latest, const NodeId& id,

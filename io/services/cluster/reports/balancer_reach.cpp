@@ -31,13 +31,13 @@ const ProbingBalancer* BalancerReach::holder() const {
 std::vector<contract::ProbeTarget> BalancerReach::targets_for(const std::string& name,
                                                               const std::string& virtual_ip) const {
   std::vector<contract::ProbeTarget> targets;
-  for (const ProbingBalancer& one : all_) {
-    if (one.name == name) continue;
+  for (const ProbingBalancer& other : all_) {
+    if (other.name == name) continue;
     std::vector<uint64_t> ports;
-    ports.reserve(one.probes.ports.size());
-    for (const ServedPort& served : one.probes.ports) ports.push_back(served.port);
-    targets.push_back({one.name, one.address, ports, one.probes.sends_vrrp});
-    if (&one == holder() && !virtual_ip.empty()) targets.push_back({"", virtual_ip, ports});
+    ports.reserve(other.probes.ports.size());
+    for (const ServedPort& served : other.probes.ports) ports.push_back(served.port);
+    targets.push_back({other.name, other.address, ports, other.probes.sends_vrrp});
+    if (&other == holder() && !virtual_ip.empty()) targets.push_back({"", virtual_ip, ports});
   }
   return targets;
 }
@@ -66,10 +66,10 @@ bool BalancerReach::is_fault(uint64_t port, const PortEvidence& found) const {
   if (!found.is_closed || found.has_clients) return false;
   bool is_open_elsewhere = false;
   bool admits_only_clients = false;
-  for (const ProbingBalancer& one : all_) {
-    const auto served = std::ranges::find(one.probes.ports, port, &ServedPort::port);
-    if (served == one.probes.ports.end()) continue;
-    const PortEvidence there = evidence(one, one.name, *served);
+  for (const ProbingBalancer& balancer : all_) {
+    const auto served = std::ranges::find(balancer.probes.ports, port, &ServedPort::port);
+    if (served == balancer.probes.ports.end()) continue;
+    const PortEvidence there = evidence(balancer, balancer.name, *served);
     is_open_elsewhere = is_open_elsewhere || there.is_open;
     admits_only_clients = admits_only_clients || there.has_clients;
   }
@@ -101,8 +101,8 @@ contract::Reach BalancerReach::judged(const ProbingBalancer& owner, const std::s
 }
 
 contract::Reach BalancerReach::of_balancer(const std::string& name) const {
-  const ProbingBalancer* one = named(name);
-  return one == nullptr ? contract::Reach{} : judged(*one, name);
+  const ProbingBalancer* balancer = named(name);
+  return balancer == nullptr ? contract::Reach{} : judged(*balancer, name);
 }
 
 contract::Reach BalancerReach::of_virtual_address() const {
@@ -131,12 +131,12 @@ bool BalancerReach::must_yield(const std::string& name) const {
            evidence(*self, "", port).is_closed;
   };
   // The others must hear that this one's priority has fallen.
-  const auto can_succeed = [&](const ProbingBalancer& one) {
-    return one.has_ready_node && of_balancer(one.name).state == ReachState::kReached &&
-           without_vrrp(one.name).empty();
+  const auto can_succeed = [&](const ProbingBalancer& other) {
+    return other.has_ready_node && of_balancer(other.name).state == ReachState::kReached &&
+           without_vrrp(other.name).empty();
   };
-  const auto has_yielded = [](const ProbingBalancer& one) {
-    return one.probes.yielded_ms.value_or(UINT64_MAX) < whole_ms(limits::kBalancerYieldPause);
+  const auto has_yielded = [](const ProbingBalancer& balancer) {
+    return balancer.probes.yielded_ms.value_or(UINT64_MAX) < whole_ms(limits::kBalancerYieldPause);
   };
   return std::ranges::any_of(self->probes.ports, is_lost) && std::ranges::any_of(all_, can_succeed) &&
          std::ranges::none_of(all_, has_yielded);

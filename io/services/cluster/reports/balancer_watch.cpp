@@ -48,7 +48,7 @@ bool BalancerWatch::follow(const StateView& state, Instant now) {
   if (std::exchange(settings_revision_, revision) == revision) return false;
   changed_at_ = now;
   // This is how an operator removes one that isn't enrolled.
-  std::erase_if(others_, [&](const auto& one) { return now - one.second > limits::kBalancerSilence; });
+  std::erase_if(others_, [&](const auto& other) { return now - other.second > limits::kBalancerSilence; });
   std::map<std::string, Enrolled> before = std::exchange(enrolled_, {});
   for (const auto& [name, stored] : stored_balancers(state)) {
     const auto known = before.find(name);
@@ -64,52 +64,53 @@ void BalancerWatch::heard(const std::string& name, const std::string& source,
                           const contract::BalancerReport& report, bool shows_current, Instant now) {
   const auto found = enrolled_.find(name);
   if (found == enrolled_.end()) return;
-  Enrolled& one = found->second;
-  const bool comes_up = !one.heard_at || now - *one.heard_at > limits::kBalancerSilence;
-  if (shows_current || comes_up || !report.certificate) one.current_at = now;
-  one.heard_at = now;
-  one.source = source;
-  one.probes = report.probes;
-  one.said = {.haproxy_runs = report.haproxy_runs,
-              .ready_nodes = report.ready_nodes,
-              .holds_address = report.holds_address,
-              .redis_port = report.redis_port,
-              .version = agent_text(report.version, report.version.size()),
-              .error = agent_text(report.error, limits::kBalancerErrorBytesMax)};
+  Enrolled& balancer = found->second;
+  const bool comes_up = !balancer.heard_at || now - *balancer.heard_at > limits::kBalancerSilence;
+  if (shows_current || comes_up || !report.certificate) balancer.current_at = now;
+  balancer.heard_at = now;
+  balancer.source = source;
+  balancer.probes = report.probes;
+  balancer.said = {.haproxy_runs = report.haproxy_runs,
+                   .ready_nodes = report.ready_nodes,
+                   .holds_address = report.holds_address,
+                   .redis_port = report.redis_port,
+                   .version = agent_text(report.version, report.version.size()),
+                   .error = agent_text(report.error, limits::kBalancerErrorBytesMax)};
   if (const std::optional<contract::CertificateView>& shown = report.certificate) {
-    one.said.certificate = {agent_text(shown->fingerprint, shown->fingerprint.size()),
-                            agent_text(shown->issuer, kShownIssuerBytesMax),
-                            {},
-                            shown->not_before,
-                            shown->not_after};
-    one.said.certificate_current = shows_current;
-    one.said.certificate_overdue = now - one.current_at > limits::kBalancerGrace;
+    balancer.said.certificate = {agent_text(shown->fingerprint, shown->fingerprint.size()),
+                                 agent_text(shown->issuer, kShownIssuerBytesMax),
+                                 {},
+                                 shown->not_before,
+                                 shown->not_after};
+    balancer.said.certificate_current = shows_current;
+    balancer.said.certificate_overdue = now - balancer.current_at > limits::kBalancerGrace;
   }
 }
 
 void BalancerWatch::checked_from(const std::string& address, const std::string& name, Instant now) {
   auto found = enrolled_.find(name);
   if (found == enrolled_.end()) {
-    found = std::ranges::find_if(enrolled_, [&](const auto& one) {
-      return one.second.address == address || one.second.source == address;
+    found = std::ranges::find_if(enrolled_, [&](const auto& entry) {
+      return entry.second.address == address || entry.second.source == address;
     });
   }
   if (found != enrolled_.end()) {
     found->second.checked_at = now;
     return;
   }
-  std::erase_if(others_, [&](const auto& one) { return now - one.second > limits::kBalancerSilence; });
+  std::erase_if(others_, [&](const auto& other) { return now - other.second > limits::kBalancerSilence; });
   const std::pair key(name.empty() ? address : name, address);
   if (others_.size() < limits::kBalancersMax || others_.contains(key)) others_[key] = now;
 }
 
 BalancerReach BalancerWatch::reach(Instant now) const {
   std::vector<ProbingBalancer> all;
-  for (const auto& [name, one] : enrolled_) {
-    if (!one.probes || now - *one.heard_at > limits::kBalancerSilence || one.said.haproxy_runs != true)
+  for (const auto& [name, balancer] : enrolled_) {
+    if (!balancer.probes || now - *balancer.heard_at > limits::kBalancerSilence ||
+        balancer.said.haproxy_runs != true)
       continue;
-    all.push_back(
-        {name, one.address, one.said.holds_address == true, one.said.ready_nodes > 0U, *one.probes});
+    all.push_back({name, balancer.address, balancer.said.holds_address == true,
+                   balancer.said.ready_nodes > 0U, *balancer.probes});
   }
   return BalancerReach(std::move(all));
 }
@@ -123,15 +124,15 @@ contract::BalancerList BalancerWatch::view(const StateView& state, Instant now, 
   for (const auto& [name, stored] : stored_balancers(state)) {
     contract::BalancerView& view = list.items.emplace_back();
     if (const auto known = enrolled_.find(name); known != enrolled_.end()) {
-      const Enrolled& one = known->second;
-      if (one.heard_at && now - *one.heard_at <= limits::kBalancerSilence) {
-        view = one.said;
+      const Enrolled& balancer = known->second;
+      if (balancer.heard_at && now - *balancer.heard_at <= limits::kBalancerSilence) {
+        view = balancer.said;
         view.state = BalancerState::kUp;
-      } else if (one.heard_at || now - one.since > limits::kBalancerGrace) {
+      } else if (balancer.heard_at || now - balancer.since > limits::kBalancerGrace) {
         view.state = BalancerState::kDown;
       }
-      if (one.heard_at) view.silent_ms = silence_ms(*one.heard_at, now);
-      view.checks = one.checked_at && now - *one.checked_at <= limits::kBalancerCheckValid;
+      if (balancer.heard_at) view.silent_ms = silence_ms(*balancer.heard_at, now);
+      view.checks = balancer.checked_at && now - *balancer.checked_at <= limits::kBalancerCheckValid;
     }
     view.name = name;
     view.address = stored.address;

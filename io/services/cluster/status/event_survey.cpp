@@ -44,8 +44,9 @@ events::Scan scan_findings(const ClusterService& node, Now now) {
          .command = std::move(finding.command),
          .is_last_resort = finding.is_last_resort});
   }
-  for (const contract::NodeView& one : status.nodes) {
-    if (one.state != "expected" && (!one.healthy || !reports.contains(one.id))) survey.unheard.insert(one.id);
+  for (const contract::NodeView& view : status.nodes) {
+    if (view.state != "expected" && (!view.healthy || !reports.contains(view.id)))
+      survey.unheard.insert(view.id);
   }
   return survey;
 }

@@ -74,7 +74,8 @@ contract::NodeReport own_report(const ClusterService& node, Now now) {
   const Index applied = node.state.applied();
   const ProcessFigures figures = node.control.process_figures();
   contract::NodeReport report;
-  for (ComponentView& one : components_of(node.core, now)) report.components.push_back({std::move(one)});
+  for (ComponentView& component : components_of(node.core, now))
+    report.components.push_back({std::move(component)});
   add_machine(report, figures, node.cluster_stamp(now).wall_ms);
   if (figures.memory_bytes > 0) report.memory = use_of(node.core.memory());
   add_backups(report, node.backup, now.wall.unix_ms, node.cluster_stamp(now).wall_ms);
@@ -111,8 +112,9 @@ contract::NodeReport own_report(const ClusterService& node, Now now) {
 ReportsById all_reports(const ClusterService& node, Now now) {
   ReportsById reports = node.reports.valid(now.mono);
   // A replica that has left is of no interest.
-  std::erase_if(reports,
-                [&](const auto& one) { return one.second.replica && !node.gateway.is_member(one.first); });
+  std::erase_if(reports, [&](const auto& entry) {
+    return entry.second.replica && !node.gateway.is_member(entry.first);
+  });
   reports[node.self] = own_report(node, now);
   return reports;
 }

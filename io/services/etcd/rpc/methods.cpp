@@ -62,8 +62,8 @@ const Method* find_method(std::string_view name) {
 const api::Target& target_of(const Method& method) {
   static const std::vector<api::Target> kTargets = [] {
     std::vector<api::Target> all;
-    for (const Method& one : kMethods) {
-      const api::Endpoint& endpoint = *std::ranges::find(api::endpoints(), one.path, &api::Endpoint::path);
+    for (const Method& row : kMethods) {
+      const api::Endpoint& endpoint = *std::ranges::find(api::endpoints(), row.path, &api::Endpoint::path);
       all.push_back({&endpoint, endpoint.operations.front()});
     }
     return all;
@@ -73,7 +73,7 @@ const api::Target& target_of(const Method& method) {
 
 grpc::Status unimplemented(std::string_view name) {
   const auto* instead =
-      std::ranges::find_if(kInstead, [&](const auto& one) { return name.starts_with(one.first); });
+      std::ranges::find_if(kInstead, [&](const auto& hint) { return name.starts_with(hint.first); });
   return {grpc::Code::kUnimplemented,
           "Patronus does not implement this method: " + std::string(instead->second)};
 }

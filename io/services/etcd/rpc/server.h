@@ -83,15 +83,15 @@ class Server final : public ClientServer {
     bool is_paused = false;
   };
 
-  void pass_to_http(const Conn& one, const std::string& bytes, Now now);
-  void follow_events(Conn& one, Now now);
-  void begin_call(Conn& one, grpc::CallId id, Now now);
+  void pass_to_http(const Conn& peer, const std::string& bytes, Now now);
+  void follow_events(Conn& peer, Now now);
+  void begin_call(Conn& peer, grpc::CallId id, Now now);
   void advance_calls(Now now);
-  void flush_one(Conn& one, Now now);
-  void recount(Conn& one);
-  void pace_reading(Conn& one, Now now);
+  void flush_one(Conn& peer, Now now);
+  void recount(Conn& peer);
+  void pace_reading(Conn& peer, Now now);
   void scan(Now now);
-  void send_away(Conn& one, Now now);
+  void send_away(Conn& peer, Now now);
   void close(ConnId conn);
 
   Gateway& gateway_;

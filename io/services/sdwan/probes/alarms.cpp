@@ -136,22 +136,22 @@ class AlarmSearch {
   void group(const std::vector<FailingPair>& policies) {
     using Key = std::pair<bool, const Site*>;
     std::map<Key, size_t> counts;
-    for (const FailingPair& one : policies) {
-      for (const Site* site : one.ends) ++counts[{one.is_any_up, site}];
+    for (const FailingPair& failing : policies) {
+      for (const Site* site : failing.ends) ++counts[{failing.is_any_up, site}];
     }
     std::map<Key, size_t> places;
     const size_t first = found_.all.size();
-    for (const FailingPair& one : policies) {
-      const Key from{one.is_any_up, one.ends[0]};
-      const Key to{one.is_any_up, one.ends[1]};
+    for (const FailingPair& failing : policies) {
+      const Key from{failing.is_any_up, failing.ends[0]};
+      const Key to{failing.is_any_up, failing.ends[1]};
       const Key key = counts[to] > counts[from] ? to : from;
       const auto [place, is_new] = places.try_emplace(key, found_.all.size());
       if (is_new)
         found_.all.push_back(
-            {one.is_any_up ? "policy_outside_limits" : "policy_no_path", !one.is_any_up, key.second});
+            {failing.is_any_up ? "policy_outside_limits" : "policy_no_path", !failing.is_any_up, key.second});
       Alarm& alarm = found_.all[place->second];
-      add_pair(alarm, one.pair.policy);
-      if (const Selection* selection = tables_.selection(one.pair))
+      add_pair(alarm, failing.pair.policy);
+      if (const Selection* selection = tables_.selection(failing.pair))
         alarm.since_wall_ms = std::max(alarm.since_wall_ms, selection->since_wall_ms);
     }
     for (size_t i = first; i < found_.all.size(); ++i) {

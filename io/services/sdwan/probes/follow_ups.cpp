@@ -50,7 +50,7 @@ Instant FollowUps::deadline(Instant now) const {
 
 void FollowUps::drop_removed() {
   for (Queue& queue : queues_) {
-    std::erase_if(queue.running, [](const Running& one) { return one.target->is_removed; });
+    std::erase_if(queue.running, [](const Running& entry) { return entry.target->is_removed; });
     std::erase_if(queue.waiting, [](const auto& target) { return target->is_removed; });
   }
 }

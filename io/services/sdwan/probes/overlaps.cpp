@@ -52,28 +52,28 @@ void visit_nested(std::vector<RoutedNetwork>& networks, WorkMeter& meter, const 
     return std::tie(a.pair.policy->priority, *a.network) < std::tie(b.pair.policy->priority, *b.network);
   });
   std::vector<const RoutedNetwork*> open;
-  for (RoutedNetwork& one : networks) {
-    while (!open.empty() && (open.back()->pair.policy->priority != one.pair.policy->priority ||
-                             !open.back()->network->contains(*one.network)))
+  for (RoutedNetwork& inner : networks) {
+    while (!open.empty() && (open.back()->pair.policy->priority != inner.pair.policy->priority ||
+                             !open.back()->network->contains(*inner.network)))
       open.pop_back();
     if (!open.empty()) {
       const RoutedNetwork& outer = *open.back();
-      one.of_other_policy = outer.pair.policy != one.pair.policy ? &outer : outer.of_other_policy;
-      one.of_new_policy = outer.pair.is_new ? &outer : outer.of_new_policy;
-      if (found(one, outer)) return;
+      inner.of_other_policy = outer.pair.policy != inner.pair.policy ? &outer : outer.of_other_policy;
+      inner.of_new_policy = outer.pair.is_new ? &outer : outer.of_new_policy;
+      if (found(inner, outer)) return;
     }
-    open.push_back(&one);
+    open.push_back(&inner);
   }
 }
 
-Overlap overlap_of(const Site& site, const RoutedNetwork& one, const RoutedNetwork& other) {
+Overlap overlap_of(const Site& site, const RoutedNetwork& first, const RoutedNetwork& other) {
   const auto route = [](const RoutedNetwork& routed) {
     return routed.network->text() + " to \"" + routed.pair.peer->fields.name + "\" via policy \"" +
            routed.pair.policy->name + "\"";
   };
   return {
-      site.id, *one.pair.id, *other.pair.id,
-      "site \"" + site.fields.name + "\" has overlapping routes: " + route(one) + ", and " + route(other)};
+      site.id, *first.pair.id, *other.pair.id,
+      "site \"" + site.fields.name + "\" has overlapping routes: " + route(first) + ", and " + route(other)};
 }
 
 void add_present(const Tables& tables, SiteRoutes& routes, const std::set<std::string_view>& replaced,
@@ -110,12 +110,12 @@ std::vector<Overlap> find_overlaps(const Tables& tables, WorkMeter& meter) {
   std::set<std::pair<std::string_view, std::string_view>> told;
   for (auto& entry : sites) {
     SiteRoutes& routes = entry.second;
-    visit_nested(routes.networks, meter, [&](const RoutedNetwork& one, const RoutedNetwork& outer) {
-      const RoutedNetwork& other = one.of_other_policy != nullptr ? *one.of_other_policy : outer;
-      if (other.pair.policy == one.pair.policy && other.pair.peer == one.pair.peer) return false;
-      const auto [first, second] = std::minmax(*one.pair.id, *other.pair.id);
+    visit_nested(routes.networks, meter, [&](const RoutedNetwork& inner, const RoutedNetwork& outer) {
+      const RoutedNetwork& other = inner.of_other_policy != nullptr ? *inner.of_other_policy : outer;
+      if (other.pair.policy == inner.pair.policy && other.pair.peer == inner.pair.peer) return false;
+      const auto [first, second] = std::minmax(*inner.pair.id, *other.pair.id);
       if (!told.emplace(first, second).second) return false;
-      all.push_back(overlap_of(*routes.site, one, other));
+      all.push_back(overlap_of(*routes.site, inner, other));
       return true;
     });
   }
@@ -146,11 +146,11 @@ std::optional<Overlap> first_new_overlap(const Tables& tables, const ImportPlan<
     SiteRoutes& routes = at->second;
     if (routes.networks.empty()) continue;
     add_present(tables, routes, replaced, meter);
-    visit_nested(routes.networks, meter, [&](const RoutedNetwork& one, const RoutedNetwork&) {
-      if (one.pair.is_new && one.of_other_policy != nullptr)
-        first = overlap_of(*routes.site, one, *one.of_other_policy);
-      if (!one.pair.is_new && one.of_new_policy != nullptr)
-        first = overlap_of(*routes.site, *one.of_new_policy, one);
+    visit_nested(routes.networks, meter, [&](const RoutedNetwork& inner, const RoutedNetwork&) {
+      if (inner.pair.is_new && inner.of_other_policy != nullptr)
+        first = overlap_of(*routes.site, inner, *inner.of_other_policy);
+      if (!inner.pair.is_new && inner.of_new_policy != nullptr)
+        first = overlap_of(*routes.site, *inner.of_new_policy, inner);
       return first.has_value();
     });
   }

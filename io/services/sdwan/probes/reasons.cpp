@@ -32,13 +32,14 @@ struct LimitedFigure {
 // Empty if no value is above its limit, or with `is_recovering` above nine tenths of it.
 std::string limits_reason(const PolicyFields& policy, const PathVerdict& path, bool is_recovering) {
   std::string reason;
-  for (const LimitedFigure& one : {LimitedFigure{"latency", path.latency_us, policy.max_latency_us, ms_text},
-                                   LimitedFigure{"jitter", path.jitter_us, policy.max_jitter_us, ms_text},
-                                   LimitedFigure{"loss", path.loss_ppm, policy.max_loss_ppm, percent_text}}) {
-    if (!one.limit || one.value <= *one.limit - (is_recovering ? *one.limit / 10 : 0)) continue;
-    reason += std::string(reason.empty() ? "" : ", and ") + "its " + one.name + " of " + one.text(one.value) +
-              (is_recovering ? " is not yet 10% below" : " exceeds") + " the limit of " +
-              one.text(*one.limit);
+  for (const LimitedFigure& metric :
+       {LimitedFigure{"latency", path.latency_us, policy.max_latency_us, ms_text},
+        LimitedFigure{"jitter", path.jitter_us, policy.max_jitter_us, ms_text},
+        LimitedFigure{"loss", path.loss_ppm, policy.max_loss_ppm, percent_text}}) {
+    if (!metric.limit || metric.value <= *metric.limit - (is_recovering ? *metric.limit / 10 : 0)) continue;
+    reason += std::string(reason.empty() ? "" : ", and ") + "its " + metric.name + " of " +
+              metric.text(metric.value) + (is_recovering ? " is not yet 10% below" : " exceeds") +
+              " the limit of " + metric.text(*metric.limit);
   }
   return reason;
 }

@@ -25,9 +25,9 @@ LogReport report(uint64_t commit, std::vector<TermStart> terms, bool leads = fal
 }
 
 // 0: none. Both orders must give the same.
-uint64_t first_of(const LogReport& one, uint64_t term, const LogReport& other, uint64_t other_term) {
-  const std::optional<Index> first = first_contradiction(one, Term{term}, other, Term{other_term});
-  EXPECT_EQ(first, first_contradiction(other, Term{other_term}, one, Term{term}));
+uint64_t first_of(const LogReport& own, uint64_t term, const LogReport& other, uint64_t other_term) {
+  const std::optional<Index> first = first_contradiction(own, Term{term}, other, Term{other_term});
+  EXPECT_EQ(first, first_contradiction(other, Term{other_term}, own, Term{term}));
   return first.value_or(Index{}).value;
 }
 
@@ -52,9 +52,9 @@ TEST(LogReports, ALeadersWholeLogCountsUnlessItIsDeposed) {
 }
 
 TEST(LogReports, TwoLeadersOfOneTermContradictEachOther) {
-  const LogReport one = report(50, {start(2, 1), start(51, 2, 7)});
-  EXPECT_EQ(first_of(one, 2, report(50, {start(2, 1), start(51, 2, 8)}), 2), 51U);
-  EXPECT_EQ(first_of(one, 2, report(40, {start(2, 1), start(45, 2, 7)}), 2), 45U);
+  const LogReport own = report(50, {start(2, 1), start(51, 2, 7)});
+  EXPECT_EQ(first_of(own, 2, report(50, {start(2, 1), start(51, 2, 8)}), 2), 51U);
+  EXPECT_EQ(first_of(own, 2, report(40, {start(2, 1), start(45, 2, 7)}), 2), 45U);
 }
 
 TEST(LogReports, TermsThatOneNodeHasForgottenAreNotCompared) {

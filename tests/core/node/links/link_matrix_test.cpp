@@ -52,7 +52,7 @@ class Links {
     return matrix().spare("a", [](const Member&) { return true; });
   }
   bool survives_loss_of(std::string_view lost) const {
-    return matrix().keeps_a_leader("a", [&](const Member& one) { return !lost.contains(one.id); });
+    return matrix().keeps_a_leader("a", [&](const Member& member) { return !lost.contains(member.id); });
   }
 
  private:

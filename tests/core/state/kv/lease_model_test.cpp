@@ -31,13 +31,15 @@ struct Model {
 
   void advance_to(const Stamp& stamp) {
     now = stamp;
-    std::erase_if(leases, [&](const auto& one) { return one.second.end_ms <= now.lease_ms; });
-    std::erase_if(places, [&](const Place& one) { return one.end_ms != 0 && one.end_ms <= now.lease_ms; });
+    std::erase_if(leases, [&](const auto& entry) { return entry.second.end_ms <= now.lease_ms; });
+    std::erase_if(places,
+                  [&](const Place& waiter) { return waiter.end_ms != 0 && waiter.end_ms <= now.lease_ms; });
     drop_orphans();
   }
   void drop_orphans() {
-    std::erase_if(keys, [&](const auto& one) { return one.second != 0 && !leases.contains(one.second); });
-    std::erase_if(places, [&](const Place& one) { return !leases.contains(one.lease); });
+    std::erase_if(keys,
+                  [&](const auto& entry) { return entry.second != 0 && !leases.contains(entry.second); });
+    std::erase_if(places, [&](const Place& waiter) { return !leases.contains(waiter.lease); });
   }
   auto first(const std::string& lock) { return std::ranges::find(places, lock, &Place::lock); }
   uint64_t holder(const std::string& lock) {
@@ -62,8 +64,8 @@ struct Model {
   WriteResult run(const AcquireLockOp& op) {
     const uint64_t id = op.lease.value;
     if (!leases.contains(id) && op.ttl_ms == 0) return refused(Outcome::kNoSuchLease);
-    auto own = std::ranges::find_if(places,
-                                    [&](const Place& one) { return one.lock == op.lock && one.lease == id; });
+    auto own = std::ranges::find_if(
+        places, [&](const Place& waiter) { return waiter.lock == op.lock && waiter.lease == id; });
     const bool is_first = own == first(op.lock);  // also if the queue is empty
     if (!is_first && !op.waits) {
       if (own != places.end()) places.erase(own);
@@ -82,13 +84,13 @@ struct Model {
   }
   WriteResult run(const ReleaseLockOp& op) {
     const auto place = std::ranges::find(places, op.token.value, &Place::token);
-    if (place == places.end() || place->lock != op.lock || (op.lease && place->lease != op.lease.value) ||
-        (op.only_place && place->end_ms == 0))
+    if (place == places.end() || place->lock != op.lock ||
+        (op.lease && place->lease != op.lease.value) || (op.only_place && place->end_ms == 0))
       return refused(Outcome::kLockLost);
     const uint64_t lease = place->lease;
     places.erase(place);
     const bool is_used = std::ranges::count(places, lease, &Place::lease) > 0 ||
-                         std::ranges::any_of(keys, [&](const auto& one) { return one.second == lease; });
+                         std::ranges::any_of(keys, [&](const auto& entry) { return entry.second == lease; });
     if (leases[lease].came_with_lock && !is_used) leases.erase(lease);
     return {};
   }
@@ -144,8 +146,8 @@ void compare(Model& model, const Store& store) {
                 (&place == &*model.first(place.lock)),
             "only the first in the queue may take the lock");
   size_t places = 0;
-  for (const LockView& one : store.leases().locks("locks", "", 10))
-    places += one.waiting + (one.token ? 1 : 0);
+  for (const LockView& lock : store.leases().locks("locks", "", 10))
+    places += lock.waiting + (lock.token ? 1 : 0);
   require(places == model.places.size(), "the same number of clients hold a lock or wait");
 }
 
@@ -167,7 +169,7 @@ void run_history(uint64_t seed) {
               "only the holder writes with a lock");
     } else {
       const LeaseOp op = any_op(dice, model, lock);
-      WriteResult expected = std::visit([&](const auto& one) { return model.run(one); }, op);
+      WriteResult expected = std::visit([&](const auto& alternative) { return model.run(alternative); }, op);
       expected.revision = state.store.applied().next();
       require(state.write(op) == expected, "the result is the model's");
     }

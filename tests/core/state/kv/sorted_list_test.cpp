@@ -40,8 +40,8 @@ void expect_same(const List& list, const std::set<T>& model) {
   ASSERT_EQ(list.empty(), model.empty());
   auto at = list.begin();
   size_t rank = 0;
-  for (const T& one : model) {
-    ASSERT_TRUE(at != list.end() && *at == one && list.after(rank++) == at && list.find(one) == &*at);
+  for (const T& item : model) {
+    ASSERT_TRUE(at != list.end() && *at == item && list.after(rank++) == at && list.find(item) == &*at);
     ++at;
   }
   ASSERT_TRUE(at == list.end() && list.after(rank) == at);
@@ -112,9 +112,9 @@ struct Relative {
   uint64_t offset = 0;
   const uint64_t* origin = nullptr;  // 0 until it is known
 
-  static uint64_t of(const Relative& one) { return *one.origin + one.offset; }
+  static uint64_t of(const Relative& item) { return *item.origin + item.offset; }
   static Lead lead(uint64_t number) { return Lead(number); }
-  static bool may_change(const Relative& one) { return *one.origin == 0; }
+  static bool may_change(const Relative& item) { return *item.origin == 0; }
 };
 
 TEST(SortedList, FindsKeysThatHaveChanged) {

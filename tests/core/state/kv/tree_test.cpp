@@ -167,7 +167,7 @@ TEST(Tree, NeverCopiesALargeEntryForAnotherOne) {
       now.put(key, std::string(10'000, 'v'));
       places[key] = now.tree.find(key)->data();
     }
-    std::erase_if(places, [&](const auto& one) { return !now.map.contains(one.first); });
+    std::erase_if(places, [&](const auto& entry) { return !now.map.contains(entry.first); });
     for (const auto& [key, place] : places) ASSERT_EQ(now.tree.find(key)->data(), place) << i;
   }
   expect_equal(now, random);

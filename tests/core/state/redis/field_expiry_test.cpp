@@ -41,8 +41,8 @@ class FieldExpiry : public Tenants {
   }
   Texts news_of_next_entry() {
     Texts events;
-    for (const News& one : apply(AccountOp{ExpireSessionsOp{}}).news)
-      events.push_back(one.group + (" " + one.text) + " " + one.name);
+    for (const News& notification : apply(AccountOp{ExpireSessionsOp{}}).news)
+      events.push_back(notification.group + (" " + notification.text) + " " + notification.name);
     return events;
   }
   std::string dump(const std::string& key) {

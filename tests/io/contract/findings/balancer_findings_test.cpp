@@ -36,12 +36,12 @@ std::string found_in(const std::vector<BalancerList>& views) {
   std::vector<Finding> found;
   look_at_balancers(examined, found);
   std::string text;
-  for (const Finding& one : found) {
+  for (const Finding& finding : found) {
     text += text.empty() ? "" : ", ";
-    text += one.severity == Severity::kOk        ? "advice "
-            : one.severity == Severity::kWarning ? "warning "
-                                                 : "critical ";
-    text += one.code + (one.subject.id.empty() ? "" : " " + one.subject.id);
+    text += finding.severity == Severity::kOk        ? "advice "
+            : finding.severity == Severity::kWarning ? "warning "
+                                                     : "critical ";
+    text += finding.code + (finding.subject.id.empty() ? "" : " " + finding.subject.id);
   }
   return text;
 }

@@ -30,7 +30,7 @@ class Connections : public testing::Test, private ClientServer {
   }
   [[nodiscard]] auto count(const std::string& application) const {
     return std::ranges::count_if(open,
-                                 [&](const auto& one) { return one.second->application == application; });
+                                 [&](const auto& entry) { return entry.second->application == application; });
   }
   std::string shortage() {
     const ConnectionTable::Shortage* latest = table.shortage(static_cast<Ports&>(ports).now().mono);
@@ -139,7 +139,7 @@ TEST_F(Connections, SmallerInputsTakeTurnsWhenMemoryIsShort) {
   for (const auto& [conn, place] : open) table.set_input(*place, limits::kMiB);
   const auto read = [&] {
     return std::ranges::count_if(open,
-                                 [&](const auto& one) { return table.may_read(*one.second, now, now); });
+                                 [&](const auto& entry) { return table.may_read(*entry.second, now, now); });
   };
   EXPECT_EQ(read(), 3);
   table.follow_budget(8 * limits::kMiB, 0, now);

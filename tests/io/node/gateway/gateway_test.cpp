@@ -44,7 +44,8 @@ class GatewayTest : public ::testing::Test {
   }
   // Answers the request that the core got at this position.
   void answer(size_t position) {
-    const RequestId id = std::visit([](const auto& one) { return one.request; }, core_.asked.at(position));
+    const RequestId id =
+        std::visit([](const auto& submitted) { return submitted.request; }, core_.asked.at(position));
     gateway_.answered(id, ReadResult{}, node_.now());
   }
 

@@ -113,7 +113,7 @@ class ScriptLeader {
         }
         answer.reply = reply;
         answer.keys = copy_wanted_keys(keys_, application, *question);
-        for (const KnownKey& one : answer.keys) ++(one.is_head ? heads : values);
+        for (const KnownKey& key : answer.keys) ++(key.is_head ? heads : values);
         tell(ToProcess{std::move(answer)});
         continue;
       }

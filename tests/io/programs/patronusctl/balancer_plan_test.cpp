@@ -48,10 +48,10 @@ int number_after(const std::string& text, const std::string& word) {
 }
 
 Wanted answer(const std::string& id, uint64_t revision) {
-  Wanted one = three();
-  one.cluster_id = id;
-  one.revision = Index{revision};
-  return one;
+  Wanted desired = three();
+  desired.cluster_id = id;
+  desired.revision = Index{revision};
+  return desired;
 }
 
 uint64_t chosen(const std::vector<Wanted>& answers) {
@@ -61,13 +61,13 @@ uint64_t chosen(const std::vector<Wanted>& answers) {
 TEST(BalancerPlan, TextThatCouldBeASettingIsRefused) {
   EXPECT_EQ(check_texts(three()).message(), "");
   const std::vector<std::function<std::string&(Wanted&)>> places{
-      [](Wanted& one) -> std::string& { return one.nodes[0].id; },
-      [](Wanted& one) -> std::string& { return one.nodes[2].address; },
-      [](Wanted& one) -> std::string& { return one.nodes[0].redis_address = "a:1"; },
-      [](Wanted& one) -> std::string& { return one.nodes[0].etcd_address = "a:1"; },
-      [](Wanted& one) -> std::string& { return one.balancers[1].address; },
-      [](Wanted& one) -> std::string& { return one.virtual_address; },
-      [](Wanted& one) -> std::string& { return one.acme_thumbprint; }};
+      [](Wanted& input) -> std::string& { return input.nodes[0].id; },
+      [](Wanted& input) -> std::string& { return input.nodes[2].address; },
+      [](Wanted& input) -> std::string& { return input.nodes[0].redis_address = "a:1"; },
+      [](Wanted& input) -> std::string& { return input.nodes[0].etcd_address = "a:1"; },
+      [](Wanted& input) -> std::string& { return input.balancers[1].address; },
+      [](Wanted& input) -> std::string& { return input.virtual_address; },
+      [](Wanted& input) -> std::string& { return input.acme_thumbprint; }};
   for (const auto& place : places) {
     for (const std::string more : {"\n", " ", "\"", "${A}", "#", "%"}) {
       Wanted before = three();
@@ -199,8 +199,8 @@ TEST(BalancerPlan, AllHaveOneRouterIdAndRanksThatCannotOutbidTheHolder) {
     cluster.balancers.push_back({"b" + std::to_string(number), "10.0.0." + std::to_string(number)});
     std::set<int> ids;
     std::set<int> ranks;
-    for (const contract::EnrolledBalancer& one : cluster.balancers) {
-      const std::string text = keepalived(cluster, site(one.name, one.address));
+    for (const contract::EnrolledBalancer& enrolled : cluster.balancers) {
+      const std::string text = keepalived(cluster, site(enrolled.name, enrolled.address));
       ids.insert(number_after(text, "virtual_router_id "));
       ranks.insert(number_after(text, "    priority "));
       ASSERT_LT(*ranks.rbegin(), number_after(text.substr(text.find("vrrp_script holds")), "weight "));

@@ -35,7 +35,7 @@ TEST(Lego, NoTextLeavesTheDirectoryOrBecomesAnOption) {
   tasks[4].names = {"*.example.org"};
   tasks[5].names = {};
   tasks[6].dns_provider = "exec";
-  for (const contract::AcmeTask& one : tasks) EXPECT_FALSE(lego_run(one, {"lego"}, "/d").ok());
+  for (const contract::AcmeTask& invalid : tasks) EXPECT_FALSE(lego_run(invalid, {"lego"}, "/d").ok());
 }
 
 TEST(Lego, GetsOnlyTheSettingsOfItsDnsProviderAndNoneAsAnArgument) {

@@ -119,7 +119,7 @@ class FakeProvider {
     Json all = sim::model::object({{"iss", kIssuer}, {"aud", "patronus"}, {"iat", now}, {"exp", now + 300}});
     for (const auto& [name, value] : more.get<picojson::object>()) all.get<picojson::object>()[name] = value;
     std::erase_if(all.get<picojson::object>(),
-                  [](const auto& one) { return one.second.template is<picojson::null>(); });
+                  [](const auto& claim) { return claim.second.template is<picojson::null>(); });
     return all;
   }
   [[nodiscard]] std::string logout_form(const std::string& whose) const {

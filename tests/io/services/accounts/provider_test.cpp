@@ -52,8 +52,8 @@ class Sso : public ::testing::Test {
   std::string failed_checks() {
     const Json result = api_.ask("POST /api/v1/auth/sso/test").json();
     std::string failed;
-    for (const Json& one : sim::model::list_of(result, "checks"))
-      failed += one.get("result").to_str() == "failed" ? one.get("detail").to_str() : "";
+    for (const Json& check : sim::model::list_of(result, "checks"))
+      failed += check.get("result").to_str() == "failed" ? check.get("detail").to_str() : "";
     return failed;
   }
   [[nodiscard]] const Accounts& accounts() const { return (*api_.node).store().accounts(); }

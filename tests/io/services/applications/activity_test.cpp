@@ -139,8 +139,8 @@ TEST_F(ApplicationActivity, AFullApplicationHasOneFindingAndAFullCacheHasNone) {
   for (const char* key : {"a", "b", "c"})
     ASSERT_EQ(status(std::string("PUT /api/v1/state/cache-1/") + key, cache, 750), 201);
   std::string texts;
-  for (const findings::Finding& one : get<findings::FindingList>("/cluster/findings").findings)
-    texts += one.code.ends_with("_fills") ? one.code + ": " + one.command : "";
+  for (const findings::Finding& finding : get<findings::FindingList>("/cluster/findings").findings)
+    texts += finding.code.ends_with("_fills") ? finding.code + ": " + finding.command : "";
   EXPECT_EQ(texts, "application_fills: patronusctl app set jobs --quota 1MiB");
   EXPECT_EQ(get<contract::ApplicationActivity>("/applications/cache/activity").recent.evictions, 2U);
   EXPECT_EQ(api_.ask("GET /metrics").body.find("namespace_quota_bytes{name=\"cache"), std::string::npos);

@@ -38,8 +38,8 @@ class ApplicationObjects : public ::testing::Test {
     for (std::string cursor; cursor != "null";) {
       const ApiAnswer page = api_.ask("GET /api/v1/applications?limit=2&cursor=" + cursor, "", headers);
       const picojson::value body = page.json();
-      for (const picojson::value& one : body.get("items").get<picojson::array>())
-        all += one.get("name").to_str() + (one.get("adopted").get<bool>() ? " " : "? ");
+      for (const picojson::value& item : body.get("items").get<picojson::array>())
+        all += item.get("name").to_str() + (item.get("adopted").get<bool>() ? " " : "? ");
       cursor = page.text("cursor");
     }
     return all;
@@ -51,10 +51,10 @@ class ApplicationObjects : public ::testing::Test {
     ASSERT_LT(api_.ask("PUT /api/v1/namespaces/" + ns, picojson::value(body).serialize()).status, 300);
   }
   std::string in_effect(const std::string& ns) {
-    const ApiAnswer one = api_.ask("GET /api/v1/namespaces/" + ns);
-    return one.text("eviction") + " " + one.text("history_bytes") +
-           (one.text("private") == "true" ? " private" : "") +
-           (one.text("shares_quota") == "true" ? " shared" : "");
+    const ApiAnswer response = api_.ask("GET /api/v1/namespaces/" + ns);
+    return response.text("eviction") + " " + response.text("history_bytes") +
+           (response.text("private") == "true" ? " private" : "") +
+           (response.text("shares_quota") == "true" ? " shared" : "");
   }
 
   test::ApiNode api_;

@@ -82,7 +82,8 @@ bool admits(const std::vector<LoginRule>& rules, const std::string& path, const 
                           (rule->groups.empty() || std::ranges::count(rule->groups, visitor.group) > 0) &&
                           (visitor.has_factor || !rule->conditions.needs_factor);
   }
-  return applying.is_public || std::ranges::all_of(is_met, [](const auto& one) { return one.second; });
+  return applying.is_public ||
+         std::ranges::all_of(is_met, [](const auto& condition) { return condition.second; });
 }
 
 RC_GTEST_PROP(AddedRules, NeverTurnARefusalIntoAccess, ()) {
@@ -111,8 +112,8 @@ RC_GTEST_PROP(AddedRules, NeverTurnARefusalIntoAccess, ()) {
   RC_LOG() << "added " << added.path << (keeps_others ? " too" : "") << " to";
   for (const LoginRule& rule : present) RC_LOG() << " " << rule.path << (rule.is_public ? " (public)" : "");
   for (const std::string& path : kVisitedPaths) {
-    const auto is_new = [&](const Visitor& one) {
-      return admits(changed.rules, path, one) && !admits(present, path, one);
+    const auto is_new = [&](const Visitor& candidate) {
+      return admits(changed.rules, path, candidate) && !admits(present, path, candidate);
     };
     if (std::ranges::any_of(kVisitors, is_new)) RC_FAIL("somebody new may open " + path);
   }

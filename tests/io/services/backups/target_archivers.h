@@ -77,7 +77,7 @@ class TargetArchivers : public ::testing::Test, archive::Machine, backup::Object
     for (int i = 0; i < entries; ++i) write();
   }
   void remove_all(const std::string& folder) {
-    std::erase_if(objects_.all, [&](const auto& one) { return one.first.contains(folder); });
+    std::erase_if(objects_.all, [&](const auto& object) { return object.first.contains(folder); });
   }
   std::vector<archive::BaseName> bases() { return *archive::Archive(objects_, kCluster).bases(); }
   void expect_complete() {

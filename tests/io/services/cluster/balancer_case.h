@@ -78,10 +78,10 @@ class BalancerCase : public ::testing::Test {
   // The codes of the findings, without those that a lone node always has.
   std::string findings() {
     std::string codes;
-    for (const auto& one :
+    for (const auto& finding :
          contract::from_json<findings::FindingList>(ask("GET /api/v1/cluster/findings").body).findings) {
-      if (one.text.contains("balancer") || one.code == "acme_fails")
-        codes += (codes.empty() ? "" : " ") + one.code;
+      if (finding.text.contains("balancer") || finding.code == "acme_fails")
+        codes += (codes.empty() ? "" : " ") + finding.code;
     }
     return codes;
   }

@@ -20,9 +20,9 @@ class BalancersThatProbe : public testing::Test {
     for (const char* name : {"a", "b", "c"})
       all_.push_back(
           {name, std::string("at ") + name, all_.empty(), true, {.ports = {{443}}, .connections = 0}});
-    for (ProbingBalancer& one : all_) {
-      for (const contract::ProbeTarget& target : reach().targets_for(one.name, "virtual"))
-        one.probes.results.push_back({target.name});
+    for (ProbingBalancer& balancer : all_) {
+      for (const contract::ProbeTarget& target : reach().targets_for(balancer.name, "virtual"))
+        balancer.probes.results.push_back({target.name});
     }
   }
 

@@ -20,7 +20,7 @@ TEST(NodeReports, TheLatestOfEachNodeCountsForAWhile) {
   const auto report = [](int number) { return R"({"memory_bytes":)" + std::to_string(number) + "}"; };
   const auto valid_at = [&](Instant now) {
     std::string text;
-    for (const auto& [id, one] : reports.valid(now)) text += id + std::to_string(one.memory_bytes);
+    for (const auto& [id, valid] : reports.valid(now)) text += id + std::to_string(valid.memory_bytes);
     return text;
   };
   const Instant start{1'000'000'000};
@@ -52,7 +52,7 @@ struct OwnHealth {
 
 std::string node_report(const OwnHealth& health) {
   contract::NodeReport report;
-  for (const ComponentView& one : health.components) report.components.push_back({one});
+  for (const ComponentView& component : health.components) report.components.push_back({component});
   report.certificate_ends.assign(health.certificate_ends.begin(), health.certificate_ends.end());
   report.revocations_end = health.revocations_end;
   report.disk_free_bytes = health.disk.free_bytes;
@@ -79,11 +79,11 @@ void expect_found(const NodeId& self, const OwnHealth& health, const Found& want
       self, contract::from_json<contract::ClusterStatus>(status), reports.valid({}), kNowSeconds * 1'000)});
   const auto body = *json::parse(found);
   EXPECT_EQ(json::array_of(body, "findings").size(), wanted.size()) << found;
-  for (const picojson::value& one : json::array_of(body, "findings")) {
-    const auto part = wanted.find(json::text_of(one, "code") + " " + json::text_of(one, "node"));
-    EXPECT_TRUE(part != wanted.end() && json::text_of(one, "severity") == "warning" &&
-                json::text_of(one, "text").contains(part->second))
-        << one.serialize();
+  for (const picojson::value& finding : json::array_of(body, "findings")) {
+    const auto part = wanted.find(json::text_of(finding, "code") + " " + json::text_of(finding, "node"));
+    EXPECT_TRUE(part != wanted.end() && json::text_of(finding, "severity") == "warning" &&
+                json::text_of(finding, "text").contains(part->second))
+        << finding.serialize();
   }
 }
 

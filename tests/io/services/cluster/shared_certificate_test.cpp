@@ -126,9 +126,9 @@ TEST_F(SharedCertificate, OfTwoThatAskAtOnceOneGetsTheLock) {
     return api_.send("POST /api/v1/balancer/acme-lock", "",
                      "Authorization: Balancer " + credential_of(machine) + "\r\n");
   };
-  const ConnId one = begin("one");
+  const ConnId first = begin("one");
   const ConnId two = begin("two");
-  EXPECT_EQ(api_.answer(one).outcome(), "200");
+  EXPECT_EQ(api_.answer(first).outcome(), "200");
   EXPECT_EQ(api_.answer(two).outcome(), "409 acme_locked");
 }
 

@@ -103,10 +103,10 @@ TEST_F(Grpc, ALargeRevisionComesInFragmentsIfTheWatchWantsThem) {
   EXPECT_EQ(ask(connect(), "/v3/kv/deleterange", kAllKeys + std::string("}")), R"({"deleted":"3"})");
   const auto shape = [](Call& call) {
     std::string text;
-    for (const picojson::value& one : messages_of(call)) {
-      if (one.contains("events"))
-        text += std::to_string(one.get("events").get<picojson::array>().size()) +
-                (one.contains("fragment") ? "+" : "");
+    for (const picojson::value& message : messages_of(call)) {
+      if (message.contains("events"))
+        text += std::to_string(message.get("events").get<picojson::array>().size()) +
+                (message.contains("fragment") ? "+" : "");
     }
     return text;
   };
@@ -309,8 +309,8 @@ TEST_F(Grpc, AStreamThatIsNotReadHoldsLittleAndDelaysNobody) {
   slow.reads = true;
   work();
   size_t events = 0;
-  for (const picojson::value& one : messages_of(stalled))
-    events += one.contains("events") ? one.get("events").get<picojson::array>().size() : 0;
+  for (const picojson::value& message : messages_of(stalled))
+    events += message.contains("events") ? message.get("events").get<picojson::array>().size() : 0;
   EXPECT_EQ(events, 50U);
 }
 

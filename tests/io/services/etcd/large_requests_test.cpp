@@ -85,8 +85,8 @@ TEST_F(LargeRequests, ACursorFindsEveryOrderAtItsRevisionWhileKeysChange) {
     size_t found = 0;
     for (Progress progress; !progress.is_done;) {
       const Work before = store().meter().done();
-      progress = cursor.advance([&](const Item&, const KeyView& one) {
-        EXPECT_TRUE(one.key == wanted.at(found).key && one.value == wanted.at(found).value) << found;
+      progress = cursor.advance([&](const Item&, const KeyView& key) {
+        EXPECT_TRUE(key.key == wanted.at(found).key && key.value == wanted.at(found).value) << found;
         return ++found % 4'000 != 0;
       });
       ASSERT_FALSE(progress.error || HasFailure());

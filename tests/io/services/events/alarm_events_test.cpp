@@ -37,8 +37,8 @@ class AlarmEvents : public test::Recording {
   Texts alarms() {
     Texts texts;
     const picojson::value page = ask("GET /api/v1/alarms").json();
-    for (const picojson::value& one : json::array_of(page, "items"))
-      texts.push_back(json::text_of(one, "text"));
+    for (const picojson::value& item : json::array_of(page, "items"))
+      texts.push_back(json::text_of(item, "text"));
     return texts;
   }
 };
@@ -114,7 +114,7 @@ TEST_F(AlarmEvents, BeyondTheLimitAlarmsShareAnEventAndTheClusterKeepsItsOwn) {
   EXPECT_EQ(history().size(), limits::kOpenEventsMax + 2);
   EXPECT_EQ(std::ranges::count(history(), "more_alarms  open"), 1);
   EXPECT_LE(writes_, 7);
-  for (auto& one : verdicts.endpoints) one.reachable = true;
+  for (auto& endpoint : verdicts.endpoints) endpoint.reachable = true;
   write(verdicts);
   run(90);
   EXPECT_EQ(events::open_events(state()).size(), 1U);

@@ -30,8 +30,8 @@ class FindingEvents : public test::Recording {
   Texts listed(const std::string& query) {
     Texts codes;
     const picojson::value page = ask("GET /api/v1/cluster/events" + query).json();
-    for (const picojson::value& one : json::array_of(page, "items"))
-      codes.push_back(json::text_of(one, "code"));
+    for (const picojson::value& item : json::array_of(page, "items"))
+      codes.push_back(json::text_of(item, "code"));
     return codes;
   }
 };

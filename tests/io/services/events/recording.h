@@ -40,7 +40,8 @@ class Recording : public testing::Test {
     events::Scanner own = api::scanner_of(api_.services().cluster, api_.node.now());
     const auto all_findings = [&] {
       events::Scan survey = findings_;
-      for (contract::ClusterEvent& one : own.findings().problems) survey.problems.push_back(std::move(one));
+      for (contract::ClusterEvent& problem : own.findings().problems)
+        survey.problems.push_back(std::move(problem));
       return survey;
     };
     return recorder.look({state(), api_.node.now().mono, wall_ms(), std::chrono::seconds(1), true, true},

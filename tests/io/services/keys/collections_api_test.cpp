@@ -23,8 +23,7 @@ class CollectionsApi : public testing::Test {
     std::string body;
     for (const Words& words : commands) {
       body += "*" + std::to_string(words.size()) + "\r\n";
-      for (const std::string& word : words)
-        body += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
+      for (const std::string& word : words) body += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
     }
     return api.ask("POST /api/v1/redis/app/" + way, body, kResp);
   }
@@ -72,7 +71,7 @@ TEST_F(CollectionsApi, PagesReachMembersThatBeginAlike) {
     const ApiAnswer page = api.ask("GET /api/v1/state/app/z?limit=2&cursor=" + cursor);
     ASSERT_EQ(page.status, 200);
     const picojson::array found = page.json().get("elements").get<picojson::array>();
-    for (const picojson::value& one : found) ends += one.get("member").to_str().back();
+    for (const picojson::value& element : found) ends += element.get("member").to_str().back();
     cursor = page.text("cursor");
   }
   EXPECT_EQ(ends, "0123456");

@@ -59,7 +59,7 @@ std::vector<Request> keyed_writes() {
 template <typename Op>
 std::optional<uint64_t> expected_revision(const Op& op) {
   if constexpr (requires { op.index(); }) {
-    return std::visit([](const auto& one) { return expected_revision(one); }, op);
+    return std::visit([](const auto& alternative) { return expected_revision(alternative); }, op);
   } else if constexpr (requires { op.expected->value; }) {
     return op.expected ? std::optional(op.expected->value) : std::nullopt;
   } else {

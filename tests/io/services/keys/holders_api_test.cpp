@@ -28,8 +28,8 @@ TEST(HoldersApi, LocksOfAllNamespacesComeInPagesWithHoldersAndWaiters) {
   EXPECT_EQ(json::text_of(lock.get("waiters").get(0), "lease"), "0000000000000007");
   std::string rest;
   const picojson::value second = api.ask("GET /api/v1/cluster/locks?cursor=" + first.text("cursor")).json();
-  for (const picojson::value& one : json::array_of(second, "items"))
-    rest += json::text_of(one, "namespace") + "/" + json::text_of(one, "name") + " ";
+  for (const picojson::value& item : json::array_of(second, "items"))
+    rest += json::text_of(item, "namespace") + "/" + json::text_of(item, "name") + " ";
   EXPECT_EQ(rest, "a/job-2 b/job ");
   EXPECT_EQ(api.ask("GET /api/v1/cluster/leases").json().get("items").get(1).get("holds").get(2),
             test::parsed_json(R"({"namespace":"b","name":"job","is_lock":true})"));

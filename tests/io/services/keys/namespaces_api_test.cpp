@@ -53,8 +53,8 @@ class NamespacesApi : public ::testing::Test {
     for (std::string cursor; cursor != "null";) {
       const ApiAnswer page = api_.ask("GET /api/v1/" + list + "?limit=2&cursor=" + cursor, "", headers);
       const picojson::value body = page.json();
-      for (const picojson::value& one : body.get("items").get<picojson::array>())
-        names += one.get("name").to_str() + " ";
+      for (const picojson::value& item : body.get("items").get<picojson::array>())
+        names += item.get("name").to_str() + " ";
       cursor = page.text("cursor");
     }
     return names;

@@ -101,8 +101,8 @@ class NotifiedNode : public ::testing::Test {
     std::vector<std::string> all;
     for (const WebRequest& request : requests) {
       const picojson::value body = body_of(request);
-      for (const picojson::value& one : body.get("notifications").get<picojson::array>())
-        all.push_back(one.get("code").to_str() + " " + one.get("state").to_str());
+      for (const picojson::value& notification : body.get("notifications").get<picojson::array>())
+        all.push_back(notification.get("code").to_str() + " " + notification.get("state").to_str());
     }
     return all;
   }

@@ -85,9 +85,9 @@ std::vector<uint64_t> line_from(uint64_t origin, const std::vector<Generation>& 
   const Result<std::vector<Generation>> line = line_of_descent(all, id(origin));
   if (line.is(ErrorKind::kInvalid)) return {0};
   std::vector<uint64_t> numbers;
-  for (const Generation& one : *line) {
+  for (const Generation& generation : *line) {
     for (uint64_t number = 1; number < 9; ++number) {
-      if (one.id == id(number)) numbers.push_back(number);
+      if (generation.id == id(number)) numbers.push_back(number);
     }
   }
   return numbers;

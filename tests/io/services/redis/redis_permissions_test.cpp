@@ -77,8 +77,11 @@ class RedisPermissions : public ::testing::Test, private Gateway::Core, private 
         // There is no process for scripts here, and what they call is checked by itself.
         if (auto* commands = write != nullptr ? std::get_if<RedisOp>(&write->op) : nullptr)
           commands->has_scripts = false;
-        std::visit([&](auto& one) { gateway_.answered(one.request, api_.node.ask(one).value(), now()); },
-                   request);
+        std::visit(
+            [&](auto& submitted) {
+              gateway_.answered(submitted.request, api_.node.ask(submitted).value(), now());
+            },
+            request);
       }
       activity_.serve(now());
       server_.flush(now());

@@ -50,9 +50,9 @@ class AlarmsApi : public testing::Test {
   Texts alarms() {
     Texts texts;
     const picojson::value page = api_.ask("GET /api/v1/alarms").json();
-    for (const picojson::value& one : json::array_of(page, "items"))
-      texts.push_back(json::text_of(one, "severity") + " " + json::text_of(one, "code") + ": " +
-                      json::text_of(one, "text"));
+    for (const picojson::value& item : json::array_of(page, "items"))
+      texts.push_back(json::text_of(item, "severity") + " " + json::text_of(item, "code") + ": " +
+                      json::text_of(item, "text"));
     return texts;
   }
   std::string metrics() {
@@ -128,10 +128,10 @@ TEST_F(AlarmsApi, AreFindingsThatLeaveTheClustersHealthAlone) {
   for (int i = 0; i < 25; ++i) lose_shop(i);
   Texts codes;
   const picojson::value all = api_.ask("GET /api/v1/cluster/findings").json();
-  for (const picojson::value& one : json::array_of(all, "findings")) {
-    if (json::text_of(one, "alarm") == "-") continue;
-    EXPECT_EQ(json::text_of(one, "severity"), "ok");
-    codes.push_back(json::text_of(one, "code"));
+  for (const picojson::value& finding : json::array_of(all, "findings")) {
+    if (json::text_of(finding, "alarm") == "-") continue;
+    EXPECT_EQ(json::text_of(finding, "severity"), "ok");
+    codes.push_back(json::text_of(finding, "code"));
   }
   Texts wanted(limits::kAlarmFindingsMax, "site_down");
   wanted.emplace_back("more_alarms");

@@ -44,8 +44,8 @@ class ManySitesApi : public testing::Test {
     std::string cursor;
     do {
       const picojson::value page = api_.ask("GET /api/v1/sites?sort=name&limit=2" + query + cursor).json();
-      for (const picojson::value& one : json::array_of(page, "items"))
-        all += json::text_of(one, "name") + " ";
+      for (const picojson::value& item : json::array_of(page, "items"))
+        all += json::text_of(item, "name") + " ";
       cursor = page.get("cursor").is<std::string>()
                    ? "&cursor=" + percent_encoded(page.get("cursor").to_str())
                    : "";

@@ -65,16 +65,16 @@ class PairsApi : public testing::Test {
   Texts uses(const std::string& site) {
     Texts texts;
     const picojson::value pair = pair_of(site);
-    for (const picojson::value& one : json::array_of(pair, "paths"))
-      texts.push_back(json::text_of(one, "destination_type") + " " + json::text_of(one, "use") + ": " +
-                      json::text_of(one, "why"));
+    for (const picojson::value& item : json::array_of(pair, "paths"))
+      texts.push_back(json::text_of(item, "destination_type") + " " + json::text_of(item, "use") + ": " +
+                      json::text_of(item, "why"));
     return texts;
   }
   Texts alarms() {
     Texts texts;
     const picojson::value page = api_.ask("GET /api/v1/alarms").json();
-    for (const picojson::value& one : json::array_of(page, "items"))
-      texts.push_back(json::text_of(one, "code") + ": " + json::text_of(one, "text"));
+    for (const picojson::value& item : json::array_of(page, "items"))
+      texts.push_back(json::text_of(item, "code") + ": " + json::text_of(item, "text"));
     return texts;
   }
   const Tables& tables() { return (*api_.node).store().tables(); }

@@ -48,8 +48,8 @@ class PathsApi : public testing::Test {
   std::string sources(const std::string& filter) {
     const picojson::value page = get("paths?" + filter);
     std::string text;
-    for (const picojson::value& one : json::array_of(page, "items"))
-      text += members(one, {"source_endpoint"});
+    for (const picojson::value& item : json::array_of(page, "items"))
+      text += members(item, {"source_endpoint"});
     return text;
   }
 
@@ -117,23 +117,26 @@ TEST_F(PathsApi, APolicySelectsTheBestPathWithinItsLimits) {
     std::optional<uint32_t> latency_us, jitter_us, loss_ppm;
     int best;  // 0: none
   };
-  const auto expect = [&](const Case& one) {
-    write(PutPolicyOp{
-        "p", false, {"P", true, "a", "b", one.prefer, one.latency_us, one.jitter_us, one.loss_ppm}, {}});
+  const auto expect = [&](const Case& test_case) {
+    write(PutPolicyOp{"p",
+                      false,
+                      {"P", true, "a", "b", test_case.prefer, test_case.latency_us, test_case.jitter_us,
+                       test_case.loss_ppm},
+                      {}});
     EXPECT_EQ(json::text_of(get("policies/p"), "selected_path"),
-              one.best == 0 ? "-" : path_id(path(one.best)));
+              test_case.best == 0 ? "-" : path_id(path(test_case.best)));
   };
   judge_paths();
-  for (const Case& one : std::vector<Case>{{kScore, {}, {}, {}, 1},
-                                           {kLatency, {}, {}, {}, 2},
-                                           {kLoss, {}, {}, {}, 3},
-                                           {kCost, {}, {}, {}, 4},
-                                           {kScore, 20'000, 1'000, 10'000, 1},
-                                           {kScore, 19'999, {}, {}, 2},
-                                           {kScore, {}, 999, {}, 3},
-                                           {kScore, {}, {}, 9'999, 3},
-                                           {kScore, 19'999, 999, {}, 0}})
-    expect(one);
+  for (const Case& test_case : std::vector<Case>{{kScore, {}, {}, {}, 1},
+                                                 {kLatency, {}, {}, {}, 2},
+                                                 {kLoss, {}, {}, {}, 3},
+                                                 {kCost, {}, {}, {}, 4},
+                                                 {kScore, 20'000, 1'000, 10'000, 1},
+                                                 {kScore, 19'999, {}, {}, 2},
+                                                 {kScore, {}, 999, {}, 3},
+                                                 {kScore, {}, {}, 9'999, 3},
+                                                 {kScore, 19'999, 999, {}, 0}})
+    expect(test_case);
   EXPECT_EQ(json::text_of(get("policies/back"), "selected_path"), "-");
 
   // Latency decides between equal scores, and the score between all other equals.
@@ -155,7 +158,8 @@ TEST_F(PathsApi, SitesAndTheSummaryFollowTheVerdicts) {
   const auto site = [&](const std::string& id) {
     const picojson::value shown = get("sites/" + id);
     std::string text = members(shown, {"status", "last_seen"});
-    for (const picojson::value& one : json::array_of(shown, "endpoints")) text += members(one, {"reachable"});
+    for (const picojson::value& line : json::array_of(shown, "endpoints"))
+      text += members(line, {"reachable"});
     return text;
   };
   const auto summary = [&] {

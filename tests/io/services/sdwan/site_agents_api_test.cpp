@@ -117,8 +117,8 @@ class SiteAgentsApi : public testing::Test {
   Texts alarms() {
     Texts texts;
     const picojson::value page = ask("GET /api/v1/alarms").json();
-    for (const picojson::value& one : json::array_of(page, "items"))
-      texts.push_back(json::text_of(one, "code") + ": " + json::text_of(one.get("site"), "name"));
+    for (const picojson::value& item : json::array_of(page, "items"))
+      texts.push_back(json::text_of(item, "code") + ": " + json::text_of(item.get("site"), "name"));
     return texts;
   }
 
@@ -151,20 +151,20 @@ TEST_F(SiteAgentsApi, AMachineClaimsTheOnlyInvitedSiteThatHasOneOfItsAddresses) 
 }
 
 TEST_F(SiteAgentsApi, AnInvitationOpensOnlyItsSitesAndEachOnce) {
-  const std::string one = invite(R"({"sites":["Shop a"],"expires_in_seconds":60})").text("secret");
-  EXPECT_EQ(join(one, "Hub", "x").outcome(), "403 site_not_invited");
-  EXPECT_EQ(join(one, "Nowhere", "x").outcome(), "403 site_not_invited");
+  const std::string first = invite(R"({"sites":["Shop a"],"expires_in_seconds":60})").text("secret");
+  EXPECT_EQ(join(first, "Hub", "x").outcome(), "403 site_not_invited");
+  EXPECT_EQ(join(first, "Nowhere", "x").outcome(), "403 site_not_invited");
   EXPECT_EQ(join(secret_, "", "x").outcome(), "422 site_required");
-  EXPECT_EQ(join(one, "", "a").text("name"), "Shop a");
-  EXPECT_EQ(join(one, "", "a").outcome(), "200");
-  EXPECT_EQ(join(one, "", "x").outcome(), "409 site_claimed");
+  EXPECT_EQ(join(first, "", "a").text("name"), "Shop a");
+  EXPECT_EQ(join(first, "", "a").outcome(), "200");
+  EXPECT_EQ(join(first, "", "x").outcome(), "409 site_claimed");
   EXPECT_EQ(join(secret_, "Shop a", "x").outcome(), "409 site_claimed");
   EXPECT_EQ(invite(R"({"sites":["a"]})").outcome(), "409 site_has_agent");
   EXPECT_EQ(invite(R"({"all":true})").text("left_out"), "1");
   EXPECT_EQ(invite(R"({"tag":"none"})").outcome(), "422 no_such_site");
   EXPECT_EQ(invite(R"({"tag":"none","all":true})").status, 422);
   pass(61s);
-  EXPECT_EQ(join(one, "", "a").outcome(), "401 invalid_invitation");
+  EXPECT_EQ(join(first, "", "a").outcome(), "401 invalid_invitation");
   EXPECT_EQ(join(invite(R"({"sites":["a"],"replace":true})").text("secret"), "", "x").outcome(), "200");
   EXPECT_EQ(take("a", begin_poll("a")), "401 unknown_agent");
 }

@@ -54,8 +54,8 @@ TEST_F(SitesApi, ASiteKeepsExtremeValuesAndIsFoundByItsName) {
   picojson::value site =
       api_.ask("GET /api/v1/sites?name=" + percent_encoded(name)).json().get("items").get(0);
   EXPECT_EQ(json::text_of(site, "name"), name);
-  for (picojson::value& one : site.get("endpoints").get<picojson::array>())
-    one.get<picojson::object>().erase("reachable");
+  for (picojson::value& endpoint : site.get("endpoints").get<picojson::array>())
+    endpoint.get<picojson::object>().erase("reachable");
   EXPECT_EQ(site.get("endpoints").serialize(), endpoints.serialize());
   const picojson::value plain = api_.ask("GET /api/v1/sites/" + south_).json().get("endpoints").get(0);
   EXPECT_EQ(json::text_of(plain, "cost_per_gb"), "0");

@@ -120,7 +120,7 @@ TEST_F(TableLimits, WrongFieldsOfAPolicyAreNamed) {
 }
 
 TEST_F(TableLimits, WrongRequestsAreRefused) {
-  const std::string one = "sites/" + create("sites", site(1));
+  const std::string first = "sites/" + create("sites", site(1));
   const auto expect = [&](const char* outcome, const std::string& method, Texts targets,
                           const std::string& body = {}, const std::string& headers = {}) {
     for (const std::string& target : targets)
@@ -130,16 +130,17 @@ TEST_F(TableLimits, WrongRequestsAreRefused) {
   expect(
       "400 bad_parameter", "GET",
       {"sites?limit=0", "policies?limit=1001", "paths?limit=many", "paths?status=unknown",
-       "sites?consistency=strong", one + "?min_revision=x", metrics + "0", metrics + "61", metrics + "1x"});
-  expect("400 unknown_parameter", "GET",
-         {"paths?name=x", "sites?colour=red", "policies?tag=x", one + "?limit=1", "metrics/summary?limit=1"});
+       "sites?consistency=strong", first + "?min_revision=x", metrics + "0", metrics + "61", metrics + "1x"});
+  expect(
+      "400 unknown_parameter", "GET",
+      {"paths?name=x", "sites?colour=red", "policies?tag=x", first + "?limit=1", "metrics/summary?limit=1"});
   expect("404 not_found", "GET",
          {"paths/none", "paths/none/metrics", metrics + "1", metrics + "60", "sites/none/probe-key",
           "policies/none"});
   expect("404 not_found", "DELETE", {"sites/none", "policies/none"});
-  expect("400 unexpected_body", "DELETE", {one}, R"({"name":"x"})");
-  expect("412 precondition_failed", "DELETE", {one}, "", "If-None-Match: *\r\n");
-  expect("400 unknown_parameter", "DELETE", {one + "?force=1"});
+  expect("400 unexpected_body", "DELETE", {first}, R"({"name":"x"})");
+  expect("412 precondition_failed", "DELETE", {first}, "", "If-None-Match: *\r\n");
+  expect("400 unknown_parameter", "DELETE", {first + "?force=1"});
   expect("405 method_not_allowed", "DELETE", {"sites"});
   expect("405 method_not_allowed", "PUT", {"paths/none"}, "{}");
   expect("400 bad_header", "POST", {"sites", "policies"}, "{}", "If-Match: \"1\"\r\n");

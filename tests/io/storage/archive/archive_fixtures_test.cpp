@@ -18,8 +18,8 @@ constexpr int64_t kYearMs = 365LL * 86'400'000;
 void copy_folder(backup::Objects& from, const std::string& folder, sim::MemoryObjects& to) {
   const backup::Listing listed = *from.list(folder);
   for (const std::string& inner : listed.folders) copy_folder(from, folder + "/" + inner, to);
-  for (const backup::Object& one : listed.objects)
-    to.all[folder + "/" + one.name] = from.read(folder + "/" + one.name, SIZE_MAX)->value();
+  for (const backup::Object& object : listed.objects)
+    to.all[folder + "/" + object.name] = from.read(folder + "/" + object.name, SIZE_MAX)->value();
 }
 
 void restore_each_revision(bool is_merged) {

@@ -30,7 +30,8 @@ class ArchiveMerging : public ::testing::Test {
   }
   size_t segments() { return archive_.segments(0)->size(); }
   std::string& merged_object() {
-    return std::ranges::find_if(objects_.all, [](const auto& one) { return one.first.contains("merged."); })
+    return std::ranges::find_if(objects_.all,
+                                [](const auto& object) { return object.first.contains("merged."); })
         ->second;
   }
   void expect_each_second(archive::Archive& from, uint64_t last = 40) {

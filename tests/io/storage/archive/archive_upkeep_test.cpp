@@ -97,9 +97,9 @@ class ArchiveChanges : public ::testing::Test {
     pages_ = 0;
     do {
       const archive::ChangePage page = *archive::list_changes(archive_, query);
-      for (const archive::Change& one : page.changes)
-        lines.push_back(std::to_string(one.revision.value) + " " + one.caller + " " + one.ns + " " +
-                        one.operation + " " + std::to_string(one.count));
+      for (const archive::Change& change : page.changes)
+        lines.push_back(std::to_string(change.revision.value) + " " + change.caller + " " + change.ns + " " +
+                        change.operation + " " + std::to_string(change.count));
       query.after = page.cursor;
       ++pages_;
     } while (query.after);
@@ -154,7 +154,8 @@ TEST_F(ArchiveChanges, NamesTheScopeThatUndoesEachChange) {
   store(2, 5);
   Lines scopes;
   const archive::ChangePage page = *archive::list_changes(archive_, {.namespaces = {"shop-3", "shop"}});
-  for (const archive::Change& one : page.changes) scopes.push_back(one.undo.scope + " " + one.undo.name);
+  for (const archive::Change& change : page.changes)
+    scopes.push_back(change.undo.scope + " " + change.undo.name);
   EXPECT_EQ(scopes, (Lines{"app shop", "namespace shop", " ", "app shop"}));
 }
 

@@ -38,10 +38,10 @@ constexpr uint64_t kLogged = 12;
 // Without the files that only lock others.
 Files files_in(const std::string& directory) {
   Files files;
-  for (const auto& one : fs::directory_iterator(directory)) {
-    const std::string name = one.path().filename();
-    if (one.is_regular_file() && name != "LOCK" && !name.ends_with("-lock"))
-      files[name] = content_of(one.path());
+  for (const auto& entry : fs::directory_iterator(directory)) {
+    const std::string name = entry.path().filename();
+    if (entry.is_regular_file() && name != "LOCK" && !name.ends_with("-lock"))
+      files[name] = content_of(entry.path());
   }
   return files;
 }

@@ -51,13 +51,13 @@ void print_user_access(const contract::UserAccessReport& report) {
     print_line("This user has no access to any protected resource.");
   }
   Table personal;
-  for (const contract::PersonalToken& one : report.personal_tokens)
-    personal.push_back(
-        {one.id, one.name, shown(one.applications), shown(one.expires_at), shown(one.last_used_at)});
+  for (const contract::PersonalToken& token : report.personal_tokens)
+    personal.push_back({token.id, token.name, shown(token.applications), shown(token.expires_at),
+                        shown(token.last_used_at)});
   print_section({"PERSONAL TOKEN", "NAME", "APPLICATIONS", "EXPIRES", "LAST USED"}, personal);
   Table created;
-  for (const contract::ListedToken& one : report.created_tokens)
-    created.push_back({one.id, one.name, one.role, shown(one.expires_at), shown(one.last_used_at)});
+  for (const contract::ListedToken& token : report.created_tokens)
+    created.push_back({token.id, token.name, token.role, shown(token.expires_at), shown(token.last_used_at)});
   print_section({"CREATED API TOKEN", "NAME", "ROLE", "EXPIRES", "LAST USED"}, created);
 }
 

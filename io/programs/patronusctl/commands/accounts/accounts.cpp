@@ -19,9 +19,10 @@ std::string user_id(Cluster& cluster, const std::string& user) {
   const std::string exact = ascii_lower(trimmed(user));
   const std::string normal = normal_email(user);
   std::string similar;
-  for (const contract::User& one : items_of(cluster, to(contract::kListUsers))) {
-    if (one.email == exact) return one.id;
-    if (one.email == normal || (similar.empty() && normal_email(one.email) == normal)) similar = one.id;
+  for (const contract::User& account : items_of(cluster, to(contract::kListUsers))) {
+    if (account.email == exact) return account.id;
+    if (account.email == normal || (similar.empty() && normal_email(account.email) == normal))
+      similar = account.id;
   }
   if (!similar.empty()) return similar;
   throw Stop{kError, "user " + user + " not found; see patronusctl user list"};
@@ -29,9 +30,9 @@ std::string user_id(Cluster& cluster, const std::string& user) {
 
 std::string token_id(Cluster& cluster, const std::string& token) {
   std::vector<std::string> ids;
-  for (const contract::Token& one : items_of(cluster, to(contract::kListTokens))) {
-    if (one.id == token) return one.id;
-    if (one.name == token) ids.push_back(one.id);
+  for (const contract::Token& listed : items_of(cluster, to(contract::kListTokens))) {
+    if (listed.id == token) return listed.id;
+    if (listed.name == token) ids.push_back(listed.id);
   }
   if (ids.size() == 1) return ids.front();
   // Don't repeat the argument: it may be the token's secret.

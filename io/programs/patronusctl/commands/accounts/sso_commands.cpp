@@ -37,7 +37,7 @@ struct SsoOption {
   [[nodiscard]] bool is(decltype(member) other) const { return member == other; }
   [[nodiscard]] bool names_file() const { return is(&SsoChange::client_secret) || is(&SsoChange::ca); }
   [[nodiscard]] bool is_in(const SsoChange& change) const {
-    return std::visit([&](auto one) { return (change.*one).has_value(); }, member);
+    return std::visit([&](auto field) { return (change.*field).has_value(); }, member);
   }
 };
 constexpr SsoOption kSsoOptions[] = {
@@ -152,7 +152,7 @@ void ask_for_client_secret(SsoChange& change) {
 std::string flag_of_sso_field(const std::string& name) {
   const auto named = contract::from_json<SsoChange>(picojson::value(picojson::object{{name, {}}}));
   const auto* option =
-      std::ranges::find_if(kSsoOptions, [&](const SsoOption& one) { return one.is_in(named); });
+      std::ranges::find_if(kSsoOptions, [&](const SsoOption& setting) { return setting.is_in(named); });
   return option == std::end(kSsoOptions) ? name : option->flag;
 }
 
@@ -246,7 +246,7 @@ int test_sso(Cluster& cluster) {
     for (const contract::ProviderCheck& check : result->checks) {
       const std::vector<std::string> row{check.name, check.result, check.detail};
       auto same = std::ranges::find_if(
-          rows, [&](const auto& one) { return std::equal(row.begin(), row.end(), one.begin()); });
+          rows, [&](const auto& existing) { return std::equal(row.begin(), row.end(), existing.begin()); });
       if (same == rows.end()) same = rows.insert(same, {row[0], row[1], row[2], ""});
       same->back() += (same->back().empty() ? "" : ", ") + result->node;
     }
@@ -278,12 +278,14 @@ void add_sso_commands(const Verb& top) {
   const Verb set =
       sso.add("set", "Configure the provider, or update the specified settings.", {set_sso, given});
   std::string names;
-  for (const SsoOption& one : kSsoOptions) {
-    names += (names.empty() ? "" : " ") + name_of_setting(one);
-    SsoOptions::Value& value = given.values[one.flag];
-    set.with({std::holds_alternative<SsoSwitchMember>(one.member) ? Option(one.flag, value.is_on, one.help)
-              : std::holds_alternative<SsoListMember>(one.member) ? Option(one.flag, value.list, one.help)
-                                                                  : Option(one.flag, value.text, one.help)});
+  for (const SsoOption& option : kSsoOptions) {
+    names += (names.empty() ? "" : " ") + name_of_setting(option);
+    SsoOptions::Value& value = given.values[option.flag];
+    set.with({std::holds_alternative<SsoSwitchMember>(option.member)
+                  ? Option(option.flag, value.is_on, option.help)
+              : std::holds_alternative<SsoListMember>(option.member)
+                  ? Option(option.flag, value.list, option.help)
+                  : Option(option.flag, value.text, option.help)});
   }
   set.with({{"--no-client-secret", given.has_no_secret, "use no client secret (for a public client)"},
             {"--public-url", given.public_url, "public URL of the dashboard; sets public_url"}});

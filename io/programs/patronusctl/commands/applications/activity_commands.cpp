@@ -46,14 +46,14 @@ void warn_of_missing_nodes(const contract::Gathered& body) {
 
 void print_top(const contract::ActivitySummary& summary, size_t rows_max) {
   Table rows;
-  for (const contract::ActivityRow& one : summary.items) {
+  for (const contract::ActivityRow& row : summary.items) {
     if (rows.size() == rows_max) break;
-    const uint64_t reads = one.hits + one.misses;
-    rows.push_back({one.name, figure_text(one.work_percent) + "%", figure_text(one.requests_per_second),
-                    shown(one.errors), ms_text(one.latency_p99_ms), shown(one.slow),
-                    one.requests == 0 ? "-" : rounded_size(one.largest_bytes),
-                    reads == 0 ? "-" : shown(one.hits * 100 / reads) + "%", shown(one.evictions),
-                    shown(one.connections)});
+    const uint64_t reads = row.hits + row.misses;
+    rows.push_back({row.name, figure_text(row.work_percent) + "%", figure_text(row.requests_per_second),
+                    shown(row.errors), ms_text(row.latency_p99_ms), shown(row.slow),
+                    row.requests == 0 ? "-" : rounded_size(row.largest_bytes),
+                    reads == 0 ? "-" : shown(row.hits * 100 / reads) + "%", shown(row.evictions),
+                    shown(row.connections)});
   }
   if (rows.empty()) {
     print_line("no application requests or connections in the last minute");
@@ -103,9 +103,10 @@ int show_clients(Cluster& cluster, const ActivityOptions& given) {
       sources += (sources.empty() ? ": " : ", ") + shown(source.connections) + " from " + source.address;
     print_line(counted(clients->total, "connection") + sources);
     Table rows;
-    for (const contract::ConnectedClient& one : clients->items) {
-      rows.push_back({one.node, one.protocol, one.address, shown(one.name), seconds_text(one.age_seconds),
-                      seconds_text(one.idle_seconds), shown(one.requests), one.last_command});
+    for (const contract::ConnectedClient& client : clients->items) {
+      rows.push_back({client.node, client.protocol, client.address, shown(client.name),
+                      seconds_text(client.age_seconds), seconds_text(client.idle_seconds),
+                      shown(client.requests), client.last_command});
     }
     if (!rows.empty())
       print_table({"NODE", "PROTOCOL", "ADDRESS", "NAME", "AGE", "IDLE", "REQUESTS", "LAST"}, rows);
@@ -116,10 +117,10 @@ int show_clients(Cluster& cluster, const ActivityOptions& given) {
 }
 
 // As much as suits a table; -o json has more.
-std::string slow_command_text(const contract::SlowCommand& one) {
-  if (!one.arguments) return one.command + " (arguments hidden)";
-  std::string text = one.command;
-  for (const std::string& argument : *one.arguments) text += " " + argument;
+std::string slow_command_text(const contract::SlowCommand& entry) {
+  if (!entry.arguments) return entry.command + " (arguments hidden)";
+  std::string text = entry.command;
+  for (const std::string& argument : *entry.arguments) text += " " + argument;
   if (text.size() <= kSlowCommandColumns) return text;
   size_t end = kSlowCommandColumns;
   while ((static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;  // not within a character of UTF-8
@@ -130,10 +131,10 @@ int show_slow_commands(Cluster& cluster, const ActivityOptions& given) {
   const auto slow = call(cluster, to(contract::kGetSlowCommands, given.name));
   return cluster.printer().result(slow.body, [&] {
     Table rows;
-    for (const contract::SlowCommand& one : slow->items) {
-      rows.push_back({shown(one.time), ms_text(one.work_ms), rounded_size(one.bytes),
-                      one.client_name.empty() ? shown(one.address) : one.client_name,
-                      slow_command_text(one)});
+    for (const contract::SlowCommand& entry : slow->items) {
+      rows.push_back({shown(entry.time), ms_text(entry.work_ms), rounded_size(entry.bytes),
+                      entry.client_name.empty() ? shown(entry.address) : entry.client_name,
+                      slow_command_text(entry)});
     }
     if (rows.empty()) {
       print_line("no slow commands recorded for " + given.name);

@@ -40,7 +40,7 @@ struct AppOptions {
 
 std::vector<std::string> unless_none(const std::vector<std::string>& given) {
   return given.size() == 1 && ascii_lower(trimmed(given.front())) == "none" ? std::vector<std::string>()
-                                                                            : given;
+                                                                              : given;
 }
 
 // A new host gets the upstreams and rules of the first present one, so that it is no more open than that.
@@ -50,8 +50,8 @@ void take_hosts(const std::vector<std::string>& names, std::vector<contract::Log
     if (const auto reason = api::normalize_host(name)) throw Stop{kUsage, "--host '" + name + "' " + *reason};
     const auto present = std::ranges::find(hosts, name, &contract::LoginHost::host);
     wanted.push_back(present != hosts.end() ? *present
-                     : hosts.empty()        ? contract::LoginHost()
-                                            : hosts.front());
+                      : hosts.empty()        ? contract::LoginHost()
+                                             : hosts.front());
     wanted.back().host = name;
   }
   hosts = std::move(wanted);
@@ -85,9 +85,9 @@ void take_options(const AppOptions& given, contract::ApplicationSettings& settin
   if (!given.hosts.empty()) take_hosts(given.hosts, settings.hosts);
   if (settings.hosts.empty() && (!given.groups.empty() || !given.upstreams.empty()))
     throw Stop{kUsage, "--group and --upstream apply only to web applications; add --host"};
-  for (contract::LoginHost& one : settings.hosts) {
-    if (!given.upstreams.empty()) one.upstreams = unless_none(given.upstreams);
-    if (!given.groups.empty()) take_groups(given, one.rules ? *one.rules : one.rules.emplace());
+  for (contract::LoginHost& host : settings.hosts) {
+    if (!given.upstreams.empty()) host.upstreams = unless_none(given.upstreams);
+    if (!given.groups.empty()) take_groups(given, host.rules ? *host.rules : host.rules.emplace());
   }
 }
 
@@ -134,24 +134,24 @@ Steps losses_of_application(Cluster& cluster, const contract::Application& befor
       after.history_bytes.value_or(limits::kChangeLogBytesMax) <
           before.history_bytes.value_or(limits::kChangeLogBytesMax))
     steps.push_back("shorten the history of " + before.name + ", which cancels lagging watches");
-  for (const contract::LoginHost& one : before.hosts) {
-    if (std::ranges::count(after.hosts, one.host, &contract::LoginHost::host) == 0)
-      steps.push_back("stop serving " + one.host + " and delete its login rules");
+  for (const contract::LoginHost& host : before.hosts) {
+    if (std::ranges::count(after.hosts, host.host, &contract::LoginHost::host) == 0)
+      steps.push_back("stop serving " + host.host + " and delete its login rules");
   }
   return steps;
 }
 
 int set_application(Cluster& cluster, const AppOptions& given) {
-  if (given.fields.given().empty() && !given.is_cache && given.preset.empty() && given.hosts.empty() &&
-      given.groups.empty() && given.upstreams.empty())
+  if (given.fields.given().empty() && !given.is_cache && given.preset.empty() &&
+      given.hosts.empty() && given.groups.empty() && given.upstreams.empty())
     throw Stop{kUsage, "specify a setting, such as --quota 1GiB; see patronusctl app set --help"};
   bool needs_token = false;
   const auto application =
-      update(cluster, to(contract::kPutApplication, given.name), [&](contract::Application& one) {
-        const contract::Application before = one;
-        take_options(given, one);
-        needs_token = one.redis != before.redis || one.etcd != before.etcd;
-        if (one.adopted && !may_take_steps(cluster, losses_of_application(cluster, before, one)))
+      update(cluster, to(contract::kPutApplication, given.name), [&](contract::Application& edited) {
+        const contract::Application before = edited;
+        take_options(given, edited);
+        needs_token = edited.redis != before.redis || edited.etcd != before.etcd;
+        if (edited.adopted && !may_take_steps(cluster, losses_of_application(cluster, before, edited)))
           throw Stop{kUsage};
       });
   tell(cluster, application,
@@ -171,11 +171,13 @@ int set_application(Cluster& cluster, const AppOptions& given) {
 int rotate_application(Cluster& cluster, const AppOptions& given) {
   const std::optional<Duration> overlap = parse_duration(given.overlap);
   if (!overlap)
-    throw Stop{kUsage, "invalid --overlap '" + given.overlap + "': expected a duration such as 10m, 7d or 0"};
+    throw Stop{kUsage,
+               "invalid --overlap '" + given.overlap + "': expected a duration such as 10m, 7d or 0"};
   const auto application = call(cluster, to(contract::kGetApplication, given.name));
   const auto tokens = application->tokens.value_or(std::vector<contract::ListedToken>());
   std::optional<ClientFiles> files;
-  if (!given.out.empty() || std::ranges::any_of(tokens, [](const auto& one) { return one.certificates > 0; }))
+  if (!given.out.empty() ||
+      std::ranges::any_of(tokens, [](const auto& listed) { return listed.certificates > 0; }))
     files = unused_files(given.out, given.name);
   if (*overlap == Duration() &&
       !may_go_on(cluster, "revoke the current token for " + given.name + " immediately"))
@@ -190,9 +192,10 @@ int rotate_application(Cluster& cluster, const AppOptions& given) {
 int adopt_application(Cluster& cluster, const AppOptions& given) {
   const auto before = call(cluster, to(contract::kGetApplication, given.name));
   Steps steps;
-  for (const contract::OwnedNamespace& one : before->usage.namespaces) {
-    if (!one.has_settings && !one.is_private)
-      steps.push_back("make namespace " + one.name + " private, so that viewers and operators can't use it");
+  for (const contract::OwnedNamespace& space : before->usage.namespaces) {
+    if (!space.has_settings && !space.is_private)
+      steps.push_back("make namespace " + space.name +
+                      " private, so that viewers and operators can't use it");
   }
   if (!may_take_steps(cluster, steps)) return kUsage;
   const auto application = call(cluster, to(contract::kAdoptApplication, given.name).repeatable());
@@ -206,12 +209,13 @@ int adopt_application(Cluster& cluster, const AppOptions& given) {
 int remove_application(Cluster& cluster, const AppOptions& given) {
   const auto application = call(cluster, to(contract::kGetApplication, given.name));
   std::vector<std::string> namespaces;
-  for (const contract::OwnedNamespace& one : application->usage.namespaces) namespaces.push_back(one.name);
+  for (const contract::OwnedNamespace& space : application->usage.namespaces)
+    namespaces.push_back(space.name);
   std::vector<std::string> tokens;
-  for (const auto& one : application->tokens.value_or(std::vector<contract::ListedToken>()))
-    tokens.push_back(one.name);
+  for (const auto& token : application->tokens.value_or(std::vector<contract::ListedToken>()))
+    tokens.push_back(token.name);
   std::vector<std::string> hosts;
-  for (const contract::LoginHost& one : application->hosts) hosts.push_back(one.host);
+  for (const contract::LoginHost& host : application->hosts) hosts.push_back(host.host);
   const auto besides = [&](const std::string& keys) {
     return "application " + given.name + " with " + keys +
            (namespaces.empty() ? "" : " (in " + shown(namespaces) + ")") +
@@ -297,7 +301,8 @@ void add_app_commands(const Verb& top) {
           "are moved.",
           {adopt_application, given}, {name});
   app.add("remove", "Delete an application and its keys, tokens and login rules.",
-          {remove_application, given}, {name, {"--dry-run", given.dry_run, "show what would be deleted"}});
+          {remove_application, given},
+          {name, {"--dry-run", given.dry_run, "show what would be deleted"}});
 }
 
 }  // namespace patronus::ctl

@@ -119,8 +119,8 @@ Rows rows_of(const Credentials& all) {
   if (!flags.empty()) rows.emplace_back("kube-apiserver", flags);
   rows.emplace_back("token", all.token);
   if (!all.ca.empty()) rows.emplace_back("CA certificate", all.ca);
-  for (const contract::Token& one : all.replaced)
-    rows.emplace_back("old token", one.id + " expires at " + shown(one.expires_at));
+  for (const contract::Token& replaced : all.replaced)
+    rows.emplace_back("old token", replaced.id + " expires at " + shown(replaced.expires_at));
   return rows;
 }
 
@@ -137,7 +137,7 @@ int print_credentials(Cluster& cluster, const contract::ApplicationSettings& app
     if (application.redis) add_redis(cluster, points->redis, all);
     if (application.etcd) add_etcd(cluster, points->etcd, all);
   }
-  for (const contract::LoginHost& one : application.hosts) all.urls.push_back("https://" + one.host + "/");
+  for (const contract::LoginHost& host : application.hosts) all.urls.push_back("https://" + host.host + "/");
   for (const std::string& ns : token.lost_grants) {
     all.warnings.push_back("the old token has a grant on namespace " + ns +
                            "; to give the new token access, run " + "patronusctl namespace grant " + ns +

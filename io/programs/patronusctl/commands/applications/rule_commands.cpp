@@ -51,7 +51,8 @@ std::string stored_path(const RuleOptions& given) {
 }
 
 // The host that --host names, or all.
-std::vector<contract::LoginHost*> chosen_hosts(contract::Application& application, const RuleOptions& given) {
+std::vector<contract::LoginHost*> chosen_hosts(contract::Application& application,
+                                               const RuleOptions& given) {
   if (application.hosts.empty()) {
     throw Stop{kError, "application " + given.name + " has no hosts; add one with app set " + given.name +
                            " --host HOST"};
@@ -61,10 +62,10 @@ std::vector<contract::LoginHost*> chosen_hosts(contract::Application& applicatio
     throw Stop{kUsage, "--host '" + wanted + "' " + *reason};
   std::vector<contract::LoginHost*> chosen;
   std::string all;
-  for (contract::LoginHost& one : application.hosts) {
-    if (!one.rules) one.rules.emplace();
-    if (wanted.empty() || one.host == wanted) chosen.push_back(&one);
-    all += (all.empty() ? "" : ", ") + one.host;
+  for (contract::LoginHost& host : application.hosts) {
+    if (!host.rules) host.rules.emplace();
+    if (wanted.empty() || host.host == wanted) chosen.push_back(&host);
+    all += (all.empty() ? "" : ", ") + host.host;
   }
   if (chosen.empty())
     throw Stop{kError, "application " + given.name + " has no host " + wanted + "; available hosts: " + all};
@@ -109,7 +110,7 @@ int add_rule(Cluster& cluster, const RuleOptions& given) {
   if (is_given(given.needs_factor, "second-factor")) rule.second_factor = given.needs_factor;
   const auto change = [&](contract::Application& application) {
     for (contract::LoginHost* host : chosen_hosts(application, given)) {
-      const auto has_path = [&](const contract::LoginRule& one) { return one.path == rule.path; };
+      const auto has_path = [&](const contract::LoginRule& existing) { return existing.path == rule.path; };
       if (!given.keeps_others) std::erase_if(*host->rules, has_path);
       host->rules->push_back(rule);
     }
@@ -126,7 +127,7 @@ int remove_rule(Cluster& cluster, const RuleOptions& given) {
     size_t removed = 0;
     for (contract::LoginHost* host : chosen_hosts(application, given))
       removed +=
-          std::erase_if(*host->rules, [&](const contract::LoginRule& one) { return one.path == path; });
+          std::erase_if(*host->rules, [&](const contract::LoginRule& rule) { return rule.path == path; });
     if (removed == 0) throw Stop{kError, "no rule found for " + path + "; see app rule list " + given.name};
   };
   if (!given.dry_run)
@@ -157,7 +158,8 @@ void prepare_login_page(Cluster& cluster) {
 void add_rule_commands(const Verb& app) {
   auto& given = app.keep<RuleOptions>();
   const Option name("NAME", given.name, "application name");
-  const Option host("--host", given.host, "limit the command to this host [all of the application's hosts]");
+  const Option host("--host", given.host,
+                    "limit the command to this host [all of the application's hosts]");
   const Option path =
       Option("--path", given.rule.path, "path such as /admin; also matches all paths below it").required();
   const Verb rule = app.group("rule", "Manage path-based access rules for a web application.");

@@ -51,14 +51,14 @@ int list_applications(Cluster& cluster) {
   for (const contract::ActivityRow& row : activity->items) figures[row.name] = row;
   const auto known = [&](const std::string& text) { return is_success(activity) ? text : "-"; };
   const int code =
-      print_list(cluster, to(contract::kListApplications), [&](const contract::Application& one) {
-        const contract::ActivityFigures& own = figures[one.name];
-        return Rows{{"APPLICATION", one.name},
-                    {"USES", uses_text(one)},
-                    {"KEYS", shown(one.usage.keys)},
-                    {"SIZE", shown_size(one.usage.bytes)},
-                    {"QUOTA", shown_size(one.usage.limit_bytes, "none")},
-                    {"EVICTION", std::string(eviction_text(one.eviction))},
+      print_list(cluster, to(contract::kListApplications), [&](const contract::Application& application) {
+        const contract::ActivityFigures& own = figures[application.name];
+        return Rows{{"APPLICATION", application.name},
+                    {"USES", uses_text(application)},
+                    {"KEYS", shown(application.usage.keys)},
+                    {"SIZE", shown_size(application.usage.bytes)},
+                    {"QUOTA", shown_size(application.usage.limit_bytes, "none")},
+                    {"EVICTION", std::string(eviction_text(application.eviction))},
                     {"REQ/S", known(one_decimal(own.requests_per_second))},
                     {"ERRORS", known(shown(own.errors))},
                     {"CLIENTS", known(shown(own.connections))}};
@@ -68,21 +68,21 @@ int list_applications(Cluster& cluster) {
 }
 
 void add_namespace_rows(const contract::Application& application, Rows& rows) {
-  for (const contract::OwnedNamespace& one : application.usage.namespaces) {
-    std::string text = one.name + ": " + counted(one.keys, "key") + ", " + shown_size(one.bytes);
-    if (one.quota_bytes) text += ", own quota " + shown_size(one.quota_bytes);
-    if (one.eviction != application.eviction)
-      text += ", eviction " + std::string(eviction_text(one.eviction));
-    if (!one.is_private) text += ", not private";
-    rows.emplace_back(one.database ? "database " + shown(one.database) : "namespace", text);
+  for (const contract::OwnedNamespace& space : application.usage.namespaces) {
+    std::string text = space.name + ": " + counted(space.keys, "key") + ", " + shown_size(space.bytes);
+    if (space.quota_bytes) text += ", own quota " + shown_size(space.quota_bytes);
+    if (space.eviction != application.eviction)
+      text += ", eviction " + std::string(eviction_text(space.eviction));
+    if (!space.is_private) text += ", not private";
+    rows.emplace_back(space.database ? "database " + shown(space.database) : "namespace", text);
   }
 }
 
 void add_login_rows(const contract::Application& application, Rows& rows) {
-  for (const contract::LoginHost& one : application.hosts) {
+  for (const contract::LoginHost& host : application.hosts) {
     rows.emplace_back("host",
-                      one.host + (one.upstreams.empty() ? "" : ", served by " + shown(one.upstreams)));
-    for (const contract::LoginRule& rule : one.rules.value_or(std::vector<contract::LoginRule>()))
+                      host.host + (host.upstreams.empty() ? "" : ", served by " + shown(host.upstreams)));
+    for (const contract::LoginRule& rule : host.rules.value_or(std::vector<contract::LoginRule>()))
       rows.emplace_back("  rule", rule.path + ": " + api::who_may_open(rule));
   }
 }
@@ -101,17 +101,17 @@ void add_activity_rows(const contract::ApplicationActivity& activity, Rows& rows
                                  counted(recent.evictions, "key") + " evicted");
   rows.emplace_back("clients", shown(recent.connections));
   for (size_t i = 0; i < std::min(kShownKeys, activity.busiest_keys.size()); ++i) {
-    const contract::BusyKey& one = activity.busiest_keys[i];
-    rows.emplace_back("busy key", one.key + " in " + one.ns + ": about " + counted(one.requests, "request"));
+    const contract::BusyKey& key = activity.busiest_keys[i];
+    rows.emplace_back("busy key", key.key + " in " + key.ns + ": about " + counted(key.requests, "request"));
   }
 }
 
 void add_key_rows(const char* heading, const std::vector<contract::SizedKey>& keys, Rows& rows) {
   for (size_t i = 0; i < std::min(kShownKeys, keys.size()); ++i) {
-    const contract::SizedKey& one = keys[i];
-    rows.emplace_back(heading, (one.key.empty() ? "(hidden)" : one.key) + " in " + one.ns + ": " + one.type +
-                                   ", " + (one.length ? counted(*one.length, "element") + ", " : "") +
-                                   shown_size(one.bytes));
+    const contract::SizedKey& key = keys[i];
+    rows.emplace_back(heading, (key.key.empty() ? "(hidden)" : key.key) + " in " + key.ns + ": " + key.type +
+                                   ", " + (key.length ? counted(*key.length, "element") + ", " : "") +
+                                   shown_size(key.bytes));
   }
 }
 
@@ -141,13 +141,13 @@ int show_application(Cluster& cluster, const AppNameOptions& given) {
     rows.emplace_back("scripts", "at most " + shown(application->script_seconds) + " s each");
   add_namespace_rows(*application, rows);
   add_login_rows(*application, rows);
-  for (const contract::ListedToken& one :
+  for (const contract::ListedToken& token :
        application->tokens.value_or(std::vector<contract::ListedToken>())) {
-    rows.emplace_back(
-        "token",
-        one.name + " (" + one.id + "), " + one.role +
-            (one.expires_at.unix_ms == 0 ? "" : ", expires at " + shown(one.expires_at)) +
-            (one.last_used_at.unix_ms == 0 ? ", never used" : ", last used at " + shown(one.last_used_at)));
+    rows.emplace_back("token",
+                      token.name + " (" + token.id + "), " + token.role +
+                          (token.expires_at.unix_ms == 0 ? "" : ", expires at " + shown(token.expires_at)) +
+                          (token.last_used_at.unix_ms == 0 ? ", never used"
+                                                           : ", last used at " + shown(token.last_used_at)));
   }
   if (is_success(activity)) add_activity_rows(*activity, rows);
   add_key_rows("large key", survey->largest, rows);

@@ -36,20 +36,20 @@ struct BalancerRemovalOptions {
   bool dry_run = false;
 };
 
-std::string balancer_state(const contract::BalancerView& one) {
-  if (!one.enrolled) return one.state == BalancerState::kDown ? "down, not enrolled" : "not enrolled";
-  if (one.state == BalancerState::kUnknown) return "unknown";
-  if (one.state == BalancerState::kDown) return one.checks ? "agent down" : "down";
-  if (one.haproxy_runs != true) return "HAProxy down";
-  if (one.reach.state >= contract::ReachState::kUnreachable) return "unreachable";
-  return one.without_vrrp.empty() ? "up" : "up, VRRP blocked";
+std::string balancer_state(const contract::BalancerView& view) {
+  if (!view.enrolled) return view.state == BalancerState::kDown ? "down, not enrolled" : "not enrolled";
+  if (view.state == BalancerState::kUnknown) return "unknown";
+  if (view.state == BalancerState::kDown) return view.checks ? "agent down" : "down";
+  if (view.haproxy_runs != true) return "HAProxy down";
+  if (view.reach.state >= contract::ReachState::kUnreachable) return "unreachable";
+  return view.without_vrrp.empty() ? "up" : "up, VRRP blocked";
 }
 
-std::string balancer_certificate(const contract::BalancerView& one) {
-  if (!one.certificate) return "-";
-  return std::string(one.certificate_current == true ? "current" : "outdated") + ", valid until " +
-         rfc3339(one.certificate->not_after.unix_ms).substr(0, std::string_view("2030-01-31").size()) +
-         ", issued by " + one.certificate->issuer;
+std::string balancer_certificate(const contract::BalancerView& view) {
+  if (!view.certificate) return "-";
+  return std::string(view.certificate_current == true ? "current" : "outdated") + ", valid until " +
+         rfc3339(view.certificate->not_after.unix_ms).substr(0, std::string_view("2030-01-31").size()) +
+         ", issued by " + view.certificate->issuer;
 }
 
 Rows front_rows(const contract::BalancerList& list) {
@@ -66,15 +66,16 @@ int list_balancers(Cluster& cluster) {
     if (list->items.empty())
       return tell(cluster, list, "no load balancers are enrolled or health-checking this cluster");
     Table rows;
-    for (const contract::BalancerView& one : list->items) {
-      rows.push_back({one.name, one.address, shown(one.node), balancer_state(one), shown(one.checks),
-                      shown(one.ready_nodes), list->virtual_address.empty() ? "-" : shown(one.holds_address),
-                      balancer_certificate(one)});
+    for (const contract::BalancerView& view : list->items) {
+      rows.push_back({view.name, view.address, shown(view.node), balancer_state(view), shown(view.checks),
+                      shown(view.ready_nodes),
+                      list->virtual_address.empty() ? "-" : shown(view.holds_address),
+                      balancer_certificate(view)});
     }
     print_table({"BALANCER", "ADDRESS", "NODE", "STATE", "CHECKS", "READY", "VIRTUAL IP", "CERTIFICATE"},
                 rows);
-    for (const contract::BalancerView& one : list->items) {
-      if (!one.error.empty()) print_line(one.name + ": " + one.error);
+    for (const contract::BalancerView& view : list->items) {
+      if (!view.error.empty()) print_line(view.name + ": " + view.error);
     }
     return kOk;
   });

@@ -55,21 +55,21 @@ Duration certificate_timeout(const std::string& typed) {
 std::vector<std::string> balancers_showing(const BalancerList& list, bool shows,
                                            std::initializer_list<BalancerState> states) {
   std::vector<std::string> names;
-  for (const contract::BalancerView& one : list.items) {
-    if (one.enrolled && std::ranges::count(states, one.state) > 0 &&
-        (one.certificate_current == true) == shows)
-      names.push_back(one.name);
+  for (const contract::BalancerView& view : list.items) {
+    if (view.enrolled && std::ranges::count(states, view.state) > 0 &&
+        (view.certificate_current == true) == shows)
+      names.push_back(view.name);
   }
   return names;
 }
 
 int print_shared_certificate(const Cluster& cluster, const Answer<BalancerList>& list) {
   Rows rows;
-  if (const auto& one = list->certificate) {
-    rows = {{"names", shown(one->names)},
-            {"issuer", one->issuer},
-            {"valid until", shown(one->not_after)},
-            {"fingerprint", one->fingerprint},
+  if (const auto& certificate = list->certificate) {
+    rows = {{"names", shown(certificate->names)},
+            {"issuer", certificate->issuer},
+            {"valid until", shown(certificate->not_after)},
+            {"fingerprint", certificate->fingerprint},
             {"served by", shown(balancers_showing(*list, true, {BalancerState::kUp}))}};
     if (!list->uncovered_names.empty()) rows.emplace_back("does not cover", shown(list->uncovered_names));
     const auto others =

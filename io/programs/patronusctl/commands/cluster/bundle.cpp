@@ -65,8 +65,8 @@ void add_bundled_settings(json::Writer& out, Cluster& cluster, const contract::C
 void write_bundle(const std::string& path, Cluster& cluster, const std::vector<findings::Examined>& examined,
                   const std::vector<findings::Finding>& found) {
   const auto complete = std::ranges::find_if(
-      examined, [](const findings::Examined& one) { return one.status && one.status->is_complete(); });
-  const auto answers = [](const findings::Examined& one) { return !one.node.empty(); };
+      examined, [](const findings::Examined& node) { return node.status && node.status->is_complete(); });
+  const auto answers = [](const findings::Examined& node) { return !node.node.empty(); };
   const auto nodes = static_cast<size_t>(std::ranges::count_if(examined, answers));
   if (nodes > 0 && complete == examined.end())
     throw Stop{kNotAllowed,

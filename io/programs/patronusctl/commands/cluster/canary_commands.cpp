@@ -58,7 +58,7 @@ int set_node_weight(Cluster& cluster, const CanaryOptions& given) {
   return tell(cluster, successful(put_weight(cluster, given.node, given.weight)),
               "set the weight of node " + given.node + " to " + shown(given.weight) +
                   (given.weight == 0 ? "; HAProxy will send its clients to the other nodes within seconds"
-                                     : " out of 100; HAProxy distributes new clients by weight"));
+                                       : " out of 100; HAProxy distributes new clients by weight"));
 }
 
 Answer<contract::NodeWithReport> look_at_node(Cluster& cluster, const std::string& id) {
@@ -167,7 +167,8 @@ void print_checks(const Cluster& cluster, const CanaryVerdict& verdict) {
   cluster.printer().result(contract::to_json(verdict), [&] {
     const auto& [id, overall, is_taken_out, checks] = verdict;
     Table rows;
-    for (const CanaryCheck& one : checks) rows.push_back({one.name, comparison_name(one.result), one.text});
+    for (const CanaryCheck& check : checks)
+      rows.push_back({check.name, comparison_name(check.result), check.text});
     print_table({"CHECK", "RESULT", "DETAILS"}, rows);
     if (overall == Comparison::kGood)
       return print_line("node " + id + " is performing as well as the other nodes");

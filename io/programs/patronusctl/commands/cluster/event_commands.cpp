@@ -33,9 +33,8 @@ std::string start_of_events(const std::string& typed) {
 }
 
 std::string typed_event_id(std::string id) {
-  std::erase_if(id, [](unsigned char one) { return std::isspace(one) != 0; });
-  std::ranges::transform(id, id.begin(),
-                         [](unsigned char one) { return static_cast<char>(std::tolower(one)); });
+  std::erase_if(id, [](unsigned char c) { return std::isspace(c) != 0; });
+  std::ranges::transform(id, id.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
   if (id.empty()) throw Stop{kUsage, "ID is empty; to find event ids, run patronusctl event list"};
   return id;
 }

@@ -48,19 +48,19 @@ int invite_machines(Cluster& cluster, const InviteOptions& given) {
   const std::string until = "until " + shown(made->expires_at);
   return tell(cluster, made,
               (given.count == 1 ? "Run this on the new machine. The token is single-use and valid " + until
-                                : "Run this on each of the " + shown(given.count) +
-                                      " new machines. The token is valid " + until) +
+                                  : "Run this on each of the " + shown(given.count) +
+                                        " new machines. The token is valid " + until) +
                   ":\n\n  patronusctl " + (is_for_balancers ? "balancer " : "") + "setup --join " +
                   shell_quoted(made->token));
 }
 
 int list_invitations(Cluster& cluster) {
-  return print_list(cluster, to(contract::kListJoinTokens), [](const contract::InvitationView& one) {
-    return Rows{{"ID", one.id},
-                {"KIND", one.kind == InvitationKind::kBalancer ? "balancer" : "node"},
-                {"USED", shown(one.used_by.size()) + " of " + shown(one.count)},
-                {"BY", shown(one.used_by)},
-                {"EXPIRES", shown(one.expires_at)}};
+  return print_list(cluster, to(contract::kListJoinTokens), [](const contract::InvitationView& invitation) {
+    return Rows{{"ID", invitation.id},
+                {"KIND", invitation.kind == InvitationKind::kBalancer ? "balancer" : "node"},
+                {"USED", shown(invitation.used_by.size()) + " of " + shown(invitation.count)},
+                {"BY", shown(invitation.used_by)},
+                {"EXPIRES", shown(invitation.expires_at)}};
   });
 }
 

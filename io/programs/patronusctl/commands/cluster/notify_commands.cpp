@@ -105,9 +105,9 @@ int notify_list(Cluster& cluster) {
     return tell(cluster, all,
                 "no notification targets are configured; add one with patronusctl notify add NAME URL");
   Table rows;
-  for (const contract::NotifyTarget& one : all->targets)
-    rows.push_back({one.name, notify_kind_name(one.kind), one.host, shown(one.delivered_at),
-                    shown(one.waiting), notify_target_state(one)});
+  for (const contract::NotifyTarget& target : all->targets)
+    rows.push_back({target.name, notify_kind_name(target.kind), target.host, shown(target.delivered_at),
+                    shown(target.waiting), notify_target_state(target)});
   print_table({"NAME", "KIND", "HOST", "DELIVERED", "WAITING", "STATE"}, rows);
   if (all->paused_until.unix_ms != 0)
     print_line("paused by " + shown(all->paused_by) + " until " + shown(all->paused_until) +
@@ -124,14 +124,15 @@ int notify_test(Cluster& cluster, const NotifyOptions& given) {
   if (given.target.name.empty()) {
     names.clear();
     const auto all = call(cluster, to(contract::kGetNotifications));
-    for (const contract::NotifyTarget& one : all->targets) names.push_back(one.name);
+    for (const contract::NotifyTarget& target : all->targets) names.push_back(target.name);
   }
   if (names.empty())
     throw Stop{kError,
                "no notification targets are configured; add one with patronusctl notify add NAME URL"};
   picojson::array results;
   bool is_ok = true;
-  for (const std::string& name : names) is_ok = send_notify_test(cluster, name, given.node, results) && is_ok;
+  for (const std::string& name : names)
+    is_ok = send_notify_test(cluster, name, given.node, results) && is_ok;
   if (cluster.printer().is_json()) {
     const picojson::object all{{"ok", picojson::value(is_ok)}, {"tests", picojson::value(results)}};
     print_line(picojson::value(all).serialize());

@@ -29,15 +29,15 @@ std::multimap<pid_t, ListedProcess> all_processes() {
   std::error_code error;
   for (std::filesystem::directory_iterator at("/proc", error), end; !error && at != end;
        at.increment(error)) {
-    ListedProcess one;
-    if (!(std::istringstream(at->path().filename().string()) >> one.id)) continue;
+    ListedProcess process;
+    if (!(std::istringstream(at->path().filename().string()) >> process.id)) continue;
     std::ostringstream content;
     content << std::ifstream(at->path() / "stat").rdbuf();
     const std::string text = content.str();
     pid_t group = 0;
-    if (std::istringstream(text.substr(text.rfind(')') + 1)) >> one.state >> one.parent >> group >>
-        one.session)
-      all.emplace(one.parent, one);
+    if (std::istringstream(text.substr(text.rfind(')') + 1)) >> process.state >> process.parent >> group >>
+        process.session)
+      all.emplace(process.parent, process);
   }
   return all;
 }
@@ -56,9 +56,9 @@ std::vector<pid_t> descendants(std::optional<pid_t> session) {
       parents.pop_back();
       continue;
     }
-    const ListedProcess& one = child.mapped();
-    parents.push_back(one.id);
-    if (one.state != 'Z' && (!session || one.session == *session)) found.push_back(one.id);
+    const ListedProcess& process = child.mapped();
+    parents.push_back(process.id);
+    if (process.state != 'Z' && (!session || process.session == *session)) found.push_back(process.id);
   }
   return found;
 }

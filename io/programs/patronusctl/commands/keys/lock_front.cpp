@@ -20,10 +20,10 @@ namespace patronus::ctl {
 namespace {
 
 sigset_t only(int number) {
-  sigset_t one;
-  sigemptyset(&one);
-  sigaddset(&one, number);
-  return one;
+  sigset_t mask;
+  sigemptyset(&mask);
+  sigaddset(&mask, number);
+  return mask;
 }
 
 // A signal to the process group has reached the command already, and must not be passed on. Nothing in a
@@ -72,8 +72,8 @@ class Witness {
     // The kernel signals the members of a group one after the other.
     constexpr timespec kPatience{0, 10'000'000};
     for (int number = 0; ::recv(socket, &number, sizeof number, 0) > 0;) {
-      const sigset_t one = only(number);
-      const bool has = ::sigtimedwait(&one, nullptr, &kPatience) == number;
+      const sigset_t mask = only(number);
+      const bool has = ::sigtimedwait(&mask, nullptr, &kPatience) == number;
       (void)::send(socket, &has, sizeof has, MSG_NOSIGNAL);
     }
     ::_exit(0);
@@ -85,11 +85,11 @@ class Witness {
 
 // Returns when this process is continued.
 void stop_by(int number) {
-  const sigset_t one = only(number);
+  const sigset_t mask = only(number);
   const auto before = std::signal(number, SIG_DFL);
   std::raise(number);
-  ::pthread_sigmask(SIG_UNBLOCK, &one, nullptr);
-  ::pthread_sigmask(SIG_BLOCK, &one, nullptr);
+  ::pthread_sigmask(SIG_UNBLOCK, &mask, nullptr);
+  ::pthread_sigmask(SIG_BLOCK, &mask, nullptr);
   std::signal(number, before);
 }
 

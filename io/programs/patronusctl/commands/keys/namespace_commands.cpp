@@ -122,8 +122,8 @@ int set_namespaces(Cluster& cluster, const NamespaceOptions& given) {
 // Gives the grantee this access, or removes its grant if that is empty.
 void change_grant(const contract::Grant& grant, const std::string& grantee, contract::Namespace& space) {
   if (!space.grants) throw Stop{kNotAllowed, "only administrators can change grants"};
-  auto at = std::ranges::find_if(*space.grants, [&](const contract::Grant& one) {
-    return one.group == grant.group && one.user == grant.user && one.token == grant.token;
+  auto at = std::ranges::find_if(*space.grants, [&](const contract::Grant& existing) {
+    return existing.group == grant.group && existing.user == grant.user && existing.token == grant.token;
   });
   if (at == space.grants->end() && grant.access.empty())
     throw Stop{
@@ -149,7 +149,7 @@ int update_grant(Cluster& cluster, const NamespaceOptions& given) {
     }
   }
   const auto space = update(cluster, to(contract::kPutNamespace, given.name),
-                            [&](contract::Namespace& one) { change_grant(grant, grantee, one); });
+                            [&](contract::Namespace& edited) { change_grant(grant, grantee, edited); });
   const char* may = grant.access == "read" ? " now has read access to" : " now has read and write access to";
   tell(cluster, space,
        grantee + (grant.access.empty() ? " no longer has a grant on" : may) + " namespace " + given.name);
@@ -208,11 +208,13 @@ void add_namespace_commands(const Verb& top) {
   space.add("list", "List the namespaces you can read that have keys or settings.", list_namespaces);
   space.add("show", "Show a namespace's settings and usage. Administrators also see its grants.",
             {show_namespace, given}, {name});
-  const Verb set = space.add("set", "Update the specified settings and leave the rest unchanged.",
-                             {set_namespaces, given}, {{"NAMESPACE", given.names, "one or more namespaces"}});
+  const Verb set =
+      space.add("set", "Update the specified settings and leave the rest unchanged.",
+                {set_namespaces, given}, {{"NAMESPACE", given.names, "one or more namespaces"}});
   given.fields.add_to(set, contract::table_of<contract::Namespace>());
   set.with(
-      {Option("--public", given.is_public, "make the namespace readable by viewers and writable by operators")
+      {Option("--public", given.is_public,
+              "make the namespace readable by viewers and writable by operators")
            .excludes("--private"),
        Option("--preset", given.preset,
               "kubernetes: private, no eviction, and 256MiB of history to cover the five minutes that the "

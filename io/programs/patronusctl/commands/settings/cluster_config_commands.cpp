@@ -79,9 +79,9 @@ std::string for_people(const std::string& name, const std::string& value) {
 // The nodes that have a value of their own, which differs.
 std::string overrides_of(const ClusterConfig& config, const std::string& name) {
   std::string text;
-  for (const contract::SettingOverride& one : config.overrides) {
-    if (one.name == name && one.value != value_in(config, name))
-      text += (text.empty() ? "" : "; ") + one.node + ": " + for_people(name, one.value);
+  for (const contract::SettingOverride& entry : config.overrides) {
+    if (entry.name == name && entry.value != value_in(config, name))
+      text += (text.empty() ? "" : "; ") + entry.node + ": " + for_people(name, entry.value);
   }
   return text;
 }
@@ -270,7 +270,8 @@ void add_cluster_config_commands(const Verb& top) {
   config.add("unset", "Reset cluster settings to their defaults.", {unset_settings, given},
              {name, Option("MORE", given.more, "additional setting names").required(false)});
   config.add("history", "List recent changes to the cluster settings.", show_settings_history);
-  config.add("rollback", "Roll back the cluster settings to an earlier version.", {roll_back_settings, given},
+  config.add("rollback", "Roll back the cluster settings to an earlier version.",
+             {roll_back_settings, given},
              {Option("VERSION", given.version,
                      "version from config history; 0 resets all settings [the previous version]")
                   .required(false),

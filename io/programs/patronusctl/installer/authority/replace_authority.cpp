@@ -106,8 +106,8 @@ class Replacement {
     }
     if (progress.waiting.empty()) return;
     std::string names;
-    for (const contract::AuthorityLaggard& one : progress.waiting)
-      names += "\n  " + shown(one.name) + (one.problem.empty() ? "" : ": " + shown(one.problem));
+    for (const contract::AuthorityLaggard& machine : progress.waiting)
+      names += "\n  " + shown(machine.name) + (machine.problem.empty() ? "" : ": " + shown(machine.problem));
     if (progress.waiting_count > progress.waiting.size())
       names += "\n  and " + std::to_string(progress.waiting_count - progress.waiting.size()) + " more";
     const bool may_skip = !progress.waiting.front().required;

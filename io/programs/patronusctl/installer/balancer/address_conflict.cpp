@@ -40,8 +40,8 @@ using ReadOwner = std::function<std::optional<std::string>(std::string_view pack
 std::string hardware_text(std::string_view bytes) {
   constexpr std::string_view kDigits = "0123456789abcdef";
   std::string text;
-  for (const char one : bytes) {
-    const auto byte = static_cast<unsigned char>(one);
+  for (const char c : bytes) {
+    const auto byte = static_cast<unsigned char>(c);
     text += {kDigits[byte >> 4U], kDigits[byte & 15U], ':'};
   }
   return text.substr(0, text.empty() ? 0 : text.size() - 1);

@@ -64,11 +64,11 @@ std::vector<std::string> check_command() {
   return command;
 }
 
-void store(const Content& one) {
-  if (one.text.empty())
-    ::unlink(one.path.c_str());
+void store(const Content& file) {
+  if (file.text.empty())
+    ::unlink(file.path.c_str());
   else
-    or_stop(write_file(one.path, one.text, one.mode, IfThere::kReplace));
+    or_stop(write_file(file.path, file.text, file.mode, IfThere::kReplace));
 }
 
 std::string without_our_configuration(const std::string& defaults) {
@@ -103,11 +103,11 @@ std::string text_of(const std::string& path) { return is_there(path) ? or_stop(r
 
 Rows write_changed(const std::vector<Content>& all) {
   Rows written;
-  for (const Content& one : all) {
-    if (read_text(one.path).value_or("") == one.text) continue;
+  for (const Content& file : all) {
+    if (read_text(file.path).value_or("") == file.text) continue;
     or_stop(write_file(kHaproxyReloadDue, "", kPublic, IfThere::kReplace));
-    store(one);
-    written.emplace_back(one.path, one.text.empty() ? "deleted" : one.about);
+    store(file);
+    written.emplace_back(file.path, file.text.empty() ? "deleted" : file.about);
   }
   return written;
 }
@@ -115,9 +115,9 @@ Rows write_changed(const std::vector<Content>& all) {
 Rows write_checked(const std::vector<Content>& all) {
   const bool was_due = is_there(kHaproxyReloadDue);
   std::vector<Content> former;
-  for (const Content& one : all) {
-    std::string text = read_text(one.path).value_or("");
-    if (text != one.text) former.insert(former.begin(), {one.path, std::move(text), one.mode});
+  for (const Content& file : all) {
+    std::string text = read_text(file.path).value_or("");
+    if (text != file.text) former.insert(former.begin(), {file.path, std::move(text), file.mode});
   }
   if (former.empty()) return {};
   try {
@@ -126,7 +126,7 @@ Rows write_checked(const std::vector<Content>& all) {
                 "HAProxy rejected the new configuration, so the previous one remains active: ");
     return written;
   } catch (const Stop&) {
-    for (const Content& one : former) store(one);
+    for (const Content& file : former) store(file);
     if (!was_due) ::unlink(kHaproxyReloadDue);
     throw;
   }
@@ -264,7 +264,8 @@ std::optional<tls::ServedInfo> certificate_shown(const Address& listener, const 
   std::string name = host;
   if (tls::is_dns_name(name))
     SSL_ctrl(session.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
-  const X509* shown = SSL_connect(session.get()) == 1 ? SSL_get0_peer_certificate(session.get()) : nullptr;
+  const X509* shown =
+      SSL_connect(session.get()) == 1 ? SSL_get0_peer_certificate(session.get()) : nullptr;
   if (shown != nullptr) SSL_shutdown(session.get());
   ERR_clear_error();
   return shown == nullptr ? std::nullopt : tls::served_info(tls::to_pem(shown));

@@ -111,8 +111,8 @@ Result<> check_texts(const Wanted& cluster) {
   if (cluster.redis_port.value_or(0) > UINT16_MAX || cluster.etcd_port.value_or(0) > UINT16_MAX)
     return wrong("port");
   if (cluster.balancers.size() > limits::kBalancersMax) return wrong("number of load balancers");
-  for (const contract::EnrolledBalancer& one : cluster.balancers) {
-    if (!is_node_id(one.name) || !Network::parse_address(one.address)) return wrong("load balancer");
+  for (const contract::EnrolledBalancer& peer : cluster.balancers) {
+    if (!is_node_id(peer.name) || !Network::parse_address(peer.address)) return wrong("load balancer");
   }
   if (!cluster.virtual_address.empty() && !Network::parse(cluster.virtual_address))
     return wrong("virtual IP address");
@@ -122,19 +122,21 @@ Result<> check_texts(const Wanted& cluster) {
 }
 
 std::optional<Wanted> newest_of(const std::vector<Wanted>& answers, const Wanted& known) {
-  const auto is_same_cluster = [&](const Wanted& one) { return one.cluster_id == known.cluster_id; };
+  const auto is_same_cluster = [&](const Wanted& response) {
+    return response.cluster_id == known.cluster_id;
+  };
   // A recovered or restored cluster has another id, and may have a lower revision.
   const bool is_replaced = std::ranges::none_of(answers, is_same_cluster);
   const Wanted* best = nullptr;
-  for (const Wanted& one : answers) {
-    const bool counts = is_replaced || one.revision > known.revision ||
-                        (one.revision == known.revision && is_same_cluster(one));
-    if (counts && (best == nullptr || one.revision > best->revision)) best = &one;
+  for (const Wanted& response : answers) {
+    const bool counts = is_replaced || response.revision > known.revision ||
+                        (response.revision == known.revision && is_same_cluster(response));
+    if (counts && (best == nullptr || response.revision > best->revision)) best = &response;
   }
   if (best == nullptr) return std::nullopt;
   Wanted newest = *best;
-  for (const Wanted& one : answers)
-    newest.revocations = newest_revocations(newest.revocations, one.revocations, newest.authorities);
+  for (const Wanted& response : answers)
+    newest.revocations = newest_revocations(newest.revocations, response.revocations, newest.authorities);
   return newest;
 }
 
@@ -210,8 +212,8 @@ KeepalivedPlan plan_keepalived(const Wanted& cluster, const Site& site) {
   if (!host.empty() && host != "0.0.0.0" && host != "::" && host != "[::]")
     return {"", cannot + "FRONT_BIND in /etc/default/haproxy restricts HAProxy to a single address"};
   std::string peers;
-  for (const contract::EnrolledBalancer& one : cluster.balancers) {
-    const std::optional<Network> peer = Network::parse(one.address);
+  for (const contract::EnrolledBalancer& enrolled : cluster.balancers) {
+    const std::optional<Network> peer = Network::parse(enrolled.address);
     if (peer && peer->is_v6 == shared->is_v6 && peer->bytes != own->address.bytes)
       peers += "        " + peer->address_text() + "\n";
   }

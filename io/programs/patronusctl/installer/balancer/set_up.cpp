@@ -55,8 +55,9 @@ bool has_authority(const Address& server, const std::string& root) {
   question.trusts_anyone = true;
   const auto all = tls::parse_certificates(
       HttpClient("", kServeLookTimeout).ask("https://" + server.text(), question).body);
-  return all.ok() &&
-         std::ranges::any_of(*all, [&](const tls::Certificate& one) { return pin_for(one.get()) == root; });
+  return all.ok() && std::ranges::any_of(*all, [&](const tls::Certificate& certificate) {
+           return pin_for(certificate.get()) == root;
+         });
 }
 
 // Key and credential are stored before the request, since a used invitation works only for the same ones.

@@ -31,8 +31,8 @@ grpc::Fields fields_of(std::string_view message) {
 // Of a list in a message.
 std::vector<grpc::Fields> items_of(const grpc::Fields& message, uint32_t number) {
   std::vector<grpc::Fields> items;
-  for (const grpc::Fields::One& one : message.all()) {
-    if (one.number == number) items.push_back(fields_of(one.bytes));
+  for (const grpc::Fields::One& field : message.all()) {
+    if (field.number == number) items.push_back(fields_of(field.bytes));
   }
   return items;
 }

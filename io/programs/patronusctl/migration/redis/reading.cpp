@@ -60,38 +60,38 @@ std::vector<Reading> Reading::look_up(Side& side, std::span<const std::string> k
   std::vector<Reading*> measured;
   commands.clear();
   for (size_t i = 0; i < keys.size(); ++i) {
-    Reading& one = all[i];
+    Reading& reading = all[i];
     const Reply& name = replies[2 * i];
     const Reply& ttl = replies[2 * i + 1];
     const std::optional<ValueType> known = type_called(name.text);
-    one.key = keys[i];
-    one.exists = name.text != "none" && ttl.number != -2;
-    if (!one.exists) continue;
+    reading.key = keys[i];
+    reading.exists = name.text != "none" && ttl.number != -2;
+    if (!reading.exists) continue;
     if (name.is_error() || ttl.is_error()) {
-      one.fault = name.is_error() ? name.text : ttl.text;
+      reading.fault = name.is_error() ? name.text : ttl.text;
     } else if (!known) {
-      one.fault = "unsupported module type " + name.text;
-      one.is_of_module = true;
+      reading.fault = "unsupported module type " + name.text;
+      reading.is_of_module = true;
     } else {
-      one.type = *known;
-      if (ttl.number >= 0) one.expiry = expiry_after(ttl.number, asked_ms, answered_ms);
-      commands.push_back(one.type == ValueType::kStream
-                             ? Command{"XINFO", "STREAM", one.key}
-                             : Command{kSizeCommands.at(static_cast<size_t>(one.type)), one.key});
-      measured.push_back(&one);
+      reading.type = *known;
+      if (ttl.number >= 0) reading.expiry = expiry_after(ttl.number, asked_ms, answered_ms);
+      commands.push_back(reading.type == ValueType::kStream
+                             ? Command{"XINFO", "STREAM", reading.key}
+                             : Command{kSizeCommands.at(static_cast<size_t>(reading.type)), reading.key});
+      measured.push_back(&reading);
     }
   }
   replies = side.read(commands);
   for (size_t i = 0; i < measured.size(); ++i) {
-    Reading& one = *measured[i];
+    Reading& reading = *measured[i];
     // The short form has two entries, the first and the last.
     if (replies[i].text.starts_with("TOOLARGE"))
-      replies[i] = side.read_one({"XINFO", "STREAM", one.key, "FULL", "COUNT", "1"});
-    if (replies[i].text.starts_with("TOOLARGE")) one.fault = replies[i].text;
-    if (replies[i].is_error()) one.take_error(replies[i].text);
-    const bool is_stream = one.type == ValueType::kStream;
-    one.size = static_cast<size_t>((is_stream ? replies[i].field("length") : replies[i]).number);
-    if (is_stream) one.stream = std::move(replies[i]);
+      replies[i] = side.read_one({"XINFO", "STREAM", reading.key, "FULL", "COUNT", "1"});
+    if (replies[i].text.starts_with("TOOLARGE")) reading.fault = replies[i].text;
+    if (replies[i].is_error()) reading.take_error(replies[i].text);
+    const bool is_stream = reading.type == ValueType::kStream;
+    reading.size = static_cast<size_t>((is_stream ? replies[i].field("length") : replies[i]).number);
+    if (is_stream) reading.stream = std::move(replies[i]);
   }
   return all;
 }

@@ -27,11 +27,11 @@ Found by_definition(const Tables& tables) {
       routes.emplace_back(pair.destination, pair, network);
   }
   Found found;
-  for (const auto& [site, one, network] : routes) {
+  for (const auto& [site, target, network] : routes) {
     for (const auto& [other_site, other, other_network] : routes) {
-      if (site == other_site && one != other && network.overlaps(other_network) &&
-          one.policy->fields.priority == other.policy->fields.priority)
-        found.emplace(site->id, one.policy->id, other.policy->id);
+      if (site == other_site && target != other && network.overlaps(other_network) &&
+          target.policy->fields.priority == other.policy->fields.priority)
+        found.emplace(site->id, target.policy->id, other.policy->id);
     }
   }
   return found;
@@ -86,13 +86,15 @@ TEST_F(OverlapSearch, AgreesWithAComparisonOfAllRoutes) {
       const bool is_foreseen = first_new_overlap(tables_, tables_.plan(op), meter_).has_value();
       apply(op);
       const Found wanted = by_definition(tables_);
-      const auto is_new = [&](const auto& one) { return std::get<1>(one) == id && std::get<2>(one) != id; };
+      const auto is_new = [&](const auto& entry) {
+        return std::get<1>(entry) == id && std::get<2>(entry) != id;
+      };
       ASSERT_EQ(is_foreseen, std::ranges::any_of(wanted, is_new)) << round;
       refused += is_foreseen ? 1 : 0;
       const std::vector<Overlap> found = find_overlaps(tables_, meter_);
       ASSERT_EQ(found.empty(), wanted.empty()) << round;
-      for (const Overlap& one : found)
-        ASSERT_TRUE(wanted.contains({one.site, one.policy, one.other_policy})) << one.text;
+      for (const Overlap& overlap : found)
+        ASSERT_TRUE(wanted.contains({overlap.site, overlap.policy, overlap.other_policy})) << overlap.text;
     }
   }
   EXPECT_GT(refused, 50);
