@@ -85,8 +85,8 @@ void ConsumerChecker::after_commit(const Keys& keys) {
 }
 
 void ConsumerChecker::received(const std::string& consumer, const std::string& id) {
-  const auto given = unreceived_.extract(id);
-  if (given.empty() || given.mapped() != consumer)
+  const auto delivered = unreceived_.extract(id);
+  if (delivered.empty() || delivered.mapped() != consumer)
     throw Violation("group", consumer + " receives " + id + ", which the log has not given to it");
 }
 

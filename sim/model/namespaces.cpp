@@ -107,10 +107,10 @@ Json plan_settings(const State& state, const Request& request) {
   const Json application =
       owner.empty() ? object({{"eviction", "none"}}) : state.applications.at(owner).fields;
   const Json stored = state.settings.contains(space) ? state.settings.at(space).fields : object();
-  const auto own_value = [&](const char* field, const Json& given, bool may_stay) {
+  const auto own_value = [&](const char* field, const Json& requested, bool may_stay) {
     const bool follows = !has(body, field) || (body.get(field) == application.get(field) &&
-                                               !(may_stay && stored.get(field) == given));
-    return follows ? Json() : given;
+                                               !(may_stay && stored.get(field) == requested));
+    return follows ? Json() : requested;
   };
   const bool has_quota = has(body, "quota_bytes");
   const Json eviction = has(body, "eviction") ? body.get("eviction")

@@ -35,13 +35,13 @@ const Row& existing_row(Execution& run) {
   return row->second;
 }
 
-Json merged(Json fields, const Json& given) {
-  for (const auto& [name, value] : given.get<picojson::object>()) fields = with(fields, {{name, value}});
+Json merged(Json fields, const Json& changes) {
+  for (const auto& [name, value] : changes.get<picojson::object>()) fields = with(fields, {{name, value}});
   // A policy has one kind of source, and shows a priority only if it has one.
   auto& members = fields.get<picojson::object>();
-  if (has(given, "source_tag")) members["source_site"] = Json("");
-  if (has(given, "source_site")) members.erase("source_tag");
-  if (has(given, "priority") && given.get("priority").to_str() == "0") members.erase("priority");
+  if (has(changes, "source_tag")) members["source_site"] = Json("");
+  if (has(changes, "source_site")) members.erase("source_tag");
+  if (has(changes, "priority") && changes.get("priority").to_str() == "0") members.erase("priority");
   return fields;
 }
 

@@ -111,8 +111,8 @@ Result<std::vector<Network>> networks_in(std::string_view text) {
 }
 
 std::string interface_type_in(std::string_view text) {
-  const std::string given = sheets::cleaned(text);
-  const std::string plain = is_ascii(given) ? given : folded(given);
+  const std::string input = sheets::cleaned(text);
+  const std::string plain = is_ascii(input) ? input : folded(input);
   std::string type;
   bool is_apart = false;
   for (const char c : plain) {

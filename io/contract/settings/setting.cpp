@@ -23,8 +23,8 @@ namespace {
 // `parse` returns nullopt for a text that gets the complaint.
 template <typename T>
 auto reader(T& member, const auto& parse, const std::string& complaint) {
-  return [&member, parse, complaint](const std::string& given) {
-    const std::optional<T> value = parse(given);
+  return [&member, parse, complaint](const std::string& input) {
+    const std::optional<T> value = parse(input);
     member = value.value_or(member);
     return value ? "" : complaint;
   };
@@ -32,18 +32,18 @@ auto reader(T& member, const auto& parse, const std::string& complaint) {
 
 template <typename T>
 auto number_between(T min, T max) {
-  return [min, max](const std::string& given) {
+  return [min, max](const std::string& input) {
     T value = 0;
-    const auto [end, error] = std::from_chars(given.data(), given.data() + given.size(), value);
-    const bool is_number = error == std::errc() && end == given.data() + given.size();
+    const auto [end, error] = std::from_chars(input.data(), input.data() + input.size(), value);
+    const bool is_number = error == std::errc() && end == input.data() + input.size();
     return is_number && value >= min && value <= max ? std::optional(value) : std::nullopt;
   };
 }
 
 SettingMember bounded_duration(Duration& member, const Bound& min, const Bound& max, bool may_be_zero) {
   const std::string range = min.text + " to " + max.text + (may_be_zero ? ", or 0 to disable" : "");
-  const auto read = [=, &member](const std::string& given) -> std::string {
-    const std::optional<Duration> value = parse_duration(given);
+  const auto read = [=, &member](const std::string& input) -> std::string {
+    const std::optional<Duration> value = parse_duration(input);
     if (!value) return "is not a valid duration; expected a value such as 5, 5s, 500ms, 1h30m or 7d";
     if ((*value < min.value || *value > max.value) && !(may_be_zero && *value == Duration{0}))
       return "is out of range; expected " + range;
@@ -82,8 +82,8 @@ SettingMember duration_or_none(Duration& member, const std::string& min, const s
 
 SettingMember size(size_t& member, size_t min, size_t max) {
   const std::string range = format_size(min) + " to " + format_size(max);
-  const auto read = [=, &member](const std::string& given) -> std::string {
-    const std::optional<uint64_t> bytes = parse_size(given);
+  const auto read = [=, &member](const std::string& input) -> std::string {
+    const std::optional<uint64_t> bytes = parse_size(input);
     if (!bytes) return "is not a valid size; expected a value such as 64MiB";
     if (*bytes < min || *bytes > max) return "is out of range; expected " + range;
     member = *bytes;
@@ -117,8 +117,8 @@ SettingMember on_or_off(bool& member) {
 
 SettingMember either(bool& member, const std::string& if_false, const std::string& if_true) {
   const std::string both = if_false + " or " + if_true;
-  const auto parse = [=](const std::string& given) {
-    const std::string word = ascii_lower(given);
+  const auto parse = [=](const std::string& input) {
+    const std::string word = ascii_lower(input);
     return word == if_false || word == if_true ? std::optional(word == if_true) : std::nullopt;
   };
   return {member ? if_true : if_false, both, reader(member, parse, "is invalid; expected " + both)};
@@ -138,15 +138,15 @@ SettingMember identifier(std::string& member, bool (*is_valid)(const std::string
                          const std::string& example) {
   const std::string range =
       "1 to " + std::to_string(limits::kNodeIdBytesMax) + " letters, digits, '.', '-' or '_'";
-  const auto read = [=, &member](const std::string& given) {
-    member = given;
-    return is_valid(given) ? "" : "is not " + what + "; expected " + range + ", for example " + example;
+  const auto read = [=, &member](const std::string& input) {
+    member = input;
+    return is_valid(input) ? "" : "is not " + what + "; expected " + range + ", for example " + example;
   };
   return {member, range, read};
 }
 
 SettingMember unless_empty(SettingMember member) {
-  member.read = [read = member.read](const std::string& given) { return given.empty() ? "" : read(given); };
+  member.read = [read = member.read](const std::string& input) { return input.empty() ? "" : read(input); };
   return member;
 }
 

@@ -66,7 +66,7 @@ class Dispatcher final : private Gateway::Codec {
   [[nodiscard]] Streams& streams() { return streams_; }
 
   // For requests that a server refuses by itself. `given` is the client's id, if there is one.
-  [[nodiscard]] std::string new_request_id(const std::string* given);
+  [[nodiscard]] std::string new_request_id(const std::string* client_id);
   void count_request(std::string_view path, http::Method method, int status, Duration took);
 
   // The result of hash_password().

@@ -287,15 +287,15 @@ class SheetBuilder {
   }
 
   // Takes the texts out of the row.
-  std::optional<Fault> add(GridRow& given) {
-    take_samples(given);
+  std::optional<Fault> add(GridRow& source) {
+    take_samples(source);
     if (sheet.rows.size() == rows_max_) return too_many_rows();
     SheetRow& row =
-        sheet.rows.emplace_back(SheetRow{given.number, std::vector<std::string>(columns_.size())});
-    for (size_t i = 0; i < std::min(given.cells.size(), header_.columns.size()); ++i) {
+        sheet.rows.emplace_back(SheetRow{source.number, std::vector<std::string>(columns_.size())});
+    for (size_t i = 0; i < std::min(source.cells.size(), header_.columns.size()); ++i) {
       const size_t column = header_.columns[i];
       if (column == kNowhere) continue;
-      GridCell& cell = given.cells[i];
+      GridCell& cell = source.cells[i];
       if (std::string fault = cell_fault(cell); !fault.empty())
         return Fault{row.number, std::string(columns_[column].name), std::move(fault)};
       const bool is_number = cell.kind == CellKind::kNumber && columns_[column].is_number;

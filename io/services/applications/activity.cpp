@@ -224,9 +224,9 @@ Step get_application_activity(View& node, Call& call, Now) {
 Step get_application_clients(View& node, Call& call, Now) {
   const std::string& name = call.request.path_param("name");
   if (auto problem = check_details(node, *call.caller, name)) return *std::move(problem);
-  const std::string* given = call.request.param("limit");
+  const std::string* limit_text = call.request.param("limit");
   const int64_t limit =
-      given == nullptr ? int64_t{limits::kShownClientsDefault} : exact_number(*given).value_or(0);
+      limit_text == nullptr ? int64_t{limits::kShownClientsDefault} : exact_number(*limit_text).value_or(0);
   if (limit < 1 || std::cmp_greater(limit, limits::kShownClientsMax)) {
     return Problem::bad_request(
         "bad_parameter", "limit must be a number from 1 to " + std::to_string(limits::kShownClientsMax));

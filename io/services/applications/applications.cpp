@@ -159,26 +159,26 @@ void check_history_budgets(json::Fields& in, const Registry& registry, const std
 
 // Changes `application`, which is new or the present one. Returns CheckedHosts::widening.
 std::optional<Problem> take_settings(json::Fields& in, const View& node, const std::string& name,
-                                     const contract::ApplicationSettings& given,
+                                     const contract::ApplicationSettings& settings,
                                      Application& application) {
   constexpr const char* kStays =
       "can't be disabled because its keys would no longer belong to an application";
-  if (application.has_redis && !given.redis) in.error("redis", kStays);
-  if (!application.etcd_namespace.empty() && !given.etcd) in.error("etcd", kStays);
-  if (given.redis && !application.has_redis && application.etcd_namespace == name)
+  if (application.has_redis && !settings.redis) in.error("redis", kStays);
+  if (!application.etcd_namespace.empty() && !settings.etcd) in.error("etcd", kStays);
+  if (settings.redis && !application.has_redis && application.etcd_namespace == name)
     in.error("redis",
              "can't be enabled because database 0 would contain the application's etcd keys; add a separate "
              "application");
-  application.has_redis = given.redis;
-  if (given.etcd && application.etcd_namespace.empty())
-    application.etcd_namespace = given.redis ? name + ".etcd" : name;
-  application.quota_bytes = given.quota_bytes;
-  application.history_bytes = given.history_bytes;
-  application.eviction = given.eviction;
-  application.connections_max = given.connections_max;
-  application.work_percent = given.work_percent;
-  application.script_seconds = given.script_seconds;
-  CheckedHosts checked = check_hosts(in, node, name, given.hosts);
+  application.has_redis = settings.redis;
+  if (settings.etcd && application.etcd_namespace.empty())
+    application.etcd_namespace = settings.redis ? name + ".etcd" : name;
+  application.quota_bytes = settings.quota_bytes;
+  application.history_bytes = settings.history_bytes;
+  application.eviction = settings.eviction;
+  application.connections_max = settings.connections_max;
+  application.work_percent = settings.work_percent;
+  application.script_seconds = settings.script_seconds;
+  CheckedHosts checked = check_hosts(in, node, name, settings.hosts);
   if (in.optional_value("hosts") != nullptr) application.hosts = std::move(checked.hosts);
   check_history_budgets(in, node.state.registry(), name, application);
   return checked.widening;
@@ -205,22 +205,22 @@ ApiToken first_token(const std::string& name) { return {name, UserRole::kOperato
 
 Step add_application(View& node, Call& call, Now now) {
   if (auto problem = refuse_idempotency_key(call.request)) return *problem;
-  contract::NewApplication given;
+  contract::NewApplication request;
   Application application{.created_wall_ms = node.cluster_stamp(now).wall_ms,
                           .created_by = call.caller->user};
   std::optional<Problem> widening;
   const auto check = [&](json::Fields& in) {
-    if (const auto error = in.is_wrong("name") ? std::nullopt : application_name_error(given.name))
-      in.error("name", "has the invalid value '" + given.name + "': " + *error);
-    widening = take_settings(in, node, given.name, given, application);
+    if (const auto error = in.is_wrong("name") ? std::nullopt : application_name_error(request.name))
+      in.error("name", "has the invalid value '" + request.name + "': " + *error);
+    widening = take_settings(in, node, request.name, request, application);
   };
-  if (auto problem = read_into(given, call, check, kApplicationBody)) return *problem;
+  if (auto problem = read_into(request, call, check, kApplicationBody)) return *problem;
   if (widening) return *widening;
-  const std::string& name = given.name;
+  const std::string& name = request.name;
   if (find_application(node.state, name))
     return application_exists(name, node.state.registry().application(name) != nullptr);
   if (auto problem =
-          check_namespaces(node.state, name, application, given.take_over ? Claim::kInUse : Claim::kUnused))
+          check_namespaces(node.state, name, application, request.take_over ? Claim::kInUse : Claim::kUnused))
     return *problem;
   contract::ApplicationToken shown{.name = name, .warnings = exposures_of(node.state, name, application)};
   NamedToken token = issue_token(node, *call.caller, application, first_token(name), shown, now);
@@ -250,12 +250,12 @@ Step set_application(View& node, Call& call, Now) {
   if (expected == Index{}) return settings_changed(present);
   Application application = *node.state.registry().application(name);
   contract::Replacement<contract::Application> body;
-  contract::Application& given = body.wanted;
+  contract::Application& desired = body.wanted;
   std::optional<Problem> widening;
   const auto check = [&](json::Fields& in) {
-    if (!in.has("redis")) given.redis = application.has_redis;
-    if (!in.has("etcd")) given.etcd = !application.etcd_namespace.empty();
-    widening = take_settings(in, node, name, given, application);
+    if (!in.has("redis")) desired.redis = application.has_redis;
+    if (!in.has("etcd")) desired.etcd = !application.etcd_namespace.empty();
+    widening = take_settings(in, node, name, desired, application);
   };
   if (auto problem = read_into(body, call, check, kApplicationBody)) return *problem;
   if (widening) return *widening;
@@ -309,8 +309,8 @@ Step rotate_application(View& node, Call& call, Now now) {
   const StateView& store = node.state;
   const std::string& name = call.request.path_param("name");
   if (auto problem = refuse_idempotency_key(call.request)) return *problem;
-  contract::Rotation given;
-  if (auto problem = call.body().empty() ? std::nullopt : read_into(given, call)) return *problem;
+  contract::Rotation rotation;
+  if (auto problem = call.body().empty() ? std::nullopt : read_into(rotation, call)) return *problem;
   if (auto problem = check_stored(store, name)) return *problem;
   store.meter().add(store.registry().tokens().size() * limits::kRedisFindWork);
   std::vector<std::string> replaced = store.registry().tokens_of(name);
@@ -322,7 +322,7 @@ Step rotate_application(View& node, Call& call, Now now) {
   });
   contract::ApplicationToken shown{.name = name, .lost_grants = namespaces_with_grants(store, replaced)};
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
-  const int64_t overlap_ms = given.overlap_seconds * 1000;
+  const int64_t overlap_ms = rotation.overlap_seconds * 1000;
   for (const std::string& id : replaced) {
     ApiToken old = *store.api_token(id);
     if (has_expired(old, node.cluster_stamp(now))) continue;

@@ -192,8 +192,8 @@ bool has_outdated_cookie(View& node, const http::Request& request, const std::st
 
 // Empty if the header is missing or repeated.
 std::string_view only_value(const http::Request& request, std::string_view name) {
-  const std::vector<std::string_view> given = request.all(name);
-  return given.size() == 1 ? given.front() : "";
+  const std::vector<std::string_view> values = request.all(name);
+  return values.size() == 1 ? values.front() : "";
 }
 
 // The client's address is in the query, because a load balancer may pass any header of the client on.
@@ -232,8 +232,8 @@ std::optional<UseApplicationOp> due_use(View& node, const Caller& caller, const 
 // An application's host that X-Forwarded-Host names in any spelling; null if there is none. Load balancers
 // pass "wiki.example.org:1" and "wiki.example.org." to the application of "wiki.example.org".
 const LoginHost* similar_host(const View& node, const http::Request& request) {
-  const std::optional<std::string> given = request.list("x-forwarded-host");
-  return given ? host_named_in(node.state, *given) : nullptr;
+  const std::optional<std::string> forwarded = request.list("x-forwarded-host");
+  return forwarded ? host_named_in(node.state, *forwarded) : nullptr;
 }
 
 // Clients don't learn the addresses of an application's servers. A proxy adds X-Forwarded-For to a client's

@@ -34,9 +34,9 @@ void add_if_missing(std::vector<std::string>& list, std::string item) {
   if (std::ranges::count(list, item) == 0) list.push_back(std::move(item));
 }
 
-std::vector<std::string> checked_methods(json::Fields& in, const std::vector<std::string>& given) {
+std::vector<std::string> checked_methods(json::Fields& in, const std::vector<std::string>& inputs) {
   std::vector<std::string> methods;
-  for (const std::string& typed : given) {
+  for (const std::string& typed : inputs) {
     std::string method = without_stray_spaces(typed);
     for (char& c : method) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
     if (std::ranges::count(kKnownMethods, method) == 0)
@@ -46,9 +46,9 @@ std::vector<std::string> checked_methods(json::Fields& in, const std::vector<std
   return methods;
 }
 
-std::vector<Network> checked_networks(json::Fields& in, const std::vector<std::string>& given) {
+std::vector<Network> checked_networks(json::Fields& in, const std::vector<std::string>& inputs) {
   std::vector<Network> networks;
-  for (const std::string& typed : given) {
+  for (const std::string& typed : inputs) {
     const std::optional<Network> network = Network::parse(without_stray_spaces(typed));
     if (!network) {
       refuse_item(in, "network", typed, "is not an IP address or a network such as 10.0.0.0/8");
@@ -63,10 +63,10 @@ std::vector<Network> checked_networks(json::Fields& in, const std::vector<std::s
 
 // A group that the present rules name stays valid, so that they can be sent back.
 std::vector<std::string> checked_groups(json::Fields& in, const StateView& store,
-                                        const std::vector<std::string>& given,
+                                        const std::vector<std::string>& inputs,
                                         const std::vector<LoginRule>& present) {
   std::vector<std::string> groups;
-  for (const std::string& typed : given) {
+  for (const std::string& typed : inputs) {
     std::string group = without_stray_spaces(typed);
     const auto names_it = [&](const LoginRule& rule) { return std::ranges::count(rule.groups, group) > 0; };
     if (in.errors().empty() && std::ranges::none_of(present, names_it)) {
@@ -79,17 +79,17 @@ std::vector<std::string> checked_groups(json::Fields& in, const StateView& store
   return groups;
 }
 
-RuleChange checked_options(json::Fields& in, const StateView& store, const contract::LoginRule& given,
+RuleChange checked_options(json::Fields& in, const StateView& store, const contract::LoginRule& input,
                            const std::vector<LoginRule>& present) {
-  RuleChange wish{.path = given.path,
-                    .is_public = given.is_public,
-                    .needs_factor = given.second_factor,
-                    .may_widen = given.widen};
-  if (const auto fault = normalize_rule_path(wish.path)) refuse_item(in, "path", given.path, *fault);
-  if (given.role) wish.role = role_of(*given.role);
-  if (given.groups) wish.groups = checked_groups(in, store, *given.groups, present);
-  if (given.methods) wish.methods = checked_methods(in, *given.methods);
-  if (given.networks) wish.networks = checked_networks(in, *given.networks);
+  RuleChange wish{.path = input.path,
+                    .is_public = input.is_public,
+                    .needs_factor = input.second_factor,
+                    .may_widen = input.widen};
+  if (const auto fault = normalize_rule_path(wish.path)) refuse_item(in, "path", input.path, *fault);
+  if (input.role) wish.role = role_of(*input.role);
+  if (input.groups) wish.groups = checked_groups(in, store, *input.groups, present);
+  if (input.methods) wish.methods = checked_methods(in, *input.methods);
+  if (input.networks) wish.networks = checked_networks(in, *input.networks);
   return wish;
 }
 
@@ -111,8 +111,8 @@ void check_together(json::Fields& in, const std::vector<LoginRule>& rules) {
 
 // A new host begins with the rules of the first one, so that it is no more open.
 ChangedRules rules_of_host(json::Fields& in, const StateView& store, const Application* application,
-                           const contract::LoginHost& given) {
-  std::string source = given.rules_from.empty() ? given.host : given.rules_from;
+                           const contract::LoginHost& input) {
+  std::string source = input.rules_from.empty() ? input.host : input.rules_from;
   (void)normalize_host(source);
   const std::span hosts =
       application != nullptr ? std::span(application->hosts) : std::span<const LoginHost>();
@@ -120,13 +120,13 @@ ChangedRules rules_of_host(json::Fields& in, const StateView& store, const Appli
   const std::vector<LoginRule> present = found != hosts.end() ? found->rules
                                          : hosts.empty()      ? std::vector<LoginRule>()
                                                               : hosts.front().rules;
-  if (!given.rules_from.empty() && given.rules && !given.rules->empty())
-    refuse_item(in, "host", given.host, "has both rules and rules_from");
-  if (!given.rules_from.empty() && found == hosts.end())
-    refuse_item(in, "rules_from", given.rules_from, "is not an existing host of this application");
-  if (!given.rules_from.empty() || !given.rules) return {present};
+  if (!input.rules_from.empty() && input.rules && !input.rules->empty())
+    refuse_item(in, "host", input.host, "has both rules and rules_from");
+  if (!input.rules_from.empty() && found == hosts.end())
+    refuse_item(in, "rules_from", input.rules_from, "is not an existing host of this application");
+  if (!input.rules_from.empty() || !input.rules) return {present};
   std::vector<RuleChange> wishes;
-  for (const contract::LoginRule& rule : *given.rules)
+  for (const contract::LoginRule& rule : *input.rules)
     wishes.push_back(checked_options(in, store, rule, present));
   if (!in.errors().empty()) return {};
   store.meter().add(wishes.size() * (1 + present.size()) * limits::kRedisFindWork);
@@ -167,11 +167,11 @@ std::optional<std::string> host_conflict(const View& node, const std::string& na
 }  // namespace
 
 CheckedHosts check_hosts(json::Fields& in, const View& node, const std::string& name,
-                         const std::vector<contract::LoginHost>& given) {
+                         const std::vector<contract::LoginHost>& inputs) {
   CheckedHosts checked;
   std::vector<LoginHost>& hosts = checked.hosts;
   if (in.is_wrong("hosts")) return checked;
-  for (const contract::LoginHost& input : given) {
+  for (const contract::LoginHost& input : inputs) {
     ChangedRules changed = rules_of_host(in, node.state, node.state.registry().application(name), input);
     LoginHost host{input.host, {}, std::move(changed.rules)};
     for (std::string upstream : input.upstreams) {

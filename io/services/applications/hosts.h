@@ -19,7 +19,7 @@ struct CheckedHosts {
 };
 // For the application `name`. It adds an error to `in` for each mistake.
 [[nodiscard]] CheckedHosts check_hosts(json::Fields& in, const View& node, const std::string& name,
-                                       const std::vector<contract::LoginHost>& given);
+                                       const std::vector<contract::LoginHost>& inputs);
 
 [[nodiscard]] contract::LoginRule rule_body(const LoginRule& rule);
 [[nodiscard]] std::vector<contract::LoginHost> hosts_body(const std::vector<LoginHost>& hosts);

@@ -58,10 +58,10 @@ Step list_personal_tokens(AccountService& node, Call& call, Now) {
 // The error is the same for an application that doesn't admit the user, so that a member learns no names.
 std::vector<ChosenApplication> chosen_applications(json::Fields& in, const StateView& store,
                                                    const Caller& caller,
-                                                   const std::vector<std::string>& given) {
+                                                   const std::vector<std::string>& names) {
   std::vector<ChosenApplication> chosen;
-  if (given.empty() && !in.is_wrong("applications")) in.error("applications", "must not be empty");
-  for (const std::string& typed : given) {
+  if (names.empty() && !in.is_wrong("applications")) in.error("applications", "must not be empty");
+  for (const std::string& typed : names) {
     std::string name = without_stray_spaces(typed);
     if (store.registry().application(name) == nullptr && !normalize_host(name))
       name = store.registry().application_at(name);

@@ -108,15 +108,15 @@ bool has_grantee(const NamespaceSettings& settings, const Grant& grant) {
 }
 
 // Adds a grant to `wanted`. A deleted user or token that `present` still names is left out.
-void add_grant(json::Fields& in, const std::string& place, contract::Grant& given, const StateView& store,
+void add_grant(json::Fields& in, const std::string& place, contract::Grant& input, const StateView& store,
                const NamespaceSettings& present, NamespaceSettings& wanted) {
   if (in.is_wrong(place)) return;
   Grant grant;
   int named = 0;
   for (const Grantee kind : {Grantee::kGroup, Grantee::kUser, Grantee::kToken}) {
-    if (given.name_of(kind).empty()) continue;
+    if (input.name_of(kind).empty()) continue;
     ++named;
-    grant = {kind, given.name_of(kind), given.access == "write" ? Action::kWrite : Action::kRead};
+    grant = {kind, input.name_of(kind), input.access == "write" ? Action::kWrite : Action::kRead};
   }
   if (named != 1)
     return in.error(place + ".group", "or user or token is required; a grant must specify exactly one");

@@ -40,12 +40,12 @@ uint64_t answer_changes(const StateView& store, const redis::Context& context, r
   };
   if (words.size() != 2 && words.size() != 3) return refuse(redis::wrong_word_count("changes"));
   const int64_t database = exact_number(words[1]).value_or(-1);
-  const int64_t given = words.size() == 3 ? exact_number(words[2]).value_or(-1) : 0;
-  if (database < 0 || database >= limits::kRedisDatabases || given < 0) return refuse(redis::kNoInteger);
+  const int64_t since = words.size() == 3 ? exact_number(words[2]).value_or(-1) : 0;
+  if (database < 0 || database >= limits::kRedisDatabases || since < 0) return refuse(redis::kNoInteger);
   const std::string ns = redis_database(context.application, database);
   if (!store.registry().permits(*context.who, Action::kRead, ns)) return refuse(redis::kNoRightToKey);
   const ChangeList changes = store.change_log().of(ns);
-  Index reached = words.size() == 3 ? Index{static_cast<uint64_t>(given)} : store.applied();
+  Index reached = words.size() == 3 ? Index{static_cast<uint64_t>(since)} : store.applied();
   constexpr std::string_view kCompacted = "COMPACTED the changes since this revision are no longer available";
   if (reached < changes.compacted() || reached > store.applied()) return refuse(kCompacted);
   std::vector<std::string_view> keys;

@@ -93,8 +93,8 @@ bool has_usable_authorities(const contract::SiteInvitationRequest& wanted) {
 Step invite_sites(View& node, Call& call, Now now) {
   contract::SiteInvitationRequest wanted;
   const auto check = [&](json::Fields& in) {
-    const std::array given{!wanted.sites.empty(), !wanted.tag.empty(), wanted.all};
-    if (std::ranges::count(given, true) != 1 && !in.is_wrong("sites"))
+    const std::array selectors{!wanted.sites.empty(), !wanted.tag.empty(), wanted.all};
+    if (std::ranges::count(selectors, true) != 1 && !in.is_wrong("sites"))
       in.error("sites", "or tag or all is required; specify exactly one");
     if (!in.is_wrong("addresses") && !in.is_wrong("authorities") && !has_usable_authorities(wanted))
       in.error("authorities", "must contain one to four PEM certificates");

@@ -288,8 +288,8 @@ Step import_policies(SdwanService& node, Call& call, Now) {
 }
 
 Step export_response(SdwanService& node, const http::Request& request, const ReadResult&, Now) {
-  const std::string* given = request.param("format");
-  const std::string format = given == nullptr ? "json" : *given;
+  const std::string* parameter = request.param("format");
+  const std::string format = parameter == nullptr ? "json" : *parameter;
   if (format != "csv" && format != "json")
     return Problem::bad_request("bad_parameter", "format must be csv or json, not '" + format + "'");
   const std::string& table = request.segments[2];

@@ -160,11 +160,11 @@ Step list_pairs(SdwanService& node, Call& call, Now now) {
   using Choices = std::span<const std::string_view>;
   for (const auto& [parameter, choices] :
        {std::pair(&kPairCompliance, Choices(kCompliances)), std::pair(&kPairState, Choices(kEndStates))}) {
-    const std::string* given = call.request.param(parameter->name);
-    if (given == nullptr || std::ranges::count(choices, *given) > 0) continue;
+    const std::string* value = call.request.param(parameter->name);
+    if (value == nullptr || std::ranges::count(choices, *value) > 0) continue;
     return Problem::bad_request("bad_parameter", std::string(parameter->name) + " must be one of " +
                                                      std::string(parameter->schema.choices) + ", not '" +
-                                                     *given + "'");
+                                                     *value + "'");
   }
   TRY(flag(call.request, "paths"));
   return reading(Consistency::kLinearizable, pairs_response).run(node, call, now);

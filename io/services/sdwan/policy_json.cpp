@@ -18,9 +18,9 @@ namespace {
 
 ImportedPolicy::Limit read_threshold(json::Fields& in, const char* name, double factor, double most) {
   if (!in.has(name)) return std::nullopt;
-  const std::optional<double> given = in.optional_number(name);
-  const std::optional<uint64_t> value = scaled(given, factor, most);
-  if (given && !value)
+  const std::optional<double> number = in.optional_number(name);
+  const std::optional<uint64_t> value = scaled(number, factor, most);
+  if (number && !value)
     in.error(name, "must be a number from 0 to " + std::to_string(static_cast<uint64_t>(most / factor)));
   return std::make_optional(value ? std::optional(static_cast<uint32_t>(*value)) : std::nullopt);
 }

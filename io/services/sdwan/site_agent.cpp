@@ -60,7 +60,8 @@ Problem site_agent_revoked() {
 }
 
 // The same for a site that doesn't exist, so that an invitation reveals no other names.
-Problem site_not_invited(const Tables& tables, const SiteInvitation& invitation, const std::string& wanted) {
+Problem site_not_invited(const Tables& tables, const SiteInvitation& invitation,
+                         const std::string& wanted) {
   std::string names;
   size_t open = 0;
   for (const std::string& id : invitation.sites) {
@@ -168,17 +169,18 @@ struct ProvenAgent {
 };
 
 Checked<ProvenAgent> prove_site_agent(const View& node, const http::Request& request) {
-  const std::string_view given = agent_credentials(request, "site").value_or("");
-  const size_t dot = std::min(given.find('.'), given.size());
-  const std::string hash = site_secret_hash(given.substr(std::min(dot + 1, given.size())), node.crypto);
-  const SiteAgent* agent = node.state.tables().agents().agents.find(given.substr(0, dot));
+  const std::string_view credentials = agent_credentials(request, "site").value_or("");
+  const size_t dot = std::min(credentials.find('.'), credentials.size());
+  const std::string hash =
+      site_secret_hash(credentials.substr(std::min(dot + 1, credentials.size())), node.crypto);
+  const SiteAgent* agent = node.state.tables().agents().agents.find(credentials.substr(0, dot));
   if (agent == nullptr || !auth::equal_secret(agent->credential_hash, hash)) {
     return Problem::unauthenticated(
         "unknown_agent",
         "unknown agent credential: another machine has joined as this site, or the site was deleted");
   }
   if (agent->is_revoked) return site_agent_revoked();
-  return ProvenAgent{std::string(given.substr(0, dot)), agent->revision};
+  return ProvenAgent{std::string(credentials.substr(0, dot)), agent->revision};
 }
 
 struct PlanPoll {

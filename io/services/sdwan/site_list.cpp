@@ -83,11 +83,11 @@ class SiteFilter {
 std::optional<Problem> check_list_parameters(const http::Request& request) {
   for (const auto& [name, choices] : {std::pair("status", contract::kSiteStatusFilter.choices),
                                       std::pair("sort", contract::kSiteOrder.choices)}) {
-    const std::string* given = request.param(name);
-    if (given != nullptr && std::ranges::count(list_items(choices), *given) == 0) {
+    const std::string* value = request.param(name);
+    if (value != nullptr && std::ranges::count(list_items(choices), *value) == 0) {
       return Problem::bad_request(
           "bad_parameter",
-          std::string(name) + " must be one of " + std::string(choices) + ", not " + sheets::shown(*given));
+          std::string(name) + " must be one of " + std::string(choices) + ", not " + sheets::shown(*value));
     }
   }
   return std::nullopt;

@@ -253,10 +253,10 @@ class Reader {
 
   // Tags, networks and coordinates may stand in one row of a site, or be the same in several.
   void merge_details(size_t row, const SiteContent& content, DetailsChange& site) {
-    const auto merge_list = [&](size_t column, const auto& given, auto& known) {
-      if (given.empty()) return;
-      if (known->empty()) known = given;
-      if (!std::ranges::is_permutation(*known, given))
+    const auto merge_list = [&](size_t column, const auto& items, auto& known) {
+      if (items.empty()) return;
+      if (known->empty()) known = items;
+      if (!std::ranges::is_permutation(*known, items))
         errors_.add(row, column, "conflicts with " + earlier_row(content));
     };
     merge_list(kTags, content.details.tags, site.tags);
@@ -276,10 +276,10 @@ class Reader {
                          "a site can have at most " + std::to_string(endpoints.size()) + " uplinks");
     endpoints.push_back(line);
     if (!has(kGateway) && !has(kDevice)) return;
-    const LineExit& given = content.details.exit_of(line.address);
+    const LineExit& row_exit = content.details.exit_of(line.address);
     ExitChange& exit = site.details.exits.emplace_back(ExitChange{line.address});
-    if (has(kGateway)) exit.gateway = given.gateway;
-    if (has(kDevice)) exit.interface = given.interface;
+    if (has(kGateway)) exit.gateway = row_exit.gateway;
+    if (has(kDevice)) exit.interface = row_exit.interface;
   }
 
   const sheets::Sheet& sheet_;

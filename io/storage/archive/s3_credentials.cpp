@@ -166,13 +166,13 @@ S3Credentials s3_keys_in_environment() {
 }
 
 Result<S3Credentials> find_s3_credentials(const Target& target, const Access& access) {
-  if (const Credentials& given = access.credentials; !given.key.empty() || !given.secret.empty()) {
-    if (given.key.empty() || given.secret.empty())
+  if (const Credentials& own = access.credentials; !own.key.empty() || !own.secret.empty()) {
+    if (own.key.empty() || own.secret.empty())
       return Error::denied("both an access key ID and a secret access key are required");
     // The id becomes part of a header, and libcurl ends it at a colon.
-    if (std::any_of(given.key.begin(), given.key.end(), [](char c) { return c <= ' ' || c == ':'; }))
+    if (std::any_of(own.key.begin(), own.key.end(), [](char c) { return c <= ' ' || c == ':'; }))
       return Error::denied("the access key ID contains a space, a colon or another invalid character");
-    return S3Credentials{given.key, given.secret, ""};
+    return S3Credentials{own.key, own.secret, ""};
   }
   if (S3Credentials keys = s3_keys_in_environment(); are_complete(keys)) return keys;
   ObjectRequests requests(access);

@@ -158,8 +158,9 @@ TEST_P(TableRules, AStatusCountsSinceTheFirstVerdictThatHadIt) {
       {{"a", "h:1", true, now.wall_ms}},
       {{kPath, PathStatus::kUp, 1, 2, 3, 4}, {{"a", "h:1", "b", "gone:1"}, PathStatus::kUp, 1, 1, 1, 1}}};
   const auto is_stored = [&](int64_t since_ms) {
-    const EndpointVerdict& given = op.endpoints[0];
-    return *tables().endpoint("a", "h:1") == EndpointState{given.reachable, since_ms, given.seen_wall_ms} &&
+    const EndpointVerdict& reported = op.endpoints[0];
+    return *tables().endpoint("a", "h:1") ==
+               EndpointState{reported.reachable, since_ms, reported.seen_wall_ms} &&
            tables().paths().size() == 1 && tables().paths().at(kPath) == PathState{op.paths[0], since_ms};
   };
   EXPECT_EQ(run(op).number, 2U);

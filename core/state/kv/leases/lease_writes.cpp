@@ -119,10 +119,10 @@ WriteResult execute(const EndLeaseOp& op, Transaction& keys) {
 
 WriteResult execute(const AcquireLockOp& op, Transaction& keys) {
   if (lock_fault(op.lock)) return refused(Outcome::kRefused);
-  const std::optional<StoredLease> given = stored_lease(op.lease, keys);
-  if (!given && op.ttl_ms == 0) return refused(Outcome::kNoSuchLease);
-  if (!given && is_taken(op.lease, keys)) return refused(Outcome::kExists);
-  if (given && is_out_of_scope(*given, keys)) return refused(Outcome::kOutOfScope);
+  const std::optional<StoredLease> existing = stored_lease(op.lease, keys);
+  if (!existing && op.ttl_ms == 0) return refused(Outcome::kNoSuchLease);
+  if (!existing && is_taken(op.lease, keys)) return refused(Outcome::kExists);
+  if (existing && is_out_of_scope(*existing, keys)) return refused(Outcome::kOutOfScope);
   const Leases leases(keys.keys());
   const std::optional<KeyView> own = leases.place_of(op.lock, op.lease);
   const std::optional<KeyView> first = leases.first_place(op.lock);
@@ -136,7 +136,7 @@ WriteResult execute(const AcquireLockOp& op, Transaction& keys) {
   const FencingToken token =
       own ? Leases::token_of(*own) : token_after(last_token(keys), keys.terms().wall_ms);
   if (!own) put_token({kLastTokenKey}, token, keys);
-  const StoredLease stored = given ? *given : new_lease({op.ttl_ms, true}, keys);
+  const StoredLease stored = existing ? *existing : new_lease({op.ttl_ms, true}, keys);
   const int64_t ttl_ms = stored.lease.ttl_ms;
   set_lease(op.lease, stored, is_free ? ttl_ms : std::max(ttl_ms, limits::kLockPlaceMs), keys);
   const int64_t place_ms = MUTANT(kKeepPlaces) ? ttl_ms : limits::kLockPlaceMs;

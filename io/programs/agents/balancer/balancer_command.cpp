@@ -60,12 +60,12 @@ int set_up_beside_node(const Connection& connection, const Front& front) {
   return kOk;
 }
 
-int set_up_balancer(const Connection& connection, const BalancerOptions& given) {
-  const Front& front = given.front;
+int set_up_balancer(const Connection& connection, const BalancerOptions& options) {
+  const Front& front = options.front;
   check_front(front);
   complete_installation();
-  if (given.token.empty()) return set_up_beside_node(connection, front);
-  const auto token = or_stop(auth::parse_join_token(given.token), "the value of --join ", kUsage);
+  if (options.token.empty()) return set_up_beside_node(connection, front);
+  const auto token = or_stop(auth::parse_join_token(options.token), "the value of --join ", kUsage);
   if (!is_there(kHaproxyDirectory))
     throw Stop{kError, "HAProxy is not installed; run apt-get install haproxy"};
   if (!has_systemd()) {
@@ -120,13 +120,13 @@ int run_service_verb(const Connection&, const ServiceVerb& verb) {
 void add_balancer_commands(const Verb& top) {
   const Verb verbs =
       top.group("balancer", "Manage load balancers, their virtual IP address and their certificate.");
-  auto& given = top.keep<balancer::BalancerOptions>();
-  balancer::Front& front = given.front;
+  auto& options = top.keep<balancer::BalancerOptions>();
+  balancer::Front& front = options.front;
   verbs.add("setup",
             "Set up this machine as a load balancer: enrol it, then start HAProxy and the agent. No token is "
             "required if the machine runs a node.",
-            {balancer::set_up_balancer, given},
-            {{"--join", given.token, "join token from patronusctl node invite"},
+            {balancer::set_up_balancer, options},
+            {{"--join", options.token, "join token from patronusctl node invite"},
              {"--host", front.host,
               "host name that clients connect to, such as dashboard.example.org [same as the other load "
               "balancers]"},

@@ -63,17 +63,17 @@ bool is_plain_name(const std::string& name) {
          name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos;
 }
 
-ExportOptions options_of(const ExportArguments& given, const Connection& connection) {
+ExportOptions options_of(const ExportArguments& args, const Connection& connection) {
   const auto refuse = [](const std::string& why) { throw Failure::lasting(why, kUsage); };
   ExportOptions options;
-  options.url = trimmed(given.url);
+  options.url = trimmed(args.url);
   if (const std::optional<std::string> fault = url_fault(options.url)) refuse(*fault);
-  options.schema = given.schema;
+  options.schema = args.schema;
   if (!is_plain_name(options.schema))
     refuse(
         "--schema must consist of up to 63 lowercase letters, digits and underscores, and must not start "
         "with a digit or pg_");
-  for (const std::string& list : given.namespaces) {
+  for (const std::string& list : args.namespaces) {
     for (const std::string& ns : list_items(list)) {
       if (const auto fault = namespace_fault(ns)) refuse("--namespace '" + ns + "': " + *fault);
       options.namespaces.insert(ns);
@@ -83,9 +83,9 @@ ExportOptions options_of(const ExportArguments& given, const Connection& connect
     refuse("a schema can hold at most " + std::to_string(limits::kExportNamespacesMax) +
            " namespaces; export the rest to another --schema");
   }
-  options.replaced = trimmed(given.replaced);
-  options.follows = given.follows;
-  options.interval = duration_argument("--interval", given.interval, limits::kExportIntervalMin);
+  options.replaced = trimmed(args.replaced);
+  options.follows = args.follows;
+  options.interval = duration_argument("--interval", args.interval, limits::kExportIntervalMin);
   options.timeout = connection.request_timeout();
   return options;
 }
@@ -154,18 +154,18 @@ void await_stop_signal(const std::stop_token& stop, const sigset_t& signals, Exp
   }
 }
 
-int export_to_postgres(Cluster& cluster, const Connection& connection, const ExportArguments& given) {
-  const ExportOptions options = options_of(given, connection);
-  const Duration ttl = duration_argument("--ttl", given.ttl, limits::kExportTtlMin);
+int export_to_postgres(Cluster& cluster, const Connection& connection, const ExportArguments& args) {
+  const ExportOptions options = options_of(args, connection);
+  const Duration ttl = duration_argument("--ttl", args.ttl, limits::kExportTtlMin);
   const sigset_t signals = block_stop_signals();
   ExportMetrics metrics;
   std::optional<MetricsListener> listener;
-  if (!given.metrics_address.empty()) {
-    const std::optional<Address> address = parse_address(given.metrics_address, "127.0.0.1");
+  if (!args.metrics_address.empty()) {
+    const std::optional<Address> address = parse_address(args.metrics_address, "127.0.0.1");
     if (!address) {
-      throw Failure::lasting("invalid --metrics-addr '" + given.metrics_address +
-                                 "': expected an address such as 127.0.0.1:9191",
-                             kUsage);
+      throw Failure::lasting(
+          "invalid --metrics-addr '" + args.metrics_address + "': expected an address such as 127.0.0.1:9191",
+          kUsage);
     }
     listener.emplace(*address, metrics);
   }
@@ -181,40 +181,40 @@ int export_to_postgres(Cluster& cluster, const Connection& connection, const Exp
 }  // namespace postgres
 
 void add_export_commands(const Verb& top) {
-  auto& given = top.keep<postgres::ExportArguments>();
+  auto& args = top.keep<postgres::ExportArguments>();
   const Verb group = top.group("export", "Export cluster data to an external database.");
   group.add(
       "postgres",
       "Sync sites, uplinks, policies, paths, users, the audit log and selected namespaces to a PostgreSQL "
       "schema. Password hashes and cluster secrets are never exported. Requires administrator privileges and "
       "libpq.",
-      {postgres::export_to_postgres, given},
-      {Option("URL", given.url,
+      {postgres::export_to_postgres, args},
+      {Option("URL", args.url,
               "postgres://USER@HOST:5432/DATABASE; with multiple comma-separated hosts, the primary is used. "
               "The password can be set in PGPASSWORD or ~/.pgpass")
            .env("PATRONUS_EXPORT_URL")
            .required(),
-       Option("--follow", given.follows,
+       Option("--follow", args.follows,
               "export continuously, including across failovers. With multiple exporters, one is active and "
               "the rest are on standby"),
        Option(
-           "--namespace", given.namespaces,
+           "--namespace", args.namespaces,
            "also export the keys in this namespace; may be repeated. Rows from other namespaces are deleted, "
            "after a confirmation")
            .env("PATRONUS_EXPORT_NAMESPACES"),
-       Option("--schema", given.schema, "target schema; created if it does not exist")
+       Option("--schema", args.schema, "target schema; created if it does not exist")
            .env("PATRONUS_EXPORT_SCHEMA")
            .with_default(),
-       Option("--replace", given.replaced,
+       Option("--replace", args.replaced,
               "overwrite the schema if it was exported from the cluster with this ID")
            .env("PATRONUS_EXPORT_REPLACE"),
-       Option("--interval", given.interval, "delay between transactions with --follow")
+       Option("--interval", args.interval, "delay between transactions with --follow")
            .env("PATRONUS_EXPORT_INTERVAL")
            .with_default(),
-       Option("--ttl", given.ttl, "time before a standby takes over if this exporter dies; at least 5s")
+       Option("--ttl", args.ttl, "time before a standby takes over if this exporter dies; at least 5s")
            .env("PATRONUS_EXPORT_TTL")
            .with_default(),
-       Option("--metrics-addr", given.metrics_address,
+       Option("--metrics-addr", args.metrics_address,
               "listen address for Prometheus /metrics, such as 127.0.0.1:9191 [disabled]")
            .env("PATRONUS_EXPORT_METRICS_ADDR")});
 }

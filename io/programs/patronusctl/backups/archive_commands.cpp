@@ -84,9 +84,9 @@ std::string place_of_url(const std::string& url) {
   return or_stop(backup::parse_target(url), "", kUsage).place();
 }
 
-contract::DesiredTargets desired_targets(Cluster& cluster, const SetArguments& given) {
+contract::DesiredTargets desired_targets(Cluster& cluster, const SetArguments& args) {
   std::string list;
-  for (const std::string& url : given.targets) list += url + " ";
+  for (const std::string& url : args.targets) list += url + " ";
   const std::vector<std::string> urls = list_items(list);
   (void)or_stop(api::targets_after({}, urls, false), "", kUsage);
   const contract::StoredTargets before = call(cluster, to(contract::kGetBackupTargets)).result;
@@ -95,26 +95,26 @@ contract::DesiredTargets desired_targets(Cluster& cluster, const SetArguments& g
   for (const contract::StoredTargetView& view : before.targets)
     stored.push_back(or_stop(backup::parse_target(view.url)));
   // The name that a target will have selects the variables with its keys.
-  const std::vector<backup::Target> after = or_stop(api::targets_after(stored, urls, given.adds), "", kUsage);
-  contract::DesiredTargets body{.replaces = given.replaces};
+  const std::vector<backup::Target> after = or_stop(api::targets_after(stored, urls, args.adds), "", kUsage);
+  contract::DesiredTargets body{.replaces = args.replaces};
   std::set<backup::TargetKind> kinds_with_shared_keys;
   for (const std::string& url : urls) {
     const backup::Target& target = *std::ranges::find(after, place_of_url(url), &backup::Target::place);
     const auto former = std::ranges::find(before.targets, target.place(),
                                           [](const auto& view) { return place_of_url(view.url); });
     const bool exists = former != before.targets.end();
-    backup::Credentials keys = given.uses_role ? backup::Credentials{} : backup::own_credentials(target);
+    backup::Credentials keys = args.uses_role ? backup::Credentials{} : backup::own_credentials(target);
     const std::string variable = backup::variable_of(target);
     if (keys.secret.empty() && !keys.key.empty())
       throw Stop{kUsage, variable + "SECRET_ACCESS_KEY is not set"};
-    if (keys.secret.empty() && !given.uses_role) {
+    if (keys.secret.empty() && !args.uses_role) {
       keys = backup::credentials_in_environment(target.kind);
       if (!keys.secret.empty() && !kinds_with_shared_keys.insert(target.kind).second)
         print_warning(target.name +
                       " uses the same access keys as an earlier target; to use separate keys, set " +
                       variable + "ACCESS_KEY_ID and " + variable + "SECRET_ACCESS_KEY");
     }
-    const bool lacks_keys = keys.secret.empty() && !given.uses_role;
+    const bool lacks_keys = keys.secret.empty() && !args.uses_role;
     const bool keeps_keys = lacks_keys && exists && former->has_credentials;
     if (target.kind == backup::TargetKind::kFile) {
       print_warning(target.path +
@@ -130,12 +130,12 @@ contract::DesiredTargets desired_targets(Cluster& cluster, const SetArguments& g
   return body;
 }
 
-int set_targets(Cluster& cluster, const SetArguments& given) {
-  const contract::DesiredTargets body = desired_targets(cluster, given);
+int set_targets(Cluster& cluster, const SetArguments& args) {
+  const contract::DesiredTargets body = desired_targets(cluster, args);
   Question question =
-      to(given.adds ? contract::kAddBackupTargets : contract::kSetBackupTargets).with(body).repeatable();
+      to(args.adds ? contract::kAddBackupTargets : contract::kSetBackupTargets).with(body).repeatable();
   question.patience = limits::kArchiveQueryTimeout * static_cast<int64_t>(body.targets.size()) +
-                      limits::kRequestTimeoutDefault;
+                     limits::kRequestTimeoutDefault;
   const Answer<contract::StoredTargets> stored(successful(cluster.ask(question)));
   std::ranges::for_each(stored->warnings, print_warning);
   std::vector<contract::StoredTargetView> named = stored->targets;
@@ -199,11 +199,11 @@ std::string read_moment(const std::string& text, const std::string& option) {
                          "': expected a time such as 2026-03-01T12:00:00Z, or 30m for half an hour ago"};
 }
 
-int list_archived_changes(Cluster& cluster, const LogArguments& given) {
+int list_archived_changes(Cluster& cluster, const LogArguments& args) {
   auto request = to(contract::kListArchivedChanges);
-  request.query("namespace", given.ns).query("target", given.target);
-  request.query("since", read_moment(given.since, "--since"))
-      .query("until", read_moment(given.until, "--until"));
+  request.query("namespace", args.ns).query("target", args.target);
+  request.query("since", read_moment(args.since, "--since"))
+      .query("until", read_moment(args.until, "--until"));
   request.patience = limits::kArchiveQueryTimeout + limits::kRequestTimeoutDefault;
   return print_list(cluster, request, [](const contract::ArchivedChange& change) {
     return Rows{{"TIME", shown(change.at)},

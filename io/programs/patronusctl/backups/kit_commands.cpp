@@ -41,16 +41,16 @@ contract::KitContent content_of_kit(const recovery::Kit& kit) {
   return content;
 }
 
-int unpack_kit(const KitOptions& given, Printer printer) {
-  const recovery::Kit kit = read_kit(given.file);
+int unpack_kit(const KitOptions& options, Printer printer) {
+  const recovery::Kit kit = read_kit(options.file);
   // A kit is written before a switch, so either of its last two secrets may be the active one.
-  unpack_authority(given.unpacked, kit.authority,
+  unpack_authority(options.unpacked, kit.authority,
                    {kit.secrets.end() - (kit.secrets.size() > 1 ? 2 : 1), kit.secrets.end()});
-  Rows files{{below(given.unpacked, kSecretFile), "latest cluster secrets, for the nodes"}};
+  Rows files{{below(options.unpacked, kSecretFile), "latest cluster secrets, for the nodes"}};
   for (const recovery::KitFile& file : kit.authority)
-    files.emplace_back(below(given.unpacked, file.name), "certificate authority file");
+    files.emplace_back(below(options.unpacked, file.name), "certificate authority file");
   const auto write = [&](const char* name, const std::string& content, const char* what) {
-    files.emplace_back(below(given.unpacked, name), what);
+    files.emplace_back(below(options.unpacked, name), what);
     or_stop(write_file(files.back().first, content, kPrivate, IfThere::kRefuse));
   };
   write("all-secrets", secret_lines(kit.secrets) + "\n",
@@ -70,47 +70,47 @@ int unpack_kit(const KitOptions& given, Printer printer) {
 }
 
 // A kit that is overwritten may have the only copy of earlier secrets, so the new one takes them over.
-void check_earlier_kit(Cluster& cluster, const KitOptions& given, const contract::KitStatus& needs,
+void check_earlier_kit(Cluster& cluster, const KitOptions& options, const contract::KitStatus& needs,
                        const recovery::Kit& earlier) {
   const contract::SecretStatus known = call(cluster, to(contract::kGetSecrets)).result;
   const auto is_known = [&](const std::string& name) {
     return name == known.active || name == known.previous || std::ranges::count(known.retired, name) > 0;
   };
   if (earlier.cluster != needs.cluster_id && std::ranges::none_of(content_of_kit(earlier).secrets, is_known))
-    throw Stop{kConflict, "'" + given.file + "' is the recovery kit for a different cluster (" +
+    throw Stop{kConflict, "'" + options.file + "' is the recovery kit for a different cluster (" +
                               earlier.cluster + "); specify another file"};
 }
 
-int make_kit(const Connection& connection, const KitOptions& given) {
-  if (!given.unpacked.empty()) return unpack_kit(given, connection.printer);
-  if (given.file == "-") throw Stop{kUsage, "specify a file name for the recovery kit"};
+int make_kit(const Connection& connection, const KitOptions& options) {
+  if (!options.unpacked.empty()) return unpack_kit(options, connection.printer);
+  if (options.file == "-") throw Stop{kUsage, "specify a file name for the recovery kit"};
   Cluster cluster(connection);
   or_stop(cluster.usable(), "", kUsage);
   const contract::KitStatus needs = call(cluster, to(contract::kGetKit)).result;
   if (needs.targets.empty())
     throw Stop{kConflict, "the cluster has no backups yet; enable them with patronusctl backup set TARGET"};
-  KitSources sources{given.authority, given.secret_file, {}};
+  KitSources sources{options.authority, options.secret_file, {}};
   std::string passphrase;
   // mktemp leaves an empty file.
-  if (is_there(given.file) && !read_input(given.file, 0).ok()) {
-    sources.earlier = read_kit(given.file, &passphrase);
-    check_earlier_kit(cluster, given, needs, sources.earlier);
+  if (is_there(options.file) && !read_input(options.file, 0).ok()) {
+    sources.earlier = read_kit(options.file, &passphrase);
+    check_earlier_kit(cluster, options, needs, sources.earlier);
   }
-  Rows notes{{"file", given.file + (given.is_plain ? ", NOT encrypted" : ", encrypted")},
+  Rows notes{{"file", options.file + (options.is_plain ? ", NOT encrypted" : ", encrypted")},
              {"cluster", needs.cluster_id}};
   const recovery::Kit kit = gather_kit(cluster, needs, sources, notes);
-  if (passphrase.empty() && !given.is_plain) passphrase = read_new_passphrase();
-  write_kit(given.file, kit, given.is_plain ? "" : passphrase);
+  if (passphrase.empty() && !options.is_plain) passphrase = read_new_passphrase();
+  write_kit(options.file, kit, options.is_plain ? "" : passphrase);
   const auto recorded = attempt(cluster, to(contract::kRecordKit).with(content_of_kit(kit)).once());
   if (!is_success(recorded)) {
-    print_warning("wrote '" + given.file + "', but the cluster did not record it; run this command again");
+    print_warning("wrote '" + options.file + "', but the cluster did not record it; run this command again");
     return explain(recorded);
   }
   return cluster.printer().result(recorded.body, [&] {
     print_rows(notes);
     print_line("");
-    print_line(std::string("Keep this file") + (given.is_plain ? "" : " and its passphrase") +
-               " outside the cluster. Test it with: patronusctl backup drill " + shell_quoted(given.file));
+    print_line(std::string("Keep this file") + (options.is_plain ? "" : " and its passphrase") +
+               " outside the cluster. Test it with: patronusctl backup drill " + shell_quoted(options.file));
   });
 }
 
@@ -134,13 +134,13 @@ struct DrillReport {
   bool FIELD(recorded);
 };
 
-void drill_target(const recovery::Kit& kit, const recovery::KitTarget& target, const KitOptions& given,
+void drill_target(const recovery::Kit& kit, const recovery::KitTarget& target, const KitOptions& options,
                   DrillResult& result) {
   const auto began = std::chrono::steady_clock::now();
   const int64_t began_ms = wall_now_ms();
   const Scratch scratch;
   const std::string directory = scratch.path() + "/data";
-  RestorePipeline pipeline(kit, {.cluster = given.cluster,
+  RestorePipeline pipeline(kit, {.cluster = options.cluster,
                                  .target = or_stop(backup::parse_target(target.url)).name,
                                  .is_copy = true});
   const RestoreReport restored = pipeline.install(pipeline.plan(scratch.path()), {.directory = directory});
@@ -175,17 +175,17 @@ void print_drill(const DrillResult& result) {
 }
 
 // A drill that has failed may not have found out which cluster descends from the kit's.
-bool is_drilled(const contract::KitStatus& running, const recovery::Kit& kit, const KitOptions& given,
+bool is_drilled(const contract::KitStatus& running, const recovery::Kit& kit, const KitOptions& options,
                 const DrillReport& report) {
   if (running.cluster_id.empty()) return false;
   if (std::ranges::contains(report.items, running.cluster_id, &DrillResult::cluster_id)) return true;
   if (std::ranges::all_of(report.items, &DrillResult::ok)) return false;
-  if (!given.cluster.empty()) return given.cluster == running.cluster_id;
+  if (!options.cluster.empty()) return options.cluster == running.cluster_id;
   return kit.cluster == running.cluster_id || kit.fingerprint == running.fingerprint;
 }
 
 // Only with a login to the cluster that was drilled. Returns kDegraded if that finds the kit outdated.
-int record_drill(const Connection& connection, const recovery::Kit& kit, const KitOptions& given,
+int record_drill(const Connection& connection, const recovery::Kit& kit, const KitOptions& options,
                  DrillReport& report) {
   contract::KitContent content = content_of_kit(kit);
   content.restore_ms = std::ranges::min(report.items, {}, &DrillResult::restore_ms).restore_ms;
@@ -201,7 +201,7 @@ int record_drill(const Connection& connection, const recovery::Kit& kit, const K
   }
   Cluster cluster(connection);
   if (cluster.usable().ok() && !cluster.token().empty() &&
-      is_drilled(attempt(cluster, to(contract::kGetKit)).result, kit, given, report)) {
+      is_drilled(attempt(cluster, to(contract::kGetKit)).result, kit, options, report)) {
     const auto answer = attempt(cluster, to(contract::kRecordDrill).with(content).once());
     report.recorded = is_success(answer);
     if (answer.status == 409) {
@@ -217,13 +217,13 @@ int record_drill(const Connection& connection, const recovery::Kit& kit, const K
   return kOk;
 }
 
-int drill(const Connection& connection, const KitOptions& given) {
-  const recovery::Kit kit = read_kit(given.file);
+int drill(const Connection& connection, const KitOptions& options) {
+  const recovery::Kit kit = read_kit(options.file);
   DrillReport report;
-  for (const recovery::KitTarget& target : targets_of(kit, given.target)) {
+  for (const recovery::KitTarget& target : targets_of(kit, options.target)) {
     DrillResult& result = report.items.emplace_back(DrillResult{target.url});
     try {
-      drill_target(kit, target, given, result);
+      drill_target(kit, target, options, result);
     } catch (const Stop& stop) {
       if (stop.code == kUsage) throw;
       result.detail = stop.message;
@@ -233,7 +233,7 @@ int drill(const Connection& connection, const KitOptions& given) {
     print_drill(result);
     flush_output();
   }
-  const int code = record_drill(connection, kit, given, report);
+  const int code = record_drill(connection, kit, options, report);
   connection.printer.for_programs(contract::to_json(report));
   return std::ranges::all_of(report.items, &DrillResult::ok) ? code : kError;
 }
@@ -241,21 +241,21 @@ int drill(const Connection& connection, const KitOptions& given) {
 }  // namespace
 
 void add_kit_commands(const Verb& backup) {
-  auto& given = backup.keep<KitOptions>();
+  auto& options = backup.keep<KitOptions>();
   backup.add(
       "kit",
       "Write the recovery kit, a single file for restoring the cluster if all nodes are lost. It contains "
       "the targets and their access keys, the cluster secrets and the certificate authority. Run this "
       "command as root on a node. Prompts for the passphrase unless PATRONUS_KIT_PASSPHRASE is set.",
-      {make_kit, given},
-      {{"FILE", given.file, "output file; an existing kit is renewed and keeps its secrets and passphrase"},
-       {"--no-passphrase", given.is_plain,
+      {make_kit, options},
+      {{"FILE", options.file, "output file; an existing kit is renewed and keeps its secrets and passphrase"},
+       {"--no-passphrase", options.is_plain,
         "do not encrypt the kit; use this if you keep it in encrypted storage"},
-       {"--authority", given.authority, "certificate authority directory [~/patronus-authority]"},
-       {"--cluster-secret-file", given.secret_file,
+       {"--authority", options.authority, "certificate authority directory [~/patronus-authority]"},
+       {"--cluster-secret-file", options.secret_file,
         "file containing cluster secrets, one per line [PATRONUS_CLUSTER_SECRET, or the local node's "
         "secrets]"},
-       Option("--unpack", given.unpacked, "extract FILE into this directory instead of writing a kit")
+       Option("--unpack", options.unpacked, "extract FILE into this directory instead of writing a kit")
            .excludes("--no-passphrase --authority --cluster-secret-file")});
   backup.add(
       "drill",
@@ -263,10 +263,10 @@ void add_kit_commands(const Verb& backup) {
       "report the restore time and data age. Does not start a node or write to the targets. If you "
       "are logged in, the cluster records the result. Exits "
       "with code 3 if the kit works but is outdated.",
-      {drill, given},
-      {{"KIT", given.file, "recovery kit file created by backup kit"},
-       {"--target", given.target, "test only the target with this name"},
-       {"--cluster", given.cluster, "cluster ID, if the kit's cluster was restored more than once"}});
+      {drill, options},
+      {{"KIT", options.file, "recovery kit file created by backup kit"},
+       {"--target", options.target, "test only the target with this name"},
+       {"--cluster", options.cluster, "cluster ID, if the kit's cluster was restored more than once"}});
 }
 
 }  // namespace patronus::ctl

@@ -17,12 +17,12 @@ constexpr size_t kKitPassphraseBytesMin = 12;
 
 std::string passphrase_in_environment() {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
-  const char* given = std::getenv("PATRONUS_KIT_PASSPHRASE");
-  return given == nullptr ? "" : given;
+  const char* value = std::getenv("PATRONUS_KIT_PASSPHRASE");
+  return value == nullptr ? "" : value;
 }
 
 std::string ask_for_passphrase(const std::string& prompt, const std::string& alternative = "") {
-  if (std::string given = passphrase_in_environment(); !given.empty()) return given;
+  if (std::string passphrase = passphrase_in_environment(); !passphrase.empty()) return passphrase;
   std::optional<std::string> typed = read_at_terminal(prompt);
   if (!typed)
     throw Stop{

@@ -88,18 +88,17 @@ struct Act {
   // NOLINTNEXTLINE(google-explicit-constructor): a row names its function and nothing else
   Act(int (*act)(Cluster&)) : run([act](Cluster* cluster, const Connection&) { return act(*cluster); }) {}
   template <typename Given>
-  Act(int (*act)(Cluster&, const Given&), const Given& given)
-      : run([act, &given](Cluster* cluster, const Connection&) { return act(*cluster, given); }) {}
+  Act(int (*act)(Cluster&, const Given&), const Given& args)
+      : run([act, &args](Cluster* cluster, const Connection&) { return act(*cluster, args); }) {}
   template <typename Given>
-  Act(int (*act)(Cluster&, const Connection&, const Given&), const Given& given)
-      : run([act, &given](Cluster* cluster, const Connection& all) { return act(*cluster, all, given); }) {}
+  Act(int (*act)(Cluster&, const Connection&, const Given&), const Given& args)
+      : run([act, &args](Cluster* cluster, const Connection& all) { return act(*cluster, all, args); }) {}
   template <typename Given>
-  Act(int (*act)(const Connection&, const Given&), const Given& given)
-      : run([act, &given](Cluster*, const Connection& all) { return act(all, given); }),
-        needs_cluster(false) {}
+  Act(int (*act)(const Connection&, const Given&), const Given& args)
+      : run([act, &args](Cluster*, const Connection& all) { return act(all, args); }), needs_cluster(false) {}
   template <typename Given>
-  Act(int (*act)(const Given&, Printer), const Given& given)
-      : run([act, &given](Cluster*, const Connection& all) { return act(given, all.printer); }),
+  Act(int (*act)(const Given&, Printer), const Given& args)
+      : run([act, &args](Cluster*, const Connection& all) { return act(args, all.printer); }),
         needs_cluster(false) {}
 
   std::function<int(Cluster*, const Connection&)> run;

@@ -78,13 +78,13 @@ std::vector<std::string> own_addresses_for_agents(Cluster& cluster) {
   return all;
 }
 
-std::vector<std::string> addresses_for_agents(Cluster& cluster, const SiteInviteOptions& given) {
-  if (given.addresses.empty()) return own_addresses_for_agents(cluster);
-  if (given.addresses.size() > auth::kSiteInvitationEndpointsMax)
+std::vector<std::string> addresses_for_agents(Cluster& cluster, const SiteInviteOptions& options) {
+  if (options.addresses.empty()) return own_addresses_for_agents(cluster);
+  if (options.addresses.size() > auth::kSiteInvitationEndpointsMax)
     throw Stop{kUsage,
                "--address accepts at most " + shown(auth::kSiteInvitationEndpointsMax) + " addresses"};
   std::vector<std::string> all;
-  for (const std::string& address : given.addresses) {
+  for (const std::string& address : options.addresses) {
     constexpr std::string_view kOption = "--endpoint";
     if (const auto fault = complete_endpoint(all.emplace_back(trimmed(address))).failure())
       throw Stop{kUsage, "--address" + fault->message.substr(kOption.size())};
@@ -92,9 +92,9 @@ std::vector<std::string> addresses_for_agents(Cluster& cluster, const SiteInvite
   return all;
 }
 
-std::string authorities_for_agents(const Cluster& cluster, const SiteInviteOptions& given) {
-  const std::string file = given.trust.empty() ? cluster.ca() : given.trust;
-  if (file.empty() || given.trust == "system") return {};
+std::string authorities_for_agents(const Cluster& cluster, const SiteInviteOptions& options) {
+  const std::string file = options.trust.empty() ? cluster.ca() : options.trust;
+  if (file.empty() || options.trust == "system") return {};
   const std::string remedy = "; specify the cluster's CA with --trust FILE, or use --trust system";
   const auto parsed = tls::parse_certificates(or_stop(read_text(file).suffixed(remedy), "", kUsage));
   const auto* certificates = parsed.if_ok();
@@ -107,22 +107,22 @@ std::string authorities_for_agents(const Cluster& cluster, const SiteInviteOptio
   return read.content;
 }
 
-contract::SiteInvitationRequest site_invitation_wanted(const SiteInviteOptions& given) {
-  if (std::ranges::count(std::array{!given.sites.empty(), !given.tag.empty(), given.all}, true) != 1)
+contract::SiteInvitationRequest site_invitation_wanted(const SiteInviteOptions& options) {
+  if (std::ranges::count(std::array{!options.sites.empty(), !options.tag.empty(), options.all}, true) != 1)
     throw Stop{kUsage, "specify exactly one of: site names, --tag TAG or --all"};
-  const std::optional<Duration> life = parse_duration(given.expires);
+  const std::optional<Duration> life = parse_duration(options.expires);
   const int64_t seconds = life ? std::chrono::ceil<std::chrono::seconds>(*life).count() : 0;
   if (seconds < limits::kSiteInvitationSecondsMin || seconds > limits::kSiteInvitationSecondsMax)
-    throw Stop{kUsage, "invalid --expires '" + given.expires +
+    throw Stop{kUsage, "invalid --expires '" + options.expires +
                            "': expected a duration between 1m and 90d, such as 12h or 30d"};
-  return {given.sites, std::string(trimmed(given.tag)), given.all, given.replace,
+  return {options.sites, std::string(trimmed(options.tag)), options.all, options.replace,
           static_cast<uint64_t>(seconds)};
 }
 
-int invite_site_machines(Cluster& cluster, const SiteInviteOptions& given) {
-  const contract::SiteInvitationRequest wanted = site_invitation_wanted(given);
+int invite_site_machines(Cluster& cluster, const SiteInviteOptions& options) {
+  const contract::SiteInvitationRequest wanted = site_invitation_wanted(options);
   auth::SiteInvitationText text{
-      {}, addresses_for_agents(cluster, given), authorities_for_agents(cluster, given)};
+      {}, addresses_for_agents(cluster, options), authorities_for_agents(cluster, options)};
   const auto made = call(cluster, to(contract::kInviteSites).with(wanted));
   text.secret = json::base64url_decode(made->secret).value_or("");
   const contract::SiteInvitationView& view = *made;
@@ -159,8 +159,8 @@ int print_site_invitations(Cluster& cluster) {
       });
 }
 
-int uninvite_site_machines(Cluster& cluster, const AgentVerbOptions& given) {
-  std::string id(trimmed(given.id));
+int uninvite_site_machines(Cluster& cluster, const AgentVerbOptions& options) {
+  std::string id(trimmed(options.id));
   // The invitation is a secret, and must not get into a URL or a message.
   if (id.size() > limits::kTableIdBytesMax)
     throw Stop{kUsage, "specify the invitation ID, as listed by patronusctl site invitations"};
@@ -168,7 +168,7 @@ int uninvite_site_machines(Cluster& cluster, const AgentVerbOptions& given) {
                          &contract::SiteInvitationView::id) == 0)
     throw Stop{kError, "invitation '" + id + "' not found; see patronusctl site invitations"};
   const std::string step = "revoke invitation " + id;
-  if (given.dry_run) return print_plan(cluster, step);
+  if (options.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kError;
   call(cluster, to(contract::kWithdrawSiteInvitation, id).once());
   return print_done(cluster, "withdrawn",
@@ -183,8 +183,8 @@ std::string routing_mode_text(RoutingMode mode) {
   return std::array{"", "off", "dry run", "on"}.at(static_cast<size_t>(mode));
 }
 
-int print_site_agents(Cluster& cluster, const AgentVerbOptions& given) {
-  auto agents = items_of(cluster, to(contract::kListSiteAgents).query("state", ascii_lower(given.state)));
+int print_site_agents(Cluster& cluster, const AgentVerbOptions& options) {
+  auto agents = items_of(cluster, to(contract::kListSiteAgents).query("state", ascii_lower(options.state)));
   std::ranges::sort(agents, {},
                     [](const contract::SiteAgentView& agent) { return ascii_lower(agent.site_name); });
   std::vector<TableItem> items;
@@ -200,14 +200,14 @@ int print_site_agents(Cluster& cluster, const AgentVerbOptions& given) {
                      rows);
 }
 
-int revoke_agent_of_site(Cluster& cluster, const AgentVerbOptions& given) {
-  const TableItem site = find_entity(cluster, kSiteKind, given.id);
+int revoke_agent_of_site(Cluster& cluster, const AgentVerbOptions& options) {
+  const TableItem site = find_entity(cluster, kSiteKind, options.id);
   const auto agent = call(cluster, to(contract::kGetSiteAgent, site.id));
   if (agent->state == contract::AgentState::kNone) throw Stop{kError, "site " + site.name + " has no agent"};
   if (agent->state == contract::AgentState::kRevoked)
     return print_done(cluster, "revoked", "the agent for site " + site.name + " has already been revoked");
   const std::string step = "revoke the agent for site " + site.name + " and replace the site's probe key";
-  if (given.dry_run) return print_plan(cluster, step);
+  if (options.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kError;
   call(cluster, to(contract::kRevokeSiteAgent, site.id).once());
   return print_done(cluster, "revoked",
@@ -248,17 +248,17 @@ void add_agent_admin_commands(const Verb& top) {
              "CA file for verifying these addresses, or system; defaults to the CA used by this command"}});
   site.add("invitations", "List unexpired invitations and the sites they can still be used for.",
            print_site_invitations);
-  auto& given = top.keep<AgentVerbOptions>();
-  const Option dry_run{"--dry-run", given.dry_run, "show what would be done"};
+  auto& options = top.keep<AgentVerbOptions>();
+  const Option dry_run{"--dry-run", options.dry_run, "show what would be done"};
   site.add("uninvite", "Revoke an invitation. Agents that already joined are not affected.",
-           {uninvite_site_machines, given},
-           {{"ID", given.id, "invitation ID, from patronusctl site invitations"}, dry_run});
-  site.add("agents", "List each site's agent.", {print_site_agents, given},
-           {Option("--state", given.state, "filter by agent state (silent means offline)")
+           {uninvite_site_machines, options},
+           {{"ID", options.id, "invitation ID, from patronusctl site invitations"}, dry_run});
+  site.add("agents", "List each site's agent.", {print_site_agents, options},
+           {Option("--state", options.state, "filter by agent state (silent means offline)")
                 .one_of("none online silent revoked")
                 .in_any_case()});
   site.add("revoke", "Revoke a site's agent and replace the site's probe key.",
-           {revoke_agent_of_site, given}, {{"SITE", given.id, "site name or ID"}, dry_run});
+           {revoke_agent_of_site, options}, {{"SITE", options.id, "site name or ID"}, dry_run});
 }
 
 }  // namespace patronus::ctl

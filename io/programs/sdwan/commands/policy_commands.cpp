@@ -59,19 +59,19 @@ int list_policies(Cluster& cluster) {
       {"POLICY", "NAME", "STATE", "SOURCE SITE", "DESTINATION SITE", "PREFER", "SELECTED PATH"}, rows);
 }
 
-int show_policy(Cluster& cluster, const PolicyOptions& given) {
-  const TableItem found = find_entity(cluster, kPolicyKind, given.id);
+int show_policy(Cluster& cluster, const PolicyOptions& options) {
+  const TableItem found = find_entity(cluster, kPolicyKind, options.id);
   const auto policy = contract::from_json<contract::PolicyView>(found.json);
-  if (given.site) return report_pair(cluster, policy, find_entity(cluster, kSiteKind, *given.site));
+  if (options.site) return report_pair(cluster, policy, find_entity(cluster, kSiteKind, *options.site));
   return cluster.printer().result(found.json, [&] { return report_policy(cluster, policy); });
 }
 
-int list_pairs(Cluster& cluster, const PolicyOptions& given) {
-  auto list = given.id.empty()
+int list_pairs(Cluster& cluster, const PolicyOptions& options) {
+  auto list = options.id.empty()
                   ? to(contract::kListPairs)
-                  : to(contract::kListPolicyPairs, find_entity(cluster, kPolicyKind, given.id).id);
-  list.query("compliance", given.compliance).query("state", given.state).query("limit", "1000");
-  if (given.site) list.query("site", find_entity(cluster, kSiteKind, *given.site).id);
+                  : to(contract::kListPolicyPairs, find_entity(cluster, kPolicyKind, options.id).id);
+  list.query("compliance", options.compliance).query("state", options.state).query("limit", "1000");
+  if (options.site) list.query("site", find_entity(cluster, kSiteKind, *options.site).id);
   return print_list(cluster, list, pair_row);
 }
 
@@ -93,28 +93,28 @@ uint64_t priority_argument(const std::string& text) {
 }
 
 contract::DesiredPolicy changed_policy(Cluster& cluster, contract::DesiredPolicy policy,
-                                       const PolicyOptions& given) {
-  if (given.latency) policy.max_latency_ms = number_argument("--max-latency", *given.latency, "ms", true);
-  if (given.jitter) policy.max_jitter_ms = number_argument("--max-jitter", *given.jitter, "ms", true);
-  if (given.loss) policy.max_packet_loss_pct = number_argument("--max-loss", *given.loss, "%", true);
-  if (given.name) policy.name = sheets::cleaned(*given.name);
-  if (given.prefer) policy.prefer = *given.prefer;
-  if (given.enables || given.disables) policy.enabled = given.enables;
-  if (given.networks) policy.networks = networks_argument(*given.networks);
-  if (given.priority) policy.priority = priority_argument(*given.priority);
-  if (given.source || given.source_tag) {
-    policy.source_tag = sheets::cleaned(given.source_tag.value_or(""));
-    if (given.source_tag && policy.source_tag.empty()) throw Stop{kUsage, "--source-tag must not be empty"};
-    policy.source_site = given.source ? find_entity(cluster, kSiteKind, *given.source).id : "";
+                                       const PolicyOptions& options) {
+  if (options.latency) policy.max_latency_ms = number_argument("--max-latency", *options.latency, "ms", true);
+  if (options.jitter) policy.max_jitter_ms = number_argument("--max-jitter", *options.jitter, "ms", true);
+  if (options.loss) policy.max_packet_loss_pct = number_argument("--max-loss", *options.loss, "%", true);
+  if (options.name) policy.name = sheets::cleaned(*options.name);
+  if (options.prefer) policy.prefer = *options.prefer;
+  if (options.enables || options.disables) policy.enabled = options.enables;
+  if (options.networks) policy.networks = networks_argument(*options.networks);
+  if (options.priority) policy.priority = priority_argument(*options.priority);
+  if (options.source || options.source_tag) {
+    policy.source_tag = sheets::cleaned(options.source_tag.value_or(""));
+    if (options.source_tag && policy.source_tag.empty()) throw Stop{kUsage, "--source-tag must not be empty"};
+    policy.source_site = options.source ? find_entity(cluster, kSiteKind, *options.source).id : "";
   }
-  if (given.destination) policy.destination_site = find_entity(cluster, kSiteKind, *given.destination).id;
+  if (options.destination) policy.destination_site = find_entity(cluster, kSiteKind, *options.destination).id;
   return policy;
 }
 
 // A tag that no site has is probably mistyped, although sites may get it later.
 void warn_of_unused_tag(Cluster& cluster, const contract::DesiredPolicy& policy,
-                        const PolicyOptions& given) {
-  if (!given.source_tag) return;
+                        const PolicyOptions& options) {
+  if (!options.source_tag) return;
   const auto stored =
       contract::from_json<contract::PolicyView>(find_entity(cluster, kPolicyKind, policy.name).json);
   if (stored.pairs && stored.pairs->total == 0)
@@ -122,33 +122,33 @@ void warn_of_unused_tag(Cluster& cluster, const contract::DesiredPolicy& policy,
                   "', so the policy has no effect yet");
 }
 
-int add_policy(Cluster& cluster, const PolicyOptions& given) {
-  if (!given.source && !given.source_tag)
+int add_policy(Cluster& cluster, const PolicyOptions& options) {
+  if (!options.source && !options.source_tag)
     throw Stop{kUsage, "specify the traffic source with --source SITE or --source-tag TAG"};
-  const contract::DesiredPolicy policy = changed_policy(cluster, {sheets::cleaned(given.id)}, given);
+  const contract::DesiredPolicy policy = changed_policy(cluster, {sheets::cleaned(options.id)}, options);
   put_entity(cluster, kPolicyKind, to(contract::kCreatePolicy).with(policy));
-  warn_of_unused_tag(cluster, policy, given);
+  warn_of_unused_tag(cluster, policy, options);
   return kOk;
 }
 
-int set_policy(Cluster& cluster, const PolicyOptions& given) {
+int set_policy(Cluster& cluster, const PolicyOptions& options) {
   const auto before =
-      contract::from_json<contract::PolicyView>(find_entity(cluster, kPolicyKind, given.id).json);
-  if (!given.name && !given.source && !given.destination && !given.prefer && !given.latency &&
-      !given.jitter && !given.loss && !given.enables && !given.disables && !given.source_tag &&
-      !given.networks && !given.priority)
+      contract::from_json<contract::PolicyView>(find_entity(cluster, kPolicyKind, options.id).json);
+  if (!options.name && !options.source && !options.destination && !options.prefer && !options.latency &&
+      !options.jitter && !options.loss && !options.enables && !options.disables && !options.source_tag &&
+      !options.networks && !options.priority)
     throw Stop{kUsage, "no changes specified; see patronusctl policy set --help"};
-  const contract::DesiredPolicy policy = changed_policy(cluster, before.fields, given);
+  const contract::DesiredPolicy policy = changed_policy(cluster, before.fields, options);
   put_entity(cluster, kPolicyKind, to(contract::kPutPolicy, before.id).with(policy), before.mod_revision);
-  warn_of_unused_tag(cluster, policy, given);
+  warn_of_unused_tag(cluster, policy, options);
   return kOk;
 }
 
-int list_paths(Cluster& cluster, const PolicyOptions& given) {
-  auto list = to(contract::kListPaths).query("status", given.status);
-  if (given.source) list.query("source_site", find_entity(cluster, kSiteKind, *given.source).id);
-  if (given.destination)
-    list.query("destination_site", find_entity(cluster, kSiteKind, *given.destination).id);
+int list_paths(Cluster& cluster, const PolicyOptions& options) {
+  auto list = to(contract::kListPaths).query("status", options.status);
+  if (options.source) list.query("source_site", find_entity(cluster, kSiteKind, *options.source).id);
+  if (options.destination)
+    list.query("destination_site", find_entity(cluster, kSiteKind, *options.destination).id);
   const std::vector<TableItem> found = items_by_name(cluster, list);
   const auto sites = names_of_sites(cluster);
   Table rows;
@@ -167,8 +167,8 @@ int list_paths(Cluster& cluster, const PolicyOptions& given) {
                      rows);
 }
 
-int show_path(Cluster& cluster, const PolicyOptions& given) {
-  const auto path = call(cluster, to(contract::kGetPath, given.id));
+int show_path(Cluster& cluster, const PolicyOptions& options) {
+  const auto path = call(cluster, to(contract::kGetPath, options.id));
   return tell_rows(cluster, path,
                    {{"id", path->id},
                     {"status", shown(path->status)},
@@ -187,62 +187,62 @@ int show_path(Cluster& cluster, const PolicyOptions& given) {
 }  // namespace
 
 void add_policy_commands(const Verb& top) {
-  auto& given = top.keep<PolicyOptions>();
-  const Option id("ID", given.id, "policy name or ID");
-  const Option source("--source", given.source, "source site name or ID");
-  const Option destination("--destination", given.destination, "destination site name or ID");
+  auto& options = top.keep<PolicyOptions>();
+  const Option id("ID", options.id, "policy name or ID");
+  const Option source("--source", options.source, "source site name or ID");
+  const Option destination("--destination", options.destination, "destination site name or ID");
   const Options fields{
-      Option("--source-tag", given.source_tag,
+      Option("--source-tag", options.source_tag,
              "use all sites with this tag, except the destination, as sources instead of --source")
           .excludes("--source"),
-      {"--networks", given.networks,
+      {"--networks", options.networks,
        "destination networks to route, such as 10.2.0.0/16,10.3.0.0/16; or all (the default)"},
-      {"--priority", given.priority,
+      {"--priority", options.priority,
        "1 to 1000, or none; if the networks of two policies overlap, the lower number wins"},
-      Option("--prefer", given.prefer,
+      Option("--prefer", options.prefer,
              "criterion for choosing between usable paths: score, latency, loss or cost")
           .one_of(contract::kPreference.choices),
-      {"--max-latency", given.latency, "maximum latency of a usable path, in ms; or none"},
-      {"--max-jitter", given.jitter, "maximum jitter of a usable path, in ms; or none"},
-      {"--max-loss", given.loss, "maximum packet loss of a usable path, in percent; or none"},
-      {"--disable", given.disables, "disable the policy so that it selects no path"}};
+      {"--max-latency", options.latency, "maximum latency of a usable path, in ms; or none"},
+      {"--max-jitter", options.jitter, "maximum jitter of a usable path, in ms; or none"},
+      {"--max-loss", options.loss, "maximum packet loss of a usable path, in percent; or none"},
+      {"--disable", options.disables, "disable the policy so that it selects no path"}};
   const Verb policy = top.group(
       "policy",
       "Manage policies, which select the path from a site, or from all sites with a tag, to another site.");
   policy.add("list", "List all policies, sorted by name.", list_policies);
   policy.add(
       "show", "Show a policy's limits, why each path is or is not used, and its recent path changes.",
-      {show_policy, given},
-      {id, {"--site", given.site, "for a tag-based policy, show only the pair with this source site"}});
+      {show_policy, options},
+      {id, {"--site", options.site, "for a tag-based policy, show only the pair with this source site"}});
   policy.add(
       "pairs", "List each policy's site pairs, with the selected path and the state applied by the agents.",
-      {list_pairs, given},
-      {{"--policy", given.id, "filter by policy name or ID"},
-       {"--site", given.site, "filter by site at either end"},
-       Option("--compliance", given.compliance, "filter by compliance: within, outside or unmeasured")
+      {list_pairs, options},
+      {{"--policy", options.id, "filter by policy name or ID"},
+       {"--site", options.site, "filter by site at either end"},
+       Option("--compliance", options.compliance, "filter by compliance: within, outside or unmeasured")
            .one_of(contract::kCompliance.choices),
-       Option("--state", given.state,
+       Option("--state", options.state,
               "filter by state at either end: no_agent, silent, not_routing, applied or differs")
            .one_of(contract::kEndState.choices)});
   policy
-      .add("add", "Create a policy.", {add_policy, given},
-           {{"NAME", given.id}, source, destination.required()})
+      .add("add", "Create a policy.", {add_policy, options},
+           {{"NAME", options.id}, source, destination.required()})
       .with(fields);
   policy
-      .add("set", "Update a policy. Unspecified settings are left unchanged.", {set_policy, given},
-           {id, {"--name", given.name, "new policy name"}, source, destination})
+      .add("set", "Update a policy. Unspecified settings are left unchanged.", {set_policy, options},
+           {id, {"--name", options.name, "new policy name"}, source, destination})
       .with(fields)
-      .with({Option("--enable", given.enables, "re-enable the policy").excludes("--disable")});
+      .with({Option("--enable", options.enables, "re-enable the policy").excludes("--disable")});
   add_shared_table_verbs(policy, kPolicyKind);
 
   const Verb path = top.group("path", "View the measured paths between sites that policies connect.");
-  path.add("list", "List paths, optionally filtered.", {list_paths, given},
-           {{"--source", given.source, "filter by source site name or ID"},
-            {"--destination", given.destination, "filter by destination site"},
-            Option("--status", given.status, "filter by status: up, degraded or down")
+  path.add("list", "List paths, optionally filtered.", {list_paths, options},
+           {{"--source", options.source, "filter by source site name or ID"},
+            {"--destination", options.destination, "filter by destination site"},
+            Option("--status", options.status, "filter by status: up, degraded or down")
                 .one_of(contract::kPathStatus.choices)});
-  path.add("show", "Show a path and its latest measurements.", {show_path, given},
-           {{"ID", given.id, "path ID, from path list"}});
+  path.add("show", "Show a path and its latest measurements.", {show_path, options},
+           {{"ID", options.id, "path ID, from path list"}});
 }
 
 }  // namespace patronus::ctl

@@ -63,16 +63,16 @@ std::vector<TableItem> chosen_sites(Cluster& cluster, const SitesChosen& chosen,
                        list.query("status", ascii_lower(chosen.status)).query("address", chosen.address));
 }
 
-int list_sites(Cluster& cluster, const SiteListOptions& given) {
+int list_sites(Cluster& cluster, const SiteListOptions& options) {
   std::vector<std::pair<contract::SiteView, TableItem>> found;
-  for (TableItem& item : chosen_sites(cluster, given.chosen, given.name.value_or(""))) {
+  for (TableItem& item : chosen_sites(cluster, options.chosen, options.name.value_or(""))) {
     auto site = contract::from_json<contract::SiteView>(item.json);
-    if (given.name != "") found.emplace_back(std::move(site), std::move(item));
+    if (options.name != "") found.emplace_back(std::move(site), std::move(item));
   }
   // What needs attention comes first; the names of the three statuses happen to sort that way backwards.
-  if (given.sort == "status")
+  if (options.sort == "status")
     std::ranges::stable_sort(found, std::greater{}, [](const auto& entry) { return entry.first.status; });
-  if (given.sort == "last-seen")
+  if (options.sort == "last-seen")
     std::ranges::stable_sort(found, {}, [](const auto& entry) { return entry.first.last_seen.unix_ms; });
   std::vector<TableItem> items;
   Table rows;
@@ -97,8 +97,8 @@ void add_maintenance_rows(const contract::SiteView& site, Rows& facts) {
   if (!site.maintenance_problem.empty()) print_warning(site.maintenance_problem);
 }
 
-int show_site(Cluster& cluster, const SiteArguments& given) {
-  const TableItem found = find_entity(cluster, kSiteKind, given.site);
+int show_site(Cluster& cluster, const SiteArguments& args) {
+  const TableItem found = find_entity(cluster, kSiteKind, args.site);
   if (cluster.printer().is_json()) {
     print_line(found.json);
     return kOk;
@@ -153,16 +153,16 @@ bool may_remove_tags(Cluster& cluster, const std::vector<std::string>& removed) 
   return names.empty() || may_go_on(cluster, "remove sites from these policies: " + some_of(names));
 }
 
-int add_site(Cluster& cluster, const SiteArguments& given) {
-  const contract::DesiredSite site = changed_site({.name = sheets::cleaned(given.site)}, given.fields);
+int add_site(Cluster& cluster, const SiteArguments& args) {
+  const contract::DesiredSite site = changed_site({.name = sheets::cleaned(args.site)}, args.fields);
   return put_entity(cluster, kSiteKind, to(contract::kCreateSite).with(site));
 }
 
-int set_one_site(Cluster& cluster, const std::string& name, const SiteArguments& given) {
+int set_one_site(Cluster& cluster, const std::string& name, const SiteArguments& args) {
   const auto before = contract::from_json<contract::SiteView>(find_entity(cluster, kSiteKind, name).json);
-  const contract::DesiredSite site = changed_site(before, given.fields);
-  if (given.dry_run) return print_plan(cluster, "update site " + before.name);
-  if (!given.fields.removed_endpoints.empty() && !may_take_paths(cluster, before)) return kUsage;
+  const contract::DesiredSite site = changed_site(before, args.fields);
+  if (args.dry_run) return print_plan(cluster, "update site " + before.name);
+  if (!args.fields.removed_endpoints.empty() && !may_take_paths(cluster, before)) return kUsage;
   std::vector<std::string> lost = before.tags;
   std::erase_if(
       lost, [&](const std::string& tag) { return !site.tags || std::ranges::count(*site.tags, tag) > 0; });
@@ -170,23 +170,23 @@ int set_one_site(Cluster& cluster, const std::string& name, const SiteArguments&
   return put_entity(cluster, kSiteKind, to(contract::kPutSite, before.id).with(site), before.mod_revision);
 }
 
-int set_many_sites(Cluster& cluster, const SiteArguments& given) {
-  if (given.fields.concerns_one_site()) {
+int set_many_sites(Cluster& cluster, const SiteArguments& args) {
+  if (args.fields.concerns_one_site()) {
     throw Stop{kUsage,
                "only --add-tags, --remove-tags and maintenance can be set for multiple sites at once; "
                "specify a single site or import a file"};
   }
-  contract::SitesChange change = change_of_many(given.fields);
-  std::vector<std::string> names = change.sites = given.sites;
-  if (given.sites.empty()) {
-    for (const TableItem& site : chosen_sites(cluster, given.chosen)) {
+  contract::SitesChange change = change_of_many(args.fields);
+  std::vector<std::string> names = change.sites = args.sites;
+  if (args.sites.empty()) {
+    for (const TableItem& site : chosen_sites(cluster, args.chosen)) {
       change.sites.push_back(site.id);
       names.push_back(site.name);
     }
   }
   if (names.empty())
     throw Stop{kError, "no matching sites found; to see site names and tags, run patronusctl site list"};
-  if (given.dry_run) return print_plan(cluster, "update " + some_of(names));
+  if (args.dry_run) return print_plan(cluster, "update " + some_of(names));
   if (!may_remove_tags(cluster, change.remove_tags)) return kUsage;
   const auto done = call(cluster, to(contract::kChangeSites).with(change).once());
   return tell(cluster, done,
@@ -194,19 +194,19 @@ int set_many_sites(Cluster& cluster, const SiteArguments& given) {
 }
 
 int set_sites(Cluster& cluster, const SiteArguments& typed_in) {
-  SiteArguments given = typed_in;
-  const bool has_choice = given.all || !given.chosen.tag.empty() || !sheets::cleaned(given.chosen.find).empty();
+  SiteArguments args = typed_in;
+  const bool has_choice = args.all || !args.chosen.tag.empty() || !sheets::cleaned(args.chosen.find).empty();
   // These options take all arguments that follow them, also the site in "site set --uplink LINE Bern".
-  for (std::vector<std::string>* list : {&given.fields.endpoints, &given.fields.removed_endpoints}) {
-    if (has_choice || !given.sites.empty() || list->size() < 2) continue;
-    given.sites.push_back(list->back());
+  for (std::vector<std::string>* list : {&args.fields.endpoints, &args.fields.removed_endpoints}) {
+    if (has_choice || !args.sites.empty() || list->size() < 2) continue;
+    args.sites.push_back(list->back());
     list->pop_back();
   }
-  if (has_choice == !given.sites.empty())
+  if (has_choice == !args.sites.empty())
     throw Stop{kUsage, "either specify sites by name or select them with --tag, --find or --all"};
-  if (given.fields.is_empty()) throw Stop{kUsage, "no changes specified; see patronusctl site set --help"};
-  return given.sites.size() == 1 ? set_one_site(cluster, given.sites.front(), given)
-                                : set_many_sites(cluster, given);
+  if (args.fields.is_empty()) throw Stop{kUsage, "no changes specified; see patronusctl site set --help"};
+  return args.sites.size() == 1 ? set_one_site(cluster, args.sites.front(), args)
+                                : set_many_sites(cluster, args);
 }
 
 int list_alarms(Cluster& cluster) {
@@ -223,7 +223,7 @@ int list_alarms(Cluster& cluster) {
 }  // namespace
 
 void add_site_commands(const Verb& top) {
-  auto& given = top.keep<SiteArguments>();
+  auto& args = top.keep<SiteArguments>();
   auto& list = top.keep<SiteListOptions>();
   const Verb site = top.group("site");
   site.add(
@@ -239,24 +239,24 @@ void add_site_commands(const Verb& top) {
        Option("--sort", list.sort, "sort order; status and last-seen list sites that need attention first")
            .one_of("name status last-seen")
            .with_default()});
-  site.add("show", "Show a site and its uplinks.", {show_site, given}, {{"ID", given.site, "site name or ID"}});
-  add_site_options(site.add("add", "Create a site.", {add_site, given}, {{"NAME", given.site}}), given.fields);
+  site.add("show", "Show a site and its uplinks.", {show_site, args}, {{"ID", args.site, "site name or ID"}});
+  add_site_options(site.add("add", "Create a site.", {add_site, args}, {{"NAME", args.site}}), args.fields);
   const Verb set =
       site.add("set",
                "Update a site, or the tags and maintenance of multiple sites. Unspecified settings are left "
                "unchanged.",
-               {set_sites, given},
-               {Option("ID", given.sites, "one or more site names or IDs").required(false),
-                {"--tag", given.chosen.tag, "select all sites with this tag"},
-                {"--find", given.chosen.find, "select all sites whose name contains this text"},
-                Option("--all", given.all, "select all sites").excludes("--tag --find"),
-                {"--dry-run", given.dry_run, "show which sites would be changed"},
-                {"--name", given.fields.name, "new site name"},
-                {"--add-tags", given.fields.added_tags, "comma-separated tags to add; existing tags are kept"},
-                {"--remove-tags", given.fields.removed_tags, "comma-separated tags to remove"},
-                {"--remove-uplink", given.fields.removed_endpoints,
+               {set_sites, args},
+               {Option("ID", args.sites, "one or more site names or IDs").required(false),
+                {"--tag", args.chosen.tag, "select all sites with this tag"},
+                {"--find", args.chosen.find, "select all sites whose name contains this text"},
+                Option("--all", args.all, "select all sites").excludes("--tag --find"),
+                {"--dry-run", args.dry_run, "show which sites would be changed"},
+                {"--name", args.fields.name, "new site name"},
+                {"--add-tags", args.fields.added_tags, "comma-separated tags to add; existing tags are kept"},
+                {"--remove-tags", args.fields.removed_tags, "comma-separated tags to remove"},
+                {"--remove-uplink", args.fields.removed_endpoints,
                  "address of an uplink to remove; may be repeated"}});
-  add_site_options(set, given.fields);
+  add_site_options(set, args.fields);
   add_shared_table_verbs(site, kSiteKind);
 
   top.group("alarm", "View alarms for sites, uplinks and policies.")

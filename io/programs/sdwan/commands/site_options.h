@@ -38,12 +38,13 @@ struct SiteOptions {
 };
 
 // Those that both verbs have.
-void add_site_options(const Verb& verb, SiteOptions& given);
+void add_site_options(const Verb& verb, SiteOptions& options);
 
 // Both throw Stop for an option that can't be read.
-[[nodiscard]] contract::DesiredSite changed_site(const contract::SiteView& before, const SiteOptions& given);
+[[nodiscard]] contract::DesiredSite changed_site(const contract::SiteView& before,
+                                                 const SiteOptions& options);
 // Without its sites.
-[[nodiscard]] contract::SitesChange change_of_many(const SiteOptions& given);
+[[nodiscard]] contract::SitesChange change_of_many(const SiteOptions& options);
 
 [[nodiscard]] std::string line_addresses(const auto& lines) {
   std::string text;

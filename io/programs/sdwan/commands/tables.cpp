@@ -49,13 +49,13 @@ void stop_if_in_use(Cluster& cluster, const std::string& site) {
   }
 }
 
-int remove_entity(Cluster& cluster, const TableFileOptions& given) {
-  const TableItem entity = find_entity(cluster, given.kind, given.entity);
-  if (given.kind.noun == "site") stop_if_in_use(cluster, entity.id);
-  const std::string title = titled(given.kind, entity.name);
-  if (given.dry_run) return print_plan(cluster, "remove " + title);
+int remove_entity(Cluster& cluster, const TableFileOptions& options) {
+  const TableItem entity = find_entity(cluster, options.kind, options.entity);
+  if (options.kind.noun == "site") stop_if_in_use(cluster, entity.id);
+  const std::string title = titled(options.kind, entity.name);
+  if (options.dry_run) return print_plan(cluster, "remove " + title);
   if (!may_go_on(cluster, "remove " + title)) return kError;
-  call(cluster, to(given.kind.remove, entity.id).once());
+  call(cluster, to(options.kind.remove, entity.id).once());
   return print_done(cluster, "removed", "removed " + title);
 }
 
@@ -107,58 +107,58 @@ Steps removals_in(const TableKind& kind, const contract::TableImport& preview) {
   return steps;
 }
 
-int import_table(Cluster& cluster, const TableFileOptions& given) {
-  auto request = to(given.kind.import_file).query("dry_run", given.dry_run ? "1" : "");
+int import_table(Cluster& cluster, const TableFileOptions& options) {
+  auto request = to(options.kind.import_file).query("dry_run", options.dry_run ? "1" : "");
   std::string columns;
-  for (const std::string& choice : given.columns) columns += (columns.empty() ? "" : "\n") + choice;
-  request.query("sheet", given.sheet)
+  for (const std::string& choice : options.columns) columns += (columns.empty() ? "" : "\n") + choice;
+  request.query("sheet", options.sheet)
       .query("columns", columns)
-      .query("default_port", given.default_port)
-      .query("add", given.adds_lines ? "1" : "");
-  request.body = or_stop(read_input(given.file, limits::kHttpFileBytesMax));
+      .query("default_port", options.default_port)
+      .query("add", options.adds_lines ? "1" : "");
+  request.body = or_stop(read_input(options.file, limits::kHttpFileBytesMax));
   request.content_type = "application/octet-stream";
-  if (!given.dry_run && !cluster.yes()) {
+  if (!options.dry_run && !cluster.yes()) {
     auto trial = request;
     const auto preview = attempt(cluster, trial.query("dry_run", "1").repeatable());
     if (!is_success(preview)) return explain_file(cluster, preview, request);
-    if (!may_take_steps(cluster, removals_in(given.kind, *preview))) return kUsage;
+    if (!may_take_steps(cluster, removals_in(options.kind, *preview))) return kUsage;
   }
   const auto done = attempt(cluster, ImportRequest(request).once());
   if (!is_success(done)) return explain_file(cluster, done, request);
   cluster.printer().for_people([&] { print_import_details(*done); });
   const std::string tense = done->dry_run ? " would be" : "";
   return tell(cluster, done,
-              given.kind.plural + ": " + shown(done->created) + tense + " created, " + shown(done->changed) +
-                  tense + " changed, " + shown(done->unchanged) + " unchanged");
+              options.kind.plural + ": " + shown(done->created) + tense + " created, " +
+                  shown(done->changed) + tense + " changed, " + shown(done->unchanged) + " unchanged");
 }
 
 // An empty export, such as that of a wrong cluster, must not replace an earlier export.
-void stop_if_emptying(const Cluster& cluster, const TableFileOptions& given, std::string_view exported) {
+void stop_if_emptying(const Cluster& cluster, const TableFileOptions& options, std::string_view exported) {
   // Each row is one line. CSV also has a header line, and JSON an opening and a closing line.
   if (cluster.yes() || std::ranges::count(exported, '\n') > (exported.starts_with('{') ? 2 : 1)) return;
   std::error_code error;
-  if (std::filesystem::file_size(given.file, error) <= exported.size() || error) return;
-  throw Stop{kError, "this cluster has no " + given.kind.plural + ", so " + given.file +
+  if (std::filesystem::file_size(options.file, error) <= exported.size() || error) return;
+  throw Stop{kError, "this cluster has no " + options.kind.plural + ", so " + options.file +
                          " was not replaced; use --yes to replace it with an empty export"};
 }
 
-int export_table(Cluster& cluster, const TableFileOptions& given) {
-  const std::string name = ascii_lower(given.file);
-  std::string format = given.format;
+int export_table(Cluster& cluster, const TableFileOptions& options) {
+  const std::string name = ascii_lower(options.file);
+  std::string format = options.format;
   if (format.empty() && (name.ends_with(".json") || (name == "-" && cluster.printer().is_json())))
     format = "json";
   if (format.empty() && (name.ends_with(".csv") || name == "-")) format = "csv";
   if (format.empty())
     throw Stop{kUsage,
-               "'" + given.file + "' does not have a .csv or .json extension; rename it or use --format"};
-  const HttpReply reply = successful(cluster.ask(to(given.kind.export_file).query("format", format)));
-  if (given.file == "-") {
+               "'" + options.file + "' does not have a .csv or .json extension; rename it or use --format"};
+  const HttpReply reply = successful(cluster.ask(to(options.kind.export_file).query("format", format)));
+  if (options.file == "-") {
     print_data(reply.body);
     return kOk;
   }
-  stop_if_emptying(cluster, given, reply.body);
-  or_stop(write_file(given.file, reply.body, kPublic, IfThere::kReplace));
-  return print_done(cluster, "exported", "exported " + given.kind.plural + " to " + given.file);
+  stop_if_emptying(cluster, options, reply.body);
+  or_stop(write_file(options.file, reply.body, kPublic, IfThere::kReplace));
+  return print_done(cluster, "exported", "exported " + options.kind.plural + " to " + options.file);
 }
 
 }  // namespace
@@ -243,34 +243,35 @@ int put_entity(Cluster& cluster, const TableKind& kind, Question write, std::opt
 }
 
 void add_shared_table_verbs(const Verb& group, const TableKind& kind) {
-  auto& given = group.keep<TableFileOptions>();
-  given.kind = kind;
-  group.add("remove", "Remove a " + kind.noun + ".", {remove_entity, given},
-            {{"ID", given.entity, "name or ID"}, {"--dry-run", given.dry_run, "show what would be removed"}});
+  auto& options = group.keep<TableFileOptions>();
+  options.kind = kind;
+  group.add(
+      "remove", "Remove a " + kind.noun + ".", {remove_entity, options},
+      {{"ID", options.entity, "name or ID"}, {"--dry-run", options.dry_run, "show what would be removed"}});
   const Verb importing =
       group.add("import",
                 "Create and update " + kind.plural +
                     " from a file, matched by name. If any row is invalid, nothing is changed. Entries not "
                     "in the file are kept. To see the columns, run `" +
                     kind.noun + " export -`.",
-                {import_table, given},
-                {{"FILE", given.file, "CSV, JSON or .xlsx; - for standard input"},
-                 {"--dry-run", given.dry_run, "show what would change"},
-                 {"--sheet", given.sheet,
+                {import_table, options},
+                {{"FILE", options.file, "CSV, JSON or .xlsx; - for standard input"},
+                 {"--dry-run", options.dry_run, "show what would change"},
+                 {"--sheet", options.sheet,
                   "worksheet to read from an .xlsx file [the sheet with the best-matching header]"},
-                 Option("--column", given.columns,
+                 Option("--column", options.columns,
                         "map or confirm a column, such as 'WAN=address'; 'Cost=none' ignores the column")
                      .repeated()
                      .type_name("HEADING=MEANING")});
   if (kind.noun == "site") {
-    importing.with({{"--add", given.adds_lines,
+    importing.with({{"--add", options.adds_lines,
                      "keep uplinks that are not in the file, and do not clear values for empty cells"},
-                    {"--default-port", given.default_port, "port for addresses that do not include one"}});
+                    {"--default-port", options.default_port, "port for addresses that do not include one"}});
   }
-  group.add(
-      "export", "Export all " + kind.plural + " to a file.", {export_table, given},
-      {{"FILE", given.file, "output file ending in .csv or .json; - for standard output"},
-       Option("--format", given.format, "csv or json, regardless of the file extension").one_of("csv json")});
+  group.add("export", "Export all " + kind.plural + " to a file.", {export_table, options},
+            {{"FILE", options.file, "output file ending in .csv or .json; - for standard output"},
+             Option("--format", options.format, "csv or json, regardless of the file extension")
+                 .one_of("csv json")});
 }
 
 }  // namespace patronus::ctl

@@ -121,8 +121,8 @@ RouteLayout lay_out(const Wanted& wanted, const MachineNetworks& machine) {
     const DesiredPair& pair = wanted.pairs[i];
     PairShare& share = layout.shares[i];
     if (pair.networks.empty()) share.note = "there are no networks to route to " + pair.peer_name;
-    for (const Network& given : pair.networks) {
-      const Network network = given.masked();
+    for (const Network& prefix : pair.networks) {
+      const Network network = prefix.masked();
       const std::vector<Network> parts = allowed_parts(network, machine.allowed);
       if (parts.empty()) {
         restrict_share(share, network.text() + " is outside the networks allowed by --route");

@@ -20,9 +20,9 @@ constexpr size_t kAllowedNetworksMax = 256;
 constexpr int64_t kTableNumberMax = 0x7FFF'FFFF;
 constexpr int64_t kRulePriorityMax = 32'765;  // the rule of the main table has the next
 
-std::vector<std::string> checked_allowed_networks(const std::vector<std::string>& given) {
+std::vector<std::string> checked_allowed_networks(const std::vector<std::string>& lists) {
   std::vector<Network> networks;
-  for (const std::string& list : given) {
+  for (const std::string& list : lists) {
     for (const std::string& text : list_items(list)) {
       const auto network = Network::parse(text);
       if (!network)
@@ -34,7 +34,7 @@ std::vector<std::string> checked_allowed_networks(const std::vector<std::string>
       networks.push_back(*network);
     }
   }
-  if (networks.empty() && !given.empty())
+  if (networks.empty() && !lists.empty())
     throw Stop{kUsage, "--route requires a network, such as 10.0.0.0/8"};
   if (networks.size() > kAllowedNetworksMax)
     throw Stop{kUsage, "--route accepts at most " + std::to_string(kAllowedNetworksMax) + " networks"};
@@ -49,10 +49,10 @@ std::vector<std::string> checked_allowed_networks(const std::vector<std::string>
   return texts;
 }
 
-std::string checked_route_program(const std::string& given) {
+std::string checked_route_program(const std::string& program) {
   std::error_code error;
-  std::string path = given.contains('/') ? "" : find_program(given);
-  if (path.empty()) path = given;
+  std::string path = program.contains('/') ? "" : find_program(program);
+  if (path.empty()) path = program;
   path = std::filesystem::absolute(path, error).lexically_normal().string();
   if (!std::filesystem::is_regular_file(path, error))
     throw Stop{kUsage, "--route-program: no such file " + path + "; specify a program without arguments"};

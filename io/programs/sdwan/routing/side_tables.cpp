@@ -33,8 +33,8 @@ void add_uplink(uint32_t table, const DesiredUplink& uplink, const MachineRoutes
     });
     NextHop hop = learned == machine.defaults.end() ? NextHop{"", uplink.device} : learned->hop;
     if (!is_plain_device_name(hop.device) || hop.device.empty()) continue;
-    const auto given = Network::parse_address(uplink.gateway);
-    if (given && given->is_v6 == is_v6) hop.gateway = given->address_text();
+    const auto gateway = Network::parse_address(uplink.gateway);
+    if (gateway && gateway->is_v6 == is_v6) hop.gateway = gateway->address_text();
     hop.is_onlink = !hop.gateway.empty();
     if (learned != machine.defaults.end() || hop.is_onlink) routes[{table, all, kHopMetric}] = hop;
     for (const Interface& interface : machine.interfaces) {

@@ -127,8 +127,8 @@ std::vector<std::string> Tunnels::change_of(const std::string& name, const Tunne
                                             const Device& present) {
   const auto found = present.peers.find(peer.key);
   const Peer known = found == present.peers.end() ? Peer{} : found->second;
-  std::string& given = configured_endpoints_.try_emplace({name, peer.key}, peer.endpoint).first->second;
-  const bool is_new = std::exchange(given, peer.endpoint) != peer.endpoint;
+  std::string& configured = configured_endpoints_.try_emplace({name, peer.key}, peer.endpoint).first->second;
+  const bool is_new = std::exchange(configured, peer.endpoint) != peer.endpoint;
   const bool is_expired = wall_now_ms() / 1'000 - known.handshake > kSessionSeconds;
   std::vector<std::string> arguments;
   if (!peer.endpoint.empty() && peer.endpoint != known.endpoint && (is_new || is_expired))

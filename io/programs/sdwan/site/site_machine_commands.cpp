@@ -54,10 +54,10 @@ bool names_site(const std::string& typed, const Enrolment& self) {
 }
 
 // Claims a site unless this machine already has it by this invitation.
-Enrolment enrolment_for(const Connection& connection, const JoinOptions& given,
+Enrolment enrolment_for(const Connection& connection, const JoinOptions& options,
                         std::optional<auth::SiteInvitationText> invitation,
                         const routing::RoutingOptions& routing) {
-  const Directory& directory = given.directory;
+  const Directory& directory = options.directory;
   std::optional<Enrolment> self = read_enrolment(directory.enrolment_file());
   const bool has_endpoints = was_typed(connection, "--endpoint");
   const std::string authorities = was_typed(connection, "--ca") ? or_stop(read_text(connection.ca)) : "";
@@ -68,10 +68,10 @@ Enrolment enrolment_for(const Connection& connection, const JoinOptions& given,
     if (!authorities.empty()) invitation->authorities = authorities;
     if (self && !is_revoked)
       print_warning("this machine was previously the agent for site " + self->site_name);
-    return claim_site(directory, *invitation, given.site, routing, connection.request_timeout());
+    return claim_site(directory, *invitation, options.site, routing, connection.request_timeout());
   }
   if (!self) throw Stop{kUsage, "an invitation is required; create one with patronusctl site invite"};
-  if (!names_site(given.site, *self))
+  if (!names_site(options.site, *self))
     throw Stop{kConflict, "this machine is already the agent for site " + self->site_name + "; run " +
                               directory.command("leave") + " first"};
   if (has_endpoints) self->endpoints = usable_endpoints(connection.endpoints);
@@ -130,18 +130,18 @@ void tell_joined(Printer printer, const Directory& directory, const Enrolment& s
   print_line("  " + directory.command("agent"));
 }
 
-int join_as_site(const Connection& connection, const JoinOptions& given) {
-  const Directory& directory = given.directory;
-  const routing::RoutingOptions routing = routing::checked(given.routing);
+int join_as_site(const Connection& connection, const JoinOptions& options) {
+  const Directory& directory = options.directory;
+  const routing::RoutingOptions routing = routing::checked(options.routing);
   std::optional<auth::SiteInvitationText> invitation;
-  if (!given.invitation.empty()) invitation = read_invitation(given.invitation);
+  if (!options.invitation.empty()) invitation = read_invitation(options.invitation);
   if (directory.path == kSiteDirectory && ::geteuid() != 0)
     throw Stop{kError, "run this as root, or pass --dir DIRECTORY to run an agent without the service"};
   // What can fail on this machine comes before the claim, which uses up the invitation.
   if (has_service(directory)) install_service(routing.wireguard);
   or_stop(make_directory(directory.path));
   if (routing.wireguard && !is_there(directory.key_file())) create_tunnel_key(directory.key_file());
-  Enrolment self = enrolment_for(connection, given, std::move(invitation), routing);
+  Enrolment self = enrolment_for(connection, options, std::move(invitation), routing);
   self.join = to_hex(random_word());
   or_stop(write_file(directory.enrolment_file(), contract::to_json(self), kPrivate, IfThere::kReplace));
   or_stop(remove_file(directory.claim_file()));

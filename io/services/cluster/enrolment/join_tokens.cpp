@@ -175,8 +175,8 @@ Problem invalid_join_token() {
 
 std::optional<std::string> invitation_in(const View& node, const http::Request& request, Now now) {
   const std::string* header = request.header("authorization");
-  const auto given = header == nullptr ? std::nullopt : auth::credentials_of(*header, "join");
-  std::optional<std::string> secret = given ? json::base64url_decode(*given) : std::nullopt;
+  const auto encoded = header == nullptr ? std::nullopt : auth::credentials_of(*header, "join");
+  std::optional<std::string> secret = encoded ? json::base64url_decode(*encoded) : std::nullopt;
   const bool is_valid =
       secret && secret->size() == auth::kJoinSecretBytes && find_join_token(node, *secret, now);
   return is_valid ? secret : std::nullopt;

@@ -59,11 +59,10 @@ JoinResponder balancer_list_responder(ClusterService& node) {
 }
 
 // Puts the chain and its key into `shared`, or returns why clients of `names` would refuse them.
-std::optional<std::string> take_shared_chain(const ClusterService& node, const contract::ChainAndKey& given,
+std::optional<std::string> take_shared_chain(const ClusterService& node, const contract::ChainAndKey& pem,
                                              const std::vector<std::string>& names, FrontCertificate& shared,
                                              Now now) {
-  auto checked =
-      node.joins.issuer->check_served(given.chain, given.key, node.cluster_stamp(now).wall_ms / 1000);
+  auto checked = node.joins.issuer->check_served(pem.chain, pem.key, node.cluster_stamp(now).wall_ms / 1000);
   if (!checked.ok()) return checked.message();
   auto& served = *checked;
   if (served.key.size() > limits::kSharedKeyBytesMax || served.chain.size() > limits::kJoinRecordBytesMax)
@@ -93,14 +92,14 @@ std::optional<Problem> make_acme_account(const ClusterService& node, StoredAcme&
 Step put_shared_certificate(ClusterService& node, Call& call, Now now) {
   if (!call.remote.secure)
     return Problem::forbidden("https_required", "private keys must be sent over HTTPS");
-  contract::ChainAndKey given;
-  if (auto wrong = read_into(given, call)) return std::move(*wrong);
+  contract::ChainAndKey pem;
+  if (auto wrong = read_into(pem, call)) return std::move(*wrong);
   if (!node.joins.issuer) return no_node_authority();
-  const auto plan = [&node, given](JoinChange& change, Now at) -> CertificatePlan {
+  const auto plan = [&node, pem](JoinChange& change, Now at) -> CertificatePlan {
     const FrontSettings settings = front_settings(node.state);
     if (auto refusal = check_host_is_name(settings)) return std::move(*refusal);
     FrontCertificate shared;
-    if (auto why = take_shared_chain(node, given, {settings.host}, shared, at))
+    if (auto why = take_shared_chain(node, pem, {settings.host}, shared, at))
       return Problem::invalid("invalid_certificate", std::move(*why));
     store_front_certificate(shared, change);
     erase_acme_options(node.state, change);

@@ -148,8 +148,8 @@ TEST(RoutePrograms, ADryRunDoesNotStartTheProgram) {
 
 TEST(RoutePrograms, AreToldToKeepExceptionsWhileANameIsUnresolved) {
   std::string input;
-  const auto run = [&](const std::vector<std::string>&, std::string_view given) {
-    input = given;
+  const auto run = [&](const std::vector<std::string>&, std::string_view text) {
+    input = text;
     return ProgramResult{};
   };
   RouteProgram({.program = "/bin/p"}, run).apply({.is_complete = true, .keeps_address_exceptions = true});

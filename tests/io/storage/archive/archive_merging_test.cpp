@@ -100,8 +100,8 @@ TEST_F(ArchiveMerging, TheEarlierSecretStillRestoresItsTimes) {
 
 // Four writes a second. PATRONUS_TEST_HOURS=720 runs all 30 days.
 TEST(ArchiveSize, ThirtyDaysHaveFewerThanTenThousandObjects) {
-  const char* given = std::getenv("PATRONUS_TEST_HOURS");  // NOLINT(concurrency-mt-unsafe)
-  const int64_t hours = given != nullptr ? std::stoll(given) : 3;
+  const char* variable = std::getenv("PATRONUS_TEST_HOURS");  // NOLINT(concurrency-mt-unsafe)
+  const int64_t hours = variable != nullptr ? std::stoll(variable) : 3;
   sim::MemoryObjects objects;
   archive::Archive archive(objects, kCluster, {key_named('a')});
   ArchivedHistory history;

@@ -22,11 +22,11 @@ struct AuditOptions {
   uint64_t revision = 0;
 };
 
-int list_records(Cluster& cluster, const AuditOptions& given) {
+int list_records(Cluster& cluster, const AuditOptions& options) {
   const auto request = to(contract::kListAudit)
-                           .query("limit", shown(std::min(given.limit, limits::kListItemsMax)))
-                           .query("user", user_id(cluster, given.user))
-                           .query("action", given.action);
+                           .query("limit", shown(std::min(options.limit, limits::kListItemsMax)))
+                           .query("user", user_id(cluster, options.user))
+                           .query("action", options.action);
   const auto named = [](const std::string& id, const std::string& name) { return name.empty() ? id : name; };
   const auto row_of = [&](const contract::AuditRecord& record) {
     return Rows{
@@ -37,17 +37,17 @@ int list_records(Cluster& cluster, const AuditOptions& given) {
         {"OBJECT", named(record.object, record.action.starts_with("token.") ? "" : record.object_name)},
         {"DETAIL", record.detail}};
   };
-  return print_list(cluster, request, row_of, given.limit);
+  return print_list(cluster, request, row_of, options.limit);
 }
 
 // The API has no single records. A page that begins after the next revision has the wanted one first.
-int show_record(Cluster& cluster, const AuditOptions& given) {
+int show_record(Cluster& cluster, const AuditOptions& options) {
   auto page = call(cluster, to(contract::kListAudit)
                                 .query("consistency", "linearizable")
                                 .query("limit", "1")
-                                .query("cursor", shown(given.revision + 1)));
-  if (page->items.empty() || page->items.front().revision.value != given.revision)
-    throw Stop{kError, "no audit record found for revision " + shown(given.revision) +
+                                .query("cursor", shown(options.revision + 1)));
+  if (page->items.empty() || page->items.front().revision.value != options.revision)
+    throw Stop{kError, "no audit record found for revision " + shown(options.revision) +
                            "; for recent records, run patronusctl audit list"};
   const contract::AuditRecord& record = page->items.front();
   page.body = contract::from_json<contract::List<contract::Json>>(page.body).items.front().text;
@@ -63,16 +63,16 @@ int show_record(Cluster& cluster, const AuditOptions& given) {
 }  // namespace
 
 void add_audit_commands(const Verb& top) {
-  auto& given = top.keep<AuditOptions>();
+  auto& options = top.keep<AuditOptions>();
   const Verb audit = top.group("audit", "View the audit log (administrators only).");
-  audit.add("list", "List audit records, newest first.", {list_records, given},
-            {{"--user", given.user, "filter by user (email address or ID)"},
-             {"--action", given.action, "filter by action, such as site.create"},
-             Option("--limit", given.limit, "maximum number of records to list")
+  audit.add("list", "List audit records, newest first.", {list_records, options},
+            {{"--user", options.user, "filter by user (email address or ID)"},
+             {"--action", options.action, "filter by action, such as site.create"},
+             Option("--limit", options.limit, "maximum number of records to list")
                  .range(size_t{1}, limits::kAuditKept + limits::kAuditLoginsKept)
                  .with_default()});
-  audit.add("show", "Show an audit record.", {show_record, given},
-            {{"REVISION", given.revision, "the record's revision, from audit list"}});
+  audit.add("show", "Show an audit record.", {show_record, options},
+            {{"REVISION", options.revision, "the record's revision, from audit list"}});
 }
 
 }  // namespace patronus::ctl

@@ -64,10 +64,10 @@ struct LoginOptions {
   std::string code;
 };
 
-int log_in_as(Cluster& cluster, const LoginOptions& given) {
-  if (!given.email) return log_in_by_browser(cluster);
-  const std::string password = read_password("password for " + *given.email);
-  const auto reply = send_password(cluster, {*given.email, password, given.code});
+int log_in_as(Cluster& cluster, const LoginOptions& options) {
+  if (!options.email) return log_in_by_browser(cluster);
+  const std::string password = read_password("password for " + *options.email);
+  const auto reply = send_password(cluster, {*options.email, password, options.code});
   if (problem_of(reply).code != "second_factor_required") return keep_session(cluster, reply);
   const std::optional<std::string> code =
       read_at_terminal("authenticator or recovery code (leave empty to confirm in a browser)");
@@ -76,7 +76,7 @@ int log_in_as(Cluster& cluster, const LoginOptions& given) {
         kNotAllowed,
         "this account requires a second factor; add --code CODE, or omit --email to confirm in a browser"};
   if (code->empty()) return log_in_by_browser(cluster);
-  return keep_session(cluster, send_password(cluster, {*given.email, password, *code}));
+  return keep_session(cluster, send_password(cluster, {*options.email, password, *code}));
 }
 
 }  // namespace
@@ -86,14 +86,14 @@ int log_in(Cluster& cluster, const std::string& email, const std::string& passwo
 }
 
 void add_login_command(const Verb& top) {
-  auto& given = top.keep<LoginOptions>();
+  auto& options = top.keep<LoginOptions>();
   top.add("login",
           "Log in and save the session for later commands. Prints a code to confirm in a browser, which also "
           "supports single sign-on and passkeys.",
-          {log_in_as, given},
-          {{"--email", given.email,
+          {log_in_as, options},
+          {{"--email", options.email,
             "log in without a browser; prompts for the password unless PATRONUS_PASSWORD is set"},
-           Option("--code", given.code,
+           Option("--code", options.code,
                   "a code from your authenticator app, or a recovery code [prompt if required]")
                .needs("--email")});
 }

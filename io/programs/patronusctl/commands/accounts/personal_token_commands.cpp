@@ -18,14 +18,14 @@ struct PersonalTokenOptions {
   std::string token;
 };
 
-int add_personal_token(Cluster& cluster, const PersonalTokenOptions& given) {
+int add_personal_token(Cluster& cluster, const PersonalTokenOptions& options) {
   // A number alone would be read as seconds.
-  const bool has_unit = given.expires.find_first_not_of("0123456789") != std::string::npos;
-  const int64_t seconds = has_unit ? in_ms(parse_duration(given.expires).value_or(Duration{0})) / 1000 : 0;
+  const bool has_unit = options.expires.find_first_not_of("0123456789") != std::string::npos;
+  const int64_t seconds = has_unit ? in_ms(parse_duration(options.expires).value_or(Duration{0})) / 1000 : 0;
   if (seconds < 1 || seconds > limits::kPersonalTokenSecondsMax)
     throw Stop{kUsage,
-               "invalid --expires '" + given.expires + "': expected a duration of up to 366d, such as 90d"};
-  contract::NewPersonalToken wanted = given.wanted;
+               "invalid --expires '" + options.expires + "': expected a duration of up to 366d, such as 90d"};
+  contract::NewPersonalToken wanted = options.wanted;
   wanted.ttl_seconds = seconds;
   const auto made = call(cluster, to(contract::kCreatePersonalToken).with(wanted));
   // Standard output has the token alone.
@@ -48,11 +48,11 @@ int list_personal_tokens(Cluster& cluster) {
   });
 }
 
-int revoke_personal_token(Cluster& cluster, const PersonalTokenOptions& given) {
+int revoke_personal_token(Cluster& cluster, const PersonalTokenOptions& options) {
   std::vector<std::string> ids;
-  if (!given.token.starts_with("personal-token-")) {
+  if (!options.token.starts_with("personal-token-")) {
     for (const contract::PersonalToken& own : items_of(cluster, to(contract::kListPersonalTokens))) {
-      if (own.name == given.token) ids.push_back(own.id);
+      if (own.name == options.token) ids.push_back(own.id);
     }
     // Don't repeat the argument: it may be the token's secret.
     if (ids.empty())
@@ -60,30 +60,30 @@ int revoke_personal_token(Cluster& cluster, const PersonalTokenOptions& given) {
     if (ids.size() > 1)
       throw Stop{kError, "multiple tokens have that name; specify one by ID: " + shown(ids)};
   }
-  const std::string& id = ids.empty() ? given.token : ids.front();
+  const std::string& id = ids.empty() ? options.token : ids.front();
   call(cluster, to(contract::kRevokePersonalToken, id));
-  return print_done(cluster, "revoked", "revoked personal token " + given.token);
+  return print_done(cluster, "revoked", "revoked personal token " + options.token);
 }
 
 }  // namespace
 
 void add_personal_token_commands(const Verb& top) {
-  auto& given = top.keep<PersonalTokenOptions>();
+  auto& options = top.keep<PersonalTokenOptions>();
   const Verb token =
       top.group("personal-token", "Manage your personal tokens for git and other web application clients.");
   token.add("add",
             "Create a token that authenticates as you to the given applications. You must have logged in "
             "within the last ten minutes.",
-            {add_personal_token, given},
-            {{"NAME", given.wanted.name, "a descriptive name for the token"},
-             Option("--app", given.wanted.applications, "application name or host; may be repeated")
+            {add_personal_token, options},
+            {{"NAME", options.wanted.name, "a descriptive name for the token"},
+             Option("--app", options.wanted.applications, "application name or host; may be repeated")
                  .required()
                  .repeated()
                  .with_commas(),
-             Option("--expires", given.expires, "token lifetime").with_default()});
+             Option("--expires", options.expires, "token lifetime").with_default()});
   token.add("list", "List your personal tokens.", list_personal_tokens);
   token.add("revoke", "Revoke a personal token. Administrators can revoke any user's token by ID.",
-            {revoke_personal_token, given}, {{"TOKEN", given.token, "token name or ID"}});
+            {revoke_personal_token, options}, {{"TOKEN", options.token, "token name or ID"}});
 }
 
 }  // namespace patronus::ctl

@@ -196,29 +196,29 @@ bool may_stop_copying(Cluster& cluster, const SsoChange& change) {
   return left.empty() || may_go_on(cluster, "remove the provider's users from these groups: " + shown(left));
 }
 
-int set_sso(Cluster& cluster, const SsoOptions& given) {
+int set_sso(Cluster& cluster, const SsoOptions& options) {
   SsoChange change;
-  if (given.has_no_secret) change.client_secret = "";
-  for (const SsoOption& option : kSsoOptions) take_sso_option(change, option, given.values.at(option.flag));
+  if (options.has_no_secret) change.client_secret = "";
+  for (const SsoOption& option : kSsoOptions) take_sso_option(change, option, options.values.at(option.flag));
   if (!change.client_secret) ask_for_client_secret(change);
   const bool changes = contract::to_json(change) != "{}";
-  if (!changes && given.public_url.empty()) throw Stop{kUsage, "no settings specified; see sso set --help"};
+  if (!changes && options.public_url.empty()) throw Stop{kUsage, "no settings specified; see sso set --help"};
   if (change.issuer && !may_change_issuer(cluster, change)) return kUsage;
   if (!may_stop_copying(cluster, change)) return kUsage;
   if (changes) change_sso(cluster, change);
   for (const std::string& group : groups_copied_by(change)) tell_grants_of_group(cluster, group);
-  if (!given.public_url.empty()) {
+  if (!options.public_url.empty()) {
     contract::ConfigChange config;
-    config.set("public_url", given.public_url);
+    config.set("public_url", options.public_url);
     call(cluster, to(contract::kChangeConfig).with(config).repeatable());
   }
   return show_sso(cluster);
 }
 
-int unset_sso(Cluster& cluster, const SsoOptions& given) {
+int unset_sso(Cluster& cluster, const SsoOptions& options) {
   SsoChange change;
   for (const SsoOption& option : kSsoOptions) {
-    if (std::ranges::count(given.unset, name_of_setting(option)) > 0)
+    if (std::ranges::count(options.unset, name_of_setting(option)) > 0)
       std::visit([&](auto member) { (change.*member).emplace(std::nullopt); }, option.member);
   }
   return may_stop_copying(cluster, change) ? print_sso(cluster, change_sso(cluster, change)) : kUsage;
@@ -272,25 +272,25 @@ int remove_sso(Cluster& cluster) {
 }  // namespace
 
 void add_sso_commands(const Verb& top) {
-  auto& given = top.keep<SsoOptions>();
+  auto& options = top.keep<SsoOptions>();
   const Verb sso =
       top.group("sso", "Configure single sign-on with an OpenID Connect provider (administrators only).");
   const Verb set =
-      sso.add("set", "Configure the provider, or update the specified settings.", {set_sso, given});
+      sso.add("set", "Configure the provider, or update the specified settings.", {set_sso, options});
   std::string names;
   for (const SsoOption& option : kSsoOptions) {
     names += (names.empty() ? "" : " ") + name_of_setting(option);
-    SsoOptions::Value& value = given.values[option.flag];
+    SsoOptions::Value& value = options.values[option.flag];
     set.with({std::holds_alternative<SsoSwitchMember>(option.member)
                   ? Option(option.flag, value.is_on, option.help)
               : std::holds_alternative<SsoListMember>(option.member)
                   ? Option(option.flag, value.list, option.help)
                   : Option(option.flag, value.text, option.help)});
   }
-  set.with({{"--no-client-secret", given.has_no_secret, "use no client secret (for a public client)"},
-            {"--public-url", given.public_url, "public URL of the dashboard; sets public_url"}});
-  sso.add("unset", "Reset settings to their defaults.", {unset_sso, given},
-          {Option("NAME", given.unset, "setting name, as listed by sso show").one_of(names).unlisted()});
+  set.with({{"--no-client-secret", options.has_no_secret, "use no client secret (for a public client)"},
+            {"--public-url", options.public_url, "public URL of the dashboard; sets public_url"}});
+  sso.add("unset", "Reset settings to their defaults.", {unset_sso, options},
+          {Option("NAME", options.unset, "setting name, as listed by sso show").one_of(names).unlisted()});
   sso.add("show", "Show the settings and the URIs to register with the provider.", show_sso);
   sso.add("test", "Test the provider from each node and report any problems.", test_sso);
   sso.add("remove", "Remove the provider.", remove_sso);

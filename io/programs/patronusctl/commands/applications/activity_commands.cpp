@@ -75,8 +75,8 @@ size_t rows_of_screen() {
   return std::max<size_t>(size.ws_row, kOtherLines + 1) - kOtherLines;
 }
 
-int show_top(Cluster& cluster, const ActivityOptions& given) {
-  const bool refreshes = !given.is_once && !cluster.printer().is_json() && ::isatty(STDOUT_FILENO) == 1;
+int show_top(Cluster& cluster, const ActivityOptions& options) {
+  const bool refreshes = !options.is_once && !cluster.printer().is_json() && ::isatty(STDOUT_FILENO) == 1;
   auto summary = call(cluster, to(contract::kGetActivity));
   return cluster.printer().result(summary.body, [&] {
     if (!refreshes) {
@@ -94,9 +94,9 @@ int show_top(Cluster& cluster, const ActivityOptions& given) {
   });
 }
 
-int show_clients(Cluster& cluster, const ActivityOptions& given) {
+int show_clients(Cluster& cluster, const ActivityOptions& options) {
   const auto clients =
-      call(cluster, to(contract::kGetApplicationClients, given.name).query("limit", shown(given.limit)));
+      call(cluster, to(contract::kGetApplicationClients, options.name).query("limit", shown(options.limit)));
   return cluster.printer().result(clients.body, [&] {
     std::string sources;
     for (const contract::ClientSource& source : clients->sources)
@@ -127,8 +127,8 @@ std::string slow_command_text(const contract::SlowCommand& entry) {
   return text.substr(0, end) + "...";
 }
 
-int show_slow_commands(Cluster& cluster, const ActivityOptions& given) {
-  const auto slow = call(cluster, to(contract::kGetSlowCommands, given.name));
+int show_slow_commands(Cluster& cluster, const ActivityOptions& options) {
+  const auto slow = call(cluster, to(contract::kGetSlowCommands, options.name));
   return cluster.printer().result(slow.body, [&] {
     Table rows;
     for (const contract::SlowCommand& entry : slow->items) {
@@ -137,7 +137,7 @@ int show_slow_commands(Cluster& cluster, const ActivityOptions& given) {
                       slow_command_text(entry)});
     }
     if (rows.empty()) {
-      print_line("no slow commands recorded for " + given.name);
+      print_line("no slow commands recorded for " + options.name);
     } else {
       print_table({"TIME", "LOAD", "SIZE", "CLIENT", "COMMAND"}, rows);
     }
@@ -148,18 +148,18 @@ int show_slow_commands(Cluster& cluster, const ActivityOptions& given) {
 }  // namespace
 
 void add_app_activity_commands(const Verb& app) {
-  auto& given = app.keep<ActivityOptions>();
-  const Option name("NAME", given.name);
+  auto& options = app.keep<ActivityOptions>();
+  const Option name("NAME", options.name);
   app.add("top", "Show each application's activity in the last minute. Refreshes continuously in a terminal.",
-          {show_top, given}, {{"--once", given.is_once, "print all applications once and exit"}});
+          {show_top, options}, {{"--once", options.is_once, "print all applications once and exit"}});
   app.add("clients", "List an application's connections across all nodes, oldest first.",
-          {show_clients, given},
-          {name, Option("--limit", given.limit, "maximum number of connections to list")
+          {show_clients, options},
+          {name, Option("--limit", options.limit, "maximum number of connections to list")
                      .range(1U, 1'000)
                      .with_default()});
   app.add("slow",
           "List an application's recent commands that reached 10 ms of processing time or 256 KiB of data.",
-          {show_slow_commands, given}, {name});
+          {show_slow_commands, options}, {name});
 }
 
 }  // namespace patronus::ctl

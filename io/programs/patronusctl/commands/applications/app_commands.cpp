@@ -38,9 +38,9 @@ struct AppOptions {
   bool dry_run = false;
 };
 
-std::vector<std::string> unless_none(const std::vector<std::string>& given) {
-  return given.size() == 1 && ascii_lower(trimmed(given.front())) == "none" ? std::vector<std::string>()
-                                                                              : given;
+std::vector<std::string> unless_none(const std::vector<std::string>& values) {
+  return values.size() == 1 && ascii_lower(trimmed(values.front())) == "none" ? std::vector<std::string>()
+                                                                              : values;
 }
 
 // A new host gets the upstreams and rules of the first present one, so that it is no more open than that.
@@ -58,36 +58,36 @@ void take_hosts(const std::vector<std::string>& names, std::vector<contract::Log
 }
 
 // Of several rules for "/", public ones stay as they are: they have conditions.
-void take_groups(const AppOptions& given, std::vector<contract::LoginRule>& rules) {
+void take_groups(const AppOptions& options, std::vector<contract::LoginRule>& rules) {
   const auto count = std::ranges::count(rules, "/", &contract::LoginRule::path);
   if (count == 0) rules.insert(rules.begin(), {"/"});
   for (contract::LoginRule& rule : rules) {
     if (rule.path != "/" || (count > 1 && rule.is_public)) continue;
-    rule.groups = unless_none(given.groups);
-    rule.widen = given.widens || rule.groups->empty();
+    rule.groups = unless_none(options.groups);
+    rule.widen = options.widens || rule.groups->empty();
     if (!rule.groups->empty()) rule.is_public = false;
   }
 }
 
 // Other options override --cache and --preset.
-void take_options(const AppOptions& given, contract::ApplicationSettings& settings) {
-  if (given.is_cache) {
+void take_options(const AppOptions& options, contract::ApplicationSettings& settings) {
+  if (options.is_cache) {
     settings.eviction = Eviction::kOldest;
     settings.history_bytes = 0;
   }
-  if (!given.preset.empty()) {
+  if (!options.preset.empty()) {
     settings.etcd = true;
     settings.eviction = Eviction::kNone;
     settings.history_bytes = kKubernetesHistoryBytes;
   }
-  take_fields(picojson::value(given.fields.given()), contract::table_of<contract::ApplicationSettings>(),
+  take_fields(picojson::value(options.fields.given()), contract::table_of<contract::ApplicationSettings>(),
               &settings);
-  if (!given.hosts.empty()) take_hosts(given.hosts, settings.hosts);
-  if (settings.hosts.empty() && (!given.groups.empty() || !given.upstreams.empty()))
+  if (!options.hosts.empty()) take_hosts(options.hosts, settings.hosts);
+  if (settings.hosts.empty() && (!options.groups.empty() || !options.upstreams.empty()))
     throw Stop{kUsage, "--group and --upstream apply only to web applications; add --host"};
   for (contract::LoginHost& host : settings.hosts) {
-    if (!given.upstreams.empty()) host.upstreams = unless_none(given.upstreams);
-    if (!given.groups.empty()) take_groups(given, host.rules ? *host.rules : host.rules.emplace());
+    if (!options.upstreams.empty()) host.upstreams = unless_none(options.upstreams);
+    if (!options.groups.empty()) take_groups(options, host.rules ? *host.rules : host.rules.emplace());
   }
 }
 
@@ -100,15 +100,15 @@ void warn_of_large_quota(Cluster& cluster, std::optional<uint64_t> quota) {
       ", so this application could exhaust it; raise it with patronusctl config set quota_bytes SIZE");
 }
 
-int add_application(Cluster& cluster, const AppOptions& given) {
+int add_application(Cluster& cluster, const AppOptions& options) {
   contract::NewApplication wanted;
-  wanted.name = trimmed(given.name);
-  wanted.take_over = given.takes_over;
-  take_options(given, wanted);
-  if (!given.out.empty() && !wanted.etcd)
+  wanted.name = trimmed(options.name);
+  wanted.take_over = options.takes_over;
+  take_options(options, wanted);
+  if (!options.out.empty() && !wanted.etcd)
     throw Stop{kUsage, "--out writes a client certificate for the etcd API; add --etcd"};
   std::optional<ClientFiles> files;
-  if (!given.preset.empty() || !given.out.empty()) files = unused_files(given.out, wanted.name);
+  if (!options.preset.empty() || !options.out.empty()) files = unused_files(options.out, wanted.name);
   const auto token = call(cluster, to(contract::kAddApplication).with(wanted));
   const int code = print_credentials(cluster, wanted, *token, files);
   if (!wanted.hosts.empty()) prepare_login_page(cluster);
@@ -141,56 +141,56 @@ Steps losses_of_application(Cluster& cluster, const contract::Application& befor
   return steps;
 }
 
-int set_application(Cluster& cluster, const AppOptions& given) {
-  if (given.fields.given().empty() && !given.is_cache && given.preset.empty() &&
-      given.hosts.empty() && given.groups.empty() && given.upstreams.empty())
+int set_application(Cluster& cluster, const AppOptions& options) {
+  if (options.fields.given().empty() && !options.is_cache && options.preset.empty() &&
+      options.hosts.empty() && options.groups.empty() && options.upstreams.empty())
     throw Stop{kUsage, "specify a setting, such as --quota 1GiB; see patronusctl app set --help"};
   bool needs_token = false;
   const auto application =
-      update(cluster, to(contract::kPutApplication, given.name), [&](contract::Application& edited) {
+      update(cluster, to(contract::kPutApplication, options.name), [&](contract::Application& edited) {
         const contract::Application before = edited;
-        take_options(given, edited);
+        take_options(options, edited);
         needs_token = edited.redis != before.redis || edited.etcd != before.etcd;
         if (edited.adopted && !may_take_steps(cluster, losses_of_application(cluster, before, edited)))
           throw Stop{kUsage};
       });
   tell(cluster, application,
-       "application " + given.name + ": quota " + application_quota_text(*application) + ", eviction " +
+       "application " + options.name + ": quota " + application_quota_text(*application) + ", eviction " +
            std::string(eviction_text(application->eviction)) + "; for details, run patronusctl app show " +
-           given.name);
+           options.name);
   print_warnings_of(*application);
   if (needs_token)
     print_warning(
         "the current token does not allow the new protocol; create a new token with patronusctl app rotate " +
-        given.name);
-  if (!given.hosts.empty()) prepare_login_page(cluster);
-  if (given.fields.given().contains("quota_bytes")) warn_of_large_quota(cluster, application->quota_bytes);
+        options.name);
+  if (!options.hosts.empty()) prepare_login_page(cluster);
+  if (options.fields.given().contains("quota_bytes")) warn_of_large_quota(cluster, application->quota_bytes);
   return kOk;
 }
 
-int rotate_application(Cluster& cluster, const AppOptions& given) {
-  const std::optional<Duration> overlap = parse_duration(given.overlap);
+int rotate_application(Cluster& cluster, const AppOptions& options) {
+  const std::optional<Duration> overlap = parse_duration(options.overlap);
   if (!overlap)
     throw Stop{kUsage,
-               "invalid --overlap '" + given.overlap + "': expected a duration such as 10m, 7d or 0"};
-  const auto application = call(cluster, to(contract::kGetApplication, given.name));
+               "invalid --overlap '" + options.overlap + "': expected a duration such as 10m, 7d or 0"};
+  const auto application = call(cluster, to(contract::kGetApplication, options.name));
   const auto tokens = application->tokens.value_or(std::vector<contract::ListedToken>());
   std::optional<ClientFiles> files;
-  if (!given.out.empty() ||
+  if (!options.out.empty() ||
       std::ranges::any_of(tokens, [](const auto& listed) { return listed.certificates > 0; }))
-    files = unused_files(given.out, given.name);
+    files = unused_files(options.out, options.name);
   if (*overlap == Duration() &&
-      !may_go_on(cluster, "revoke the current token for " + given.name + " immediately"))
+      !may_go_on(cluster, "revoke the current token for " + options.name + " immediately"))
     return kUsage;
   const int64_t seconds = (in_ms(*overlap) + 999) / 1000;
-  const auto token = call(cluster, to(contract::kRotateApplication, given.name).with({seconds}));
+  const auto token = call(cluster, to(contract::kRotateApplication, options.name).with({seconds}));
   contract::Application settings = *application;
   settings.etcd = settings.etcd || files;
   return print_credentials(cluster, settings, *token, files);
 }
 
-int adopt_application(Cluster& cluster, const AppOptions& given) {
-  const auto before = call(cluster, to(contract::kGetApplication, given.name));
+int adopt_application(Cluster& cluster, const AppOptions& options) {
+  const auto before = call(cluster, to(contract::kGetApplication, options.name));
   Steps steps;
   for (const contract::OwnedNamespace& space : before->usage.namespaces) {
     if (!space.has_settings && !space.is_private)
@@ -198,16 +198,16 @@ int adopt_application(Cluster& cluster, const AppOptions& given) {
                       " private, so that viewers and operators can't use it");
   }
   if (!may_take_steps(cluster, steps)) return kUsage;
-  const auto application = call(cluster, to(contract::kAdoptApplication, given.name).repeatable());
+  const auto application = call(cluster, to(contract::kAdoptApplication, options.name).repeatable());
   tell(cluster, application,
-       "adopted application " + given.name + " with " + counted(application->usage.keys, "key") +
+       "adopted application " + options.name + " with " + counted(application->usage.keys, "key") +
            "; its tokens and namespace settings are unchanged");
   print_warnings_of(*application);
   return kOk;
 }
 
-int remove_application(Cluster& cluster, const AppOptions& given) {
-  const auto application = call(cluster, to(contract::kGetApplication, given.name));
+int remove_application(Cluster& cluster, const AppOptions& options) {
+  const auto application = call(cluster, to(contract::kGetApplication, options.name));
   std::vector<std::string> namespaces;
   for (const contract::OwnedNamespace& space : application->usage.namespaces)
     namespaces.push_back(space.name);
@@ -217,7 +217,7 @@ int remove_application(Cluster& cluster, const AppOptions& given) {
   std::vector<std::string> hosts;
   for (const contract::LoginHost& host : application->hosts) hosts.push_back(host.host);
   const auto besides = [&](const std::string& keys) {
-    return "application " + given.name + " with " + keys +
+    return "application " + options.name + " with " + keys +
            (namespaces.empty() ? "" : " (in " + shown(namespaces) + ")") +
            (hosts.empty() ? "" : ", the login rules for " + shown(hosts)) + " and " +
            counted(tokens.size(), "token") + (tokens.empty() ? "" : " (" + shown(tokens) + ")");
@@ -225,37 +225,37 @@ int remove_application(Cluster& cluster, const AppOptions& given) {
   // The node refuses an application that is not adopted, and says why.
   if (application->adopted) {
     const std::string step = "delete " + besides(counted(application->usage.keys, "key"));
-    if (given.dry_run) return print_plan(cluster, step);
+    if (options.dry_run) return print_plan(cluster, step);
     if (!may_go_on(cluster, step)) return kUsage;
-  } else if (given.dry_run) {
-    throw Stop{kError, given.name + " consists only of tokens; adopt it first with patronusctl app adopt " +
-                           given.name};
+  } else if (options.dry_run) {
+    throw Stop{kError, options.name + " consists only of tokens; adopt it first with patronusctl app adopt " +
+                           options.name};
   }
-  auto request = to(contract::kRemoveApplication, given.name).once();
+  auto request = to(contract::kRemoveApplication, options.name).once();
   request.headers.push_back("If-Match: \"" + shown(application->mod_revision) + "\"");
   const auto removed = call(cluster, request);
   return tell(cluster, removed, "deleted " + besides(counted(removed->deleted_keys, "key")));
 }
 
-void add_setting_options(const Verb& verb, AppOptions& given) {
-  given.fields.add_to(verb, contract::table_of<contract::ApplicationSettings>());
+void add_setting_options(const Verb& verb, AppOptions& options) {
+  options.fields.add_to(verb, contract::table_of<contract::ApplicationSettings>());
   verb.with(
-      {{"--cache", given.is_cache, "configure as a cache; equivalent to --eviction oldest --history 0"},
-       Option("--preset", given.preset,
+      {{"--cache", options.is_cache, "configure as a cache; equivalent to --eviction oldest --history 0"},
+       Option("--preset", options.preset,
               "kubernetes: etcd API, no eviction, and 256MiB of history to cover the five minutes that the "
               "API server retains")
            .one_of("kubernetes")
            .excludes("--cache"),
-       Option("--host", given.hosts,
+       Option("--host", options.hosts,
               "hostname of a web application whose users log in through Patronus; may be repeated; replaces "
               "the current list")
            .repeated()
            .with_commas(),
-       Option("--group", given.groups,
+       Option("--group", options.groups,
               "restrict access to members of this group; may be repeated [all users]")
            .repeated()
            .with_commas(),
-       Option("--upstream", given.upstreams,
+       Option("--upstream", options.upstreams,
               "upstream server for the bundled HAProxy, as host:port or https://host:port; may be repeated")
            .repeated()
            .with_commas()});
@@ -277,32 +277,32 @@ void add_app_commands(const Verb& top) {
         "take over namespaces that already contain keys, for example after a restore"}});
   add_app_view_commands(app);
   add_app_activity_commands(app);
-  auto& given = top.keep<AppOptions>();
-  const Option name("NAME", given.name);
+  auto& options = top.keep<AppOptions>();
+  const Option name("NAME", options.name);
   add_setting_options(
       app.add("set",
               "Update the specified settings and leave the rest unchanged. Use the value "
               "none to clear a setting.",
-              {set_application, given},
-              {name, {"--widen", given.widens, "let --group admit users who are refused so far"}}),
-      given);
+              {set_application, options},
+              {name, {"--widen", options.widens, "let --group admit users who are refused so far"}}),
+      options);
   add_rule_commands(app);
   app.add("rotate", "Create a new token. The old token remains valid for the --overlap period.",
-          {rotate_application, given},
+          {rotate_application, options},
           {name,
-           Option("--overlap", given.overlap,
+           Option("--overlap", options.overlap,
                   "how long the old token stays valid, such as 10m or 7d; 0 revokes it immediately")
                .with_default(),
-           Option("--out", given.out,
+           Option("--out", options.out,
                   "write a client certificate to PATH.crt and PATH.key [if the old token has one: NAME]")
                .type_name("PATH")});
   app.add("adopt",
           "Convert the existing tokens with this Redis name or etcd namespace into an application. No keys "
           "are moved.",
-          {adopt_application, given}, {name});
+          {adopt_application, options}, {name});
   app.add("remove", "Delete an application and its keys, tokens and login rules.",
-          {remove_application, given},
-          {name, {"--dry-run", given.dry_run, "show what would be deleted"}});
+          {remove_application, options},
+          {name, {"--dry-run", options.dry_run, "show what would be deleted"}});
 }
 
 }  // namespace patronus::ctl

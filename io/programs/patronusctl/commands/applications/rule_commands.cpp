@@ -43,8 +43,8 @@ struct HostRules {
   std::vector<HostRule> FIELD(items);
 };
 
-std::string stored_path(const RuleOptions& given) {
-  std::string path = given.rule.path;
+std::string stored_path(const RuleOptions& options) {
+  std::string path = options.rule.path;
   if (const auto reason = api::normalize_rule_path(path))
     throw Stop{kUsage, "--path '" + path + "' " + *reason};
   return path;
@@ -52,12 +52,12 @@ std::string stored_path(const RuleOptions& given) {
 
 // The host that --host names, or all.
 std::vector<contract::LoginHost*> chosen_hosts(contract::Application& application,
-                                               const RuleOptions& given) {
+                                               const RuleOptions& options) {
   if (application.hosts.empty()) {
-    throw Stop{kError, "application " + given.name + " has no hosts; add one with app set " + given.name +
+    throw Stop{kError, "application " + options.name + " has no hosts; add one with app set " + options.name +
                            " --host HOST"};
   }
-  std::string wanted = given.host;
+  std::string wanted = options.host;
   if (const auto reason = wanted.empty() ? std::nullopt : api::normalize_host(wanted))
     throw Stop{kUsage, "--host '" + wanted + "' " + *reason};
   std::vector<contract::LoginHost*> chosen;
@@ -68,14 +68,14 @@ std::vector<contract::LoginHost*> chosen_hosts(contract::Application& applicatio
     all += (all.empty() ? "" : ", ") + host.host;
   }
   if (chosen.empty())
-    throw Stop{kError, "application " + given.name + " has no host " + wanted + "; available hosts: " + all};
+    throw Stop{kError, "application " + options.name + " has no host " + wanted + "; available hosts: " + all};
   return chosen;
 }
 
-int print_rules(const Cluster& cluster, contract::Application application, const RuleOptions& given) {
+int print_rules(const Cluster& cluster, contract::Application application, const RuleOptions& options) {
   HostRules rules;
   Table rows;
-  for (const contract::LoginHost* host : chosen_hosts(application, given)) {
+  for (const contract::LoginHost* host : chosen_hosts(application, options)) {
     if (std::ranges::count(*host->rules, "/", &contract::LoginRule::path) == 0)
       rows.push_back({host->host, "/", api::who_may_open({}) + " (no rule)"});
     for (const contract::LoginRule& rule : *host->rules) {
@@ -92,50 +92,50 @@ int print_rules(const Cluster& cluster, contract::Application application, const
   return kOk;
 }
 
-int list_rules(Cluster& cluster, const RuleOptions& given) {
-  return print_rules(cluster, call(cluster, to(contract::kGetApplication, given.name)).result, given);
+int list_rules(Cluster& cluster, const RuleOptions& options) {
+  return print_rules(cluster, call(cluster, to(contract::kGetApplication, options.name)).result, options);
 }
 
-int add_rule(Cluster& cluster, const RuleOptions& given) {
-  contract::LoginRule rule = given.rule;
-  rule.path = stored_path(given);
+int add_rule(Cluster& cluster, const RuleOptions& options) {
+  contract::LoginRule rule = options.rule;
+  rule.path = stored_path(options);
   // The nodes fill in what is left out.
   const auto is_given = [&](bool has_value, std::string_view kind) {
-    return has_value || rule.is_public || std::ranges::count(given.dropped, kind) > 0;
+    return has_value || rule.is_public || std::ranges::count(options.dropped, kind) > 0;
   };
-  if (!given.role.empty()) rule.role = given.role;
-  if (is_given(!given.groups.empty(), "group")) rule.groups = given.groups;
-  if (is_given(!given.methods.empty(), "method")) rule.methods = given.methods;
-  if (is_given(!given.networks.empty(), "network")) rule.networks = given.networks;
-  if (is_given(given.needs_factor, "second-factor")) rule.second_factor = given.needs_factor;
+  if (!options.role.empty()) rule.role = options.role;
+  if (is_given(!options.groups.empty(), "group")) rule.groups = options.groups;
+  if (is_given(!options.methods.empty(), "method")) rule.methods = options.methods;
+  if (is_given(!options.networks.empty(), "network")) rule.networks = options.networks;
+  if (is_given(options.needs_factor, "second-factor")) rule.second_factor = options.needs_factor;
   const auto change = [&](contract::Application& application) {
-    for (contract::LoginHost* host : chosen_hosts(application, given)) {
+    for (contract::LoginHost* host : chosen_hosts(application, options)) {
       const auto has_path = [&](const contract::LoginRule& existing) { return existing.path == rule.path; };
-      if (!given.keeps_others) std::erase_if(*host->rules, has_path);
+      if (!options.keeps_others) std::erase_if(*host->rules, has_path);
       host->rules->push_back(rule);
     }
   };
-  const auto changed = update(cluster, to(contract::kPutApplication, given.name), change);
-  const int code = print_rules(cluster, *changed, given);
+  const auto changed = update(cluster, to(contract::kPutApplication, options.name), change);
+  const int code = print_rules(cluster, *changed, options);
   print_warnings_of(*changed);
   return code;
 }
 
-int remove_rule(Cluster& cluster, const RuleOptions& given) {
-  const std::string path = stored_path(given);
+int remove_rule(Cluster& cluster, const RuleOptions& options) {
+  const std::string path = stored_path(options);
   const auto change = [&](contract::Application& application) {
     size_t removed = 0;
-    for (contract::LoginHost* host : chosen_hosts(application, given))
+    for (contract::LoginHost* host : chosen_hosts(application, options))
       removed +=
           std::erase_if(*host->rules, [&](const contract::LoginRule& rule) { return rule.path == path; });
-    if (removed == 0) throw Stop{kError, "no rule found for " + path + "; see app rule list " + given.name};
+    if (removed == 0) throw Stop{kError, "no rule found for " + path + "; see app rule list " + options.name};
   };
-  if (!given.dry_run)
-    return print_rules(cluster, update(cluster, to(contract::kPutApplication, given.name), change).result,
-                       given);
-  contract::Application application = call(cluster, to(contract::kGetApplication, given.name)).result;
+  if (!options.dry_run)
+    return print_rules(cluster, update(cluster, to(contract::kPutApplication, options.name), change).result,
+                       options);
+  contract::Application application = call(cluster, to(contract::kGetApplication, options.name)).result;
   change(application);
-  return print_plan(cluster, "remove the rule for " + path + " from application " + given.name);
+  return print_plan(cluster, "remove the rule for " + path + " from application " + options.name);
 }
 
 }  // namespace
@@ -156,50 +156,50 @@ void prepare_login_page(Cluster& cluster) {
 }
 
 void add_rule_commands(const Verb& app) {
-  auto& given = app.keep<RuleOptions>();
-  const Option name("NAME", given.name, "application name");
-  const Option host("--host", given.host,
+  auto& options = app.keep<RuleOptions>();
+  const Option name("NAME", options.name, "application name");
+  const Option host("--host", options.host,
                     "limit the command to this host [all of the application's hosts]");
   const Option path =
-      Option("--path", given.rule.path, "path such as /admin; also matches all paths below it").required();
+      Option("--path", options.rule.path, "path such as /admin; also matches all paths below it").required();
   const Verb rule = app.group("rule", "Manage path-based access rules for a web application.");
   rule.add("list",
            "List an application's rules. For each request, the matching rules with the longest path apply.",
-           {list_rules, given}, {name, host});
+           {list_rules, options}, {name, host});
   rule.add(
       "add",
       "Add a rule for a path, or change the path's rule. What you don't specify is taken from the rule that "
       "applies so far. It takes effect immediately.",
-      {add_rule, given},
+      {add_rule, options},
       {name,
        host,
        path,
-       Option("--role", given.role, "minimum role required for access")
+       Option("--role", options.role, "minimum role required for access")
            .one_of("member viewer operator admin")
            .in_any_case(),
-       Option("--group", given.groups, "require membership of one of these groups; may be repeated")
+       Option("--group", options.groups, "require membership of one of these groups; may be repeated")
            .repeated()
            .with_commas(),
-       Option("--public", given.rule.is_public, "allow access to the path without logging in")
+       Option("--public", options.rule.is_public, "allow access to the path without logging in")
            .excludes("--role --group"),
-       Option("--method", given.methods, "allow only these HTTP methods, such as GET; may be repeated")
+       Option("--method", options.methods, "allow only these HTTP methods, such as GET; may be repeated")
            .repeated()
            .with_commas(),
-       Option("--network", given.networks,
+       Option("--network", options.networks,
               "allow only clients in these networks, such as 10.0.0.0/8; may be repeated")
            .repeated()
            .with_commas(),
-       Option("--second-factor", given.needs_factor, "require login with a second factor")
+       Option("--second-factor", options.needs_factor, "require login with a second factor")
            .excludes("--public"),
-       Option("--without", given.dropped, "don't take over this condition; may be repeated")
+       Option("--without", options.dropped, "don't take over this condition; may be repeated")
            .one_of("group method network second-factor")
            .repeated()
            .with_commas(),
-       {"--widen", given.rule.widen, "allow the rule to admit users who are refused so far"},
-       {"--also", given.keeps_others, "keep the path's other rules; a request must satisfy one of them"}});
+       {"--widen", options.rule.widen, "allow the rule to admit users who are refused so far"},
+       {"--also", options.keeps_others, "keep the path's other rules; a request must satisfy one of them"}});
   rule.add("remove", "Remove the rules for a path. The rules for the next shorter path then apply.",
-           {remove_rule, given},
-           {name, host, path, {"--dry-run", given.dry_run, "show what would be removed"}});
+           {remove_rule, options},
+           {name, host, path, {"--dry-run", options.dry_run, "show what would be removed"}});
 }
 
 }  // namespace patronus::ctl

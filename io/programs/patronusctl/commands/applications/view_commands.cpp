@@ -115,10 +115,10 @@ void add_key_rows(const char* heading, const std::vector<contract::SizedKey>& ke
   }
 }
 
-int show_application(Cluster& cluster, const AppNameOptions& given) {
-  const auto application = call(cluster, to(contract::kGetApplication, given.name));
-  const auto activity = attempt(cluster, to(contract::kGetApplicationActivity, given.name));
-  const auto survey = attempt(cluster, to(contract::kScanApplication, given.name));
+int show_application(Cluster& cluster, const AppNameOptions& options) {
+  const auto application = call(cluster, to(contract::kGetApplication, options.name));
+  const auto activity = attempt(cluster, to(contract::kGetApplicationActivity, options.name));
+  const auto survey = attempt(cluster, to(contract::kScanApplication, options.name));
   if (cluster.printer().is_json()) {
     picojson::object all = json_of(application).get<picojson::object>();
     all["activity"] = is_success(activity) ? json_of(activity) : picojson::value();
@@ -158,8 +158,8 @@ int show_application(Cluster& cluster, const AppNameOptions& given) {
   return kOk;
 }
 
-int show_who_has_access(Cluster& cluster, const AppNameOptions& given) {
-  return show_application_access(cluster, given.name);
+int show_who_has_access(Cluster& cluster, const AppNameOptions& options) {
+  return show_application_access(cluster, options.name);
 }
 
 }  // namespace
@@ -176,15 +176,15 @@ std::string application_quota_text(const contract::Application& application) {
 }
 
 void add_app_view_commands(const Verb& app) {
-  auto& given = app.keep<AppNameOptions>();
+  auto& options = app.keep<AppNameOptions>();
   app.add("list", "List all applications with their size and request rate over the last minute.",
           list_applications);
-  app.add("show", "Show an application's settings, keys, tokens and activity.", {show_application, given},
-          {{"NAME", given.name}});
+  app.add("show", "Show an application's settings, keys, tokens and activity.", {show_application, options},
+          {{"NAME", options.name}});
   app.add("access",
           "List the users and tokens with access to an application, the role or group that grants it, and "
           "when it was last used.",
-          {show_who_has_access, given}, {{"NAME", given.name}});
+          {show_who_has_access, options}, {{"NAME", options.name}});
 }
 
 }  // namespace patronus::ctl

@@ -92,69 +92,69 @@ int change_front(Cluster& cluster, const contract::BalancerSettingsChange& chang
   return tell_rows(cluster, list, front_rows(*list));
 }
 
-int set_front(Cluster& cluster, const FrontOptions& given) {
-  if (!given.host && given.names.empty() && !given.virtual_address)
+int set_front(Cluster& cluster, const FrontOptions& options) {
+  if (!options.host && options.names.empty() && !options.virtual_address)
     throw Stop{kUsage, "nothing to set; specify --host, --name or --virtual-address"};
   // A script's variable may be empty by mistake.
-  if (trimmed(given.host.value_or("-")).empty() || trimmed(given.virtual_address.value_or("-")).empty())
+  if (trimmed(options.host.value_or("-")).empty() || trimmed(options.virtual_address.value_or("-")).empty())
     throw Stop{kUsage, "empty value; to remove a setting, use patronusctl balancer unset"};
-  if (given.virtual_address) {
+  if (options.virtual_address) {
     const std::string present = call(cluster, to(contract::kListBalancers)).result.virtual_address;
-    const bool replaces = !present.empty() && present != trimmed(*given.virtual_address);
+    const bool replaces = !present.empty() && present != trimmed(*options.virtual_address);
     if (replaces && !may_go_on(cluster, "replace the virtual IP address " + present +
                                             ", which clients may still be using"))
       return kError;
   }
-  contract::BalancerSettingsChange change{given.host, std::nullopt, given.virtual_address};
-  if (!given.names.empty()) {
+  contract::BalancerSettingsChange change{options.host, std::nullopt, options.virtual_address};
+  if (!options.names.empty()) {
     std::vector<std::string>& names =
         change.names.emplace(call(cluster, to(contract::kListBalancers)).result.names);
-    for (const std::string& name : given.names) {
+    for (const std::string& name : options.names) {
       if (std::ranges::count(names, name) == 0) names.push_back(name);
     }
   }
   return change_front(cluster, change);
 }
 
-int unset_front(Cluster& cluster, const FrontUnsetOptions& given) {
-  if (!given.host && given.names.empty() && !given.virtual_address)
+int unset_front(Cluster& cluster, const FrontUnsetOptions& options) {
+  if (!options.host && options.names.empty() && !options.virtual_address)
     throw Stop{kUsage, "nothing to unset; specify --host, --name NAME or --virtual-address"};
   const auto present = call(cluster, to(contract::kListBalancers));
   contract::BalancerSettingsChange change;
   std::vector<std::string> lost;
-  if (given.host) change.host = "";
-  if (given.host && !present->host.empty()) lost.push_back(present->host);
-  if (given.virtual_address) change.virtual_address = "";
-  if (given.virtual_address && !present->virtual_address.empty()) lost.push_back(present->virtual_address);
-  if (!given.names.empty()) change.names = present->names;
-  for (const std::string& typed : given.names) {
+  if (options.host) change.host = "";
+  if (options.host && !present->host.empty()) lost.push_back(present->host);
+  if (options.virtual_address) change.virtual_address = "";
+  if (options.virtual_address && !present->virtual_address.empty()) lost.push_back(present->virtual_address);
+  if (!options.names.empty()) change.names = present->names;
+  for (const std::string& typed : options.names) {
     lost.push_back(ascii_lower(trimmed(typed)));
     if (std::erase(*change.names, lost.back()) == 0)
       throw Stop{kError, "'" + typed + "' is not one of the additional names: " + shown(present->names)};
   }
   if (lost.empty()) return tell_rows(cluster, present, front_rows(*present));
   const std::string step = "remove " + shown(lost) + " from the load balancers, which may disrupt clients";
-  if (given.dry_run) return print_plan(cluster, step);
+  if (options.dry_run) return print_plan(cluster, step);
   return may_go_on(cluster, step) ? change_front(cluster, change) : kError;
 }
 
-int remove_balancer(Cluster& cluster, const BalancerRemovalOptions& given) {
+int remove_balancer(Cluster& cluster, const BalancerRemovalOptions& options) {
   const auto list = call(cluster, to(contract::kListBalancers));
-  const auto found = std::ranges::find(list->items, given.name, &contract::BalancerView::name);
+  const auto found = std::ranges::find(list->items, options.name, &contract::BalancerView::name);
   if (found == list->items.end())
-    throw Stop{kError, "load balancer '" + given.name + "' not found; see patronusctl balancer list"};
+    throw Stop{kError, "load balancer '" + options.name + "' not found; see patronusctl balancer list"};
   if (!found->enrolled)
-    throw Stop{kError, "load balancer " + given.name +
+    throw Stop{kError, "load balancer " + options.name +
                            " is not enrolled; it disappears from the list once its HAProxy is stopped"};
-  std::string step = "remove load balancer " + given.name;
+  std::string step = "remove load balancer " + options.name;
   if (std::ranges::count(list->items, true, &contract::BalancerView::enrolled) == 1)
     step += ", which is the last one";
   else if (found->holds_address == true)
     step += ", which holds the virtual IP address";
-  if (given.dry_run) return print_plan(cluster, step);
+  if (options.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kError;
-  call(cluster, to(contract::kRemoveBalancer, given.name));
-  std::string done = "removed load balancer " + given.name;
+  call(cluster, to(contract::kRemoveBalancer, options.name));
+  std::string done = "removed load balancer " + options.name;
   if (list->acme) {
     done +=
         "; it has the shared certificate's private key, so the other load balancers will obtain a new "

@@ -136,10 +136,10 @@ int await_shared_certificate(Cluster& cluster, Answer<BalancerList> list, Durati
                             "it with patronusctl balancer unset --name NAME"};
 }
 
-int set_shared_certificate(Cluster& cluster, const ChainOptions& given) {
-  const Duration patience = certificate_timeout(given.wait);
-  std::string chain = or_stop(read_text(given.chain));
-  std::string key = or_stop(read_text(given.key));
+int set_shared_certificate(Cluster& cluster, const ChainOptions& options) {
+  const Duration patience = certificate_timeout(options.wait);
+  std::string chain = or_stop(read_text(options.chain));
+  std::string key = or_stop(read_text(options.key));
   const auto has_key = [](const std::string& pem) { return pem.contains("PRIVATE KEY-----"); };
   if (has_key(chain) && !has_key(key)) std::swap(chain, key);
   const tls::Served served = or_stop(tls::check_served(chain, key, wall_now_ms() / 1000));
@@ -195,18 +195,18 @@ std::vector<std::string> read_dns_settings(const std::string& file) {
   return settings;
 }
 
-int use_acme(Cluster& cluster, const AcmeOptions& given) {
-  const Duration patience = certificate_timeout(given.wait);
-  contract::AcmeRequest wanted = given.wanted;
-  if (!given.ca_file.empty()) {
-    wanted.ca = or_stop(read_text(given.ca_file));
-    or_stop(tls::parse_certificates(*wanted.ca), "--acme-ca '" + given.ca_file + "' ");
+int use_acme(Cluster& cluster, const AcmeOptions& options) {
+  const Duration patience = certificate_timeout(options.wait);
+  contract::AcmeRequest wanted = options.wanted;
+  if (!options.ca_file.empty()) {
+    wanted.ca = or_stop(read_text(options.ca_file));
+    or_stop(tls::parse_certificates(*wanted.ca), "--acme-ca '" + options.ca_file + "' ");
   }
-  if (given.uses_http) wanted.dns_provider = "";
-  if (!given.dns_file.empty()) wanted.dns_settings = read_dns_settings(given.dns_file);
-  if (!given.eab_key_file.empty())
+  if (options.uses_http) wanted.dns_provider = "";
+  if (!options.dns_file.empty()) wanted.dns_settings = read_dns_settings(options.dns_file);
+  if (!options.eab_key_file.empty())
     wanted.eab_key =
-        trimmed(plain_text(or_stop(read_input(given.eab_key_file, limits::kAcmeUrlBytesMax), "", kUsage)));
+        trimmed(plain_text(or_stop(read_input(options.eab_key_file, limits::kAcmeUrlBytesMax), "", kUsage)));
   const auto present = call(cluster, to(contract::kListBalancers));
   if (!present->acme && wanted.email.empty())
     throw Stop{kUsage, "ACME is not configured yet, so --email ADDRESS is required"};

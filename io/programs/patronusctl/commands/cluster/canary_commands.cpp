@@ -54,10 +54,10 @@ HttpReply put_weight(Cluster& cluster, const std::string& id, uint64_t weight) {
   return ask_past_canary(cluster, to(contract::kPutWeight, id).with({weight}).repeatable());
 }
 
-int set_node_weight(Cluster& cluster, const CanaryOptions& given) {
-  return tell(cluster, successful(put_weight(cluster, given.node, given.weight)),
-              "set the weight of node " + given.node + " to " + shown(given.weight) +
-                  (given.weight == 0 ? "; HAProxy will send its clients to the other nodes within seconds"
+int set_node_weight(Cluster& cluster, const CanaryOptions& options) {
+  return tell(cluster, successful(put_weight(cluster, options.node, options.weight)),
+              "set the weight of node " + options.node + " to " + shown(options.weight) +
+                  (options.weight == 0 ? "; HAProxy will send its clients to the other nodes within seconds"
                                        : " out of 100; HAProxy distributes new clients by weight"));
 }
 
@@ -181,11 +181,11 @@ void print_checks(const Cluster& cluster, const CanaryVerdict& verdict) {
   });
 }
 
-int check_canary(Cluster& cluster, const CanaryOptions& given) {
-  const std::optional<Duration> duration = parse_duration(given.duration);
+int check_canary(Cluster& cluster, const CanaryOptions& options) {
+  const std::optional<Duration> duration = parse_duration(options.duration);
   if (!duration)
-    throw Stop{kUsage, "invalid --for '" + given.duration + "': expected a duration such as 30s or 5m"};
-  const auto found = look_at_node(cluster, given.node);
+    throw Stop{kUsage, "invalid --for '" + options.duration + "': expected a duration such as 30s or 5m"};
+  const auto found = look_at_node(cluster, options.node);
   if (found.status != 200) return explain(found);
   const Answer<contract::ClusterStatus> status(ask_past_canary(cluster, to(contract::kGetStatus)));
   if (!status->is_complete() || !status->healthy)
@@ -193,11 +193,11 @@ int check_canary(Cluster& cluster, const CanaryOptions& given) {
                "cannot evaluate the node because the cluster has no leader; see patronusctl doctor"};
   std::cerr << "monitoring the nodes for at least " << spell_duration(*duration)
             << ", until their states have been compared\n";
-  const std::vector<CanaryCheck> checks = CanaryTrial(cluster, given.node, *status).run(*duration);
+  const std::vector<CanaryCheck> checks = CanaryTrial(cluster, options.node, *status).run(*duration);
   const Comparison overall = std::ranges::max(checks, {}, &CanaryCheck::result).result;
-  const bool takes_out = overall == Comparison::kWorse && !given.dry_run && found->voter;
-  const HttpReply weighed = takes_out ? put_weight(cluster, given.node, 0) : HttpReply();
-  print_checks(cluster, {given.node, overall, weighed.status == 200, checks});
+  const bool takes_out = overall == Comparison::kWorse && !options.dry_run && found->voter;
+  const HttpReply weighed = takes_out ? put_weight(cluster, options.node, 0) : HttpReply();
+  print_checks(cluster, {options.node, overall, weighed.status == 200, checks});
   flush_output();
   if (takes_out && weighed.status != 200) (void)explain(weighed);
   return overall == Comparison::kGood ? kOk : overall == Comparison::kWorse ? kDegraded : kError;
@@ -206,20 +206,20 @@ int check_canary(Cluster& cluster, const CanaryOptions& given) {
 }  // namespace
 
 void add_canary_commands(const Verb& top) {
-  auto& given = top.keep<CanaryOptions>();
-  const Option node("NODE", given.node, "node id");
+  auto& options = top.keep<CanaryOptions>();
+  const Option node("NODE", options.node, "node id");
   top.group("node").add("weight",
                         "Set the share of clients that HAProxy sends to a voter. The default weight is 100.",
-                        {set_node_weight, given},
-                        {node, Option("WEIGHT", given.weight, "0 to 100").range(0, contract::kFullWeight)});
+                        {set_node_weight, options},
+                        {node, Option("WEIGHT", options.weight, "0 to 100").range(0, contract::kFullWeight)});
   top.group("upgrade").add(
       "check",
       "Compare a node's errors, latency and state with those of the other nodes. If it performs worse, its "
       "weight is set to 0 and the exit code is 3. Exit code 1 if there were too few requests to compare.",
-      {check_canary, given},
+      {check_canary, options},
       {node,
-       Option("--for", given.duration, "how long to monitor the nodes").with_default(),
-       {"--dry-run", given.dry_run, "don't change the node's weight"}});
+       Option("--for", options.duration, "how long to monitor the nodes").with_default(),
+       {"--dry-run", options.dry_run, "don't change the node's weight"}});
 }
 
 }  // namespace patronus::ctl

@@ -48,12 +48,12 @@ std::string event_end(const contract::ClusterEvent& event) {
   return event.in_maintenance ? "in maintenance" : "open";
 }
 
-int list_events(Cluster& cluster, const EventOptions& given) {
+int list_events(Cluster& cluster, const EventOptions& options) {
   const auto request = to(contract::kListEvents)
-                           .query("limit", shown(given.limit))
-                           .query("state", given.only_open ? "open" : "")
-                           .query("since", start_of_events(given.since))
-                           .query("code", given.code);
+                           .query("limit", shown(options.limit))
+                           .query("state", options.only_open ? "open" : "")
+                           .query("since", start_of_events(options.since))
+                           .query("code", options.code);
   const auto row_of = [](const contract::ClusterEvent& event) {
     return Rows{{"ID", event.id},
                 {"STARTED", rfc3339_seconds(event.began_at.unix_ms / 1000)},
@@ -64,11 +64,11 @@ int list_events(Cluster& cluster, const EventOptions& given) {
                 {"ACKNOWLEDGED", event.acknowledged ? event.acknowledged->name : "-"},
                 {"PROBLEM", event.text}};
   };
-  return print_list(cluster, request, row_of, given.limit);
+  return print_list(cluster, request, row_of, options.limit);
 }
 
-int show_event(Cluster& cluster, const EventOptions& given) {
-  const auto event = call(cluster, to(contract::kGetEvent, typed_event_id(given.id)));
+int show_event(Cluster& cluster, const EventOptions& options) {
+  const auto event = call(cluster, to(contract::kGetEvent, typed_event_id(options.id)));
   const auto& by = event->acknowledged;
   return tell_rows(cluster, event,
                    {{"id", event->id},
@@ -82,8 +82,8 @@ int show_event(Cluster& cluster, const EventOptions& given) {
                     {"acknowledged", by ? by->name + " at " + rfc3339_seconds(by->at.unix_ms / 1000) : "-"}});
 }
 
-int acknowledge_one_event(Cluster& cluster, const EventOptions& given) {
-  const auto event = call(cluster, to(contract::kAcknowledgeEvent, typed_event_id(given.id)).repeatable());
+int acknowledge_one_event(Cluster& cluster, const EventOptions& options) {
+  const auto event = call(cluster, to(contract::kAcknowledgeEvent, typed_event_id(options.id)).repeatable());
   const contract::Acknowledgement by = event->acknowledged.value_or(contract::Acknowledgement{});
   return tell(cluster, event, "event " + event->id + " was acknowledged by " + by.name);
 }
@@ -91,21 +91,21 @@ int acknowledge_one_event(Cluster& cluster, const EventOptions& given) {
 }  // namespace
 
 void add_event_commands(const Verb& top) {
-  auto& given = top.keep<EventOptions>();
-  const Option id("ID", given.id, "id as shown by event list");
+  auto& options = top.keep<EventOptions>();
+  const Option id("ID", options.id, "id as shown by event list");
   const Verb event = top.group("event", "View and acknowledge current and past problems.");
   event.add_diagnostic(
-      "list", "List events, newest first.", {list_events, given},
-      {{"--open", given.only_open, "show only open events"},
-       {"--since", given.since,
+      "list", "List events, newest first.", {list_events, options},
+      {{"--open", options.only_open, "show only open events"},
+       {"--since", options.since,
         "show only events that were open within a duration such as 2h, or since a timestamp"},
-       {"--code", given.code, "show only events with this code, such as silent or site_down"},
-       Option("--limit", given.limit, "maximum number of events to list")
+       {"--code", options.code, "show only events with this code, such as silent or site_down"},
+       Option("--limit", options.limit, "maximum number of events to list")
            .range(size_t{1}, limits::kListItemsMax)
            .with_default()});
-  event.add_diagnostic("show", "Show an event and how to resolve it.", {show_event, given}, {id});
+  event.add_diagnostic("show", "Show an event and how to resolve it.", {show_event, options}, {id});
   event.add("acknowledge", "Acknowledge an event to record that you have seen it.",
-            {acknowledge_one_event, given}, {id});
+            {acknowledge_one_event, options}, {id});
 }
 
 }  // namespace patronus::ctl

@@ -29,26 +29,26 @@ struct UninviteOptions {
   bool dry_run = false;
 };
 
-contract::InvitationRequest invitation_wanted(const InviteOptions& given) {
-  const std::optional<Duration> life = parse_duration(given.expires);
+contract::InvitationRequest invitation_wanted(const InviteOptions& options) {
+  const std::optional<Duration> life = parse_duration(options.expires);
   if (!life || *life < limits::kJoinTokenLifeMin || *life > limits::kJoinTokenLifeMax)
-    throw Stop{kUsage, "invalid --expires '" + given.expires +
+    throw Stop{kUsage, "invalid --expires '" + options.expires +
                            "': expected a duration from 1s to 7d, such as 30m or 12h"};
   contract::InvitationRequest wanted;
-  wanted.kind = ascii_lower(given.kind) == "balancer" ? InvitationKind::kBalancer : InvitationKind::kNode;
-  wanted.count = given.count;
+  wanted.kind = ascii_lower(options.kind) == "balancer" ? InvitationKind::kBalancer : InvitationKind::kNode;
+  wanted.count = options.count;
   wanted.expires_in_seconds = std::chrono::ceil<std::chrono::seconds>(*life).count();
   return wanted;
 }
 
-int invite_machines(Cluster& cluster, const InviteOptions& given) {
-  const contract::InvitationRequest wanted = invitation_wanted(given);
+int invite_machines(Cluster& cluster, const InviteOptions& options) {
+  const contract::InvitationRequest wanted = invitation_wanted(options);
   const bool is_for_balancers = wanted.kind == InvitationKind::kBalancer;
   const auto made = call(cluster, to(contract::kCreateJoinToken).with(wanted));
   const std::string until = "until " + shown(made->expires_at);
   return tell(cluster, made,
-              (given.count == 1 ? "Run this on the new machine. The token is single-use and valid " + until
-                                  : "Run this on each of the " + shown(given.count) +
+              (options.count == 1 ? "Run this on the new machine. The token is single-use and valid " + until
+                                  : "Run this on each of the " + shown(options.count) +
                                         " new machines. The token is valid " + until) +
                   ":\n\n  patronusctl " + (is_for_balancers ? "balancer " : "") + "setup --join " +
                   shell_quoted(made->token));
@@ -64,8 +64,8 @@ int list_invitations(Cluster& cluster) {
   });
 }
 
-int uninvite_machines(Cluster& cluster, const UninviteOptions& given) {
-  const std::string id(trimmed(given.id));
+int uninvite_machines(Cluster& cluster, const UninviteOptions& options) {
+  const std::string id(trimmed(options.id));
   // It is a secret, and must not get into a URL or a message.
   if (id.contains('@'))
     throw Stop{kUsage,
@@ -74,7 +74,7 @@ int uninvite_machines(Cluster& cluster, const UninviteOptions& given) {
                          &contract::InvitationView::id) == 0)
     throw Stop{kError, "invitation '" + id + "' not found; see patronusctl node invitations"};
   const std::string step = "revoke invitation " + id;
-  if (given.dry_run) return print_plan(cluster, step);
+  if (options.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kError;
   call(cluster, to(contract::kRevokeJoinToken, id));
   return print_done(cluster, "revoked",

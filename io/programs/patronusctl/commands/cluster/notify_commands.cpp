@@ -47,18 +47,18 @@ std::string notify_file_text(const std::string& path) {
   return text;
 }
 
-contract::DesiredNotifyTarget desired_notify_target(const NotifyOptions& given) {
-  contract::DesiredNotifyTarget target = given.target;
+contract::DesiredNotifyTarget desired_notify_target(const NotifyOptions& options) {
+  contract::DesiredNotifyTarget target = options.target;
   target.kind = ascii_lower(target.kind);
-  if (target.url.empty() == given.url_file.empty())
+  if (target.url.empty() == options.url_file.empty())
     throw Stop{kUsage, "specify a name and either a URL or --url-file: patronusctl notify add NAME URL"};
-  const std::string url_file = target.url == "-" ? "-" : given.url_file;
-  if (url_file == "-" && given.secret_file == "-")
+  const std::string url_file = target.url == "-" ? "-" : options.url_file;
+  if (url_file == "-" && options.secret_file == "-")
     throw Stop{kUsage, "the URL and the secret cannot both be read from standard input"};
   if (!url_file.empty()) target.url = notify_file_text(url_file);
-  if (!given.authority_file.empty()) target.authority = notify_file_text(given.authority_file);
-  if (!given.secret_file.empty()) {
-    target.secret = notify_file_text(given.secret_file);
+  if (!options.authority_file.empty()) target.authority = notify_file_text(options.authority_file);
+  if (!options.secret_file.empty()) {
+    target.secret = notify_file_text(options.secret_file);
   } else if (!target.user.empty()) {
     target.secret = read_at_terminal("password for " + target.user).value_or("");
   }
@@ -81,16 +81,16 @@ bool send_notify_test(Cluster& cluster, const std::string& name, const std::stri
   return test->delivered;
 }
 
-int notify_add(Cluster& cluster, const NotifyOptions& given) {
-  const auto added = call(cluster, to(contract::kAddNotifyTarget).with(desired_notify_target(given)));
+int notify_add(Cluster& cluster, const NotifyOptions& options) {
+  const auto added = call(cluster, to(contract::kAddNotifyTarget).with(desired_notify_target(options)));
   Rows rows{{"target", added->name}, {"kind", notify_kind_name(added->kind)}, {"host", added->host}};
   if (!added->to.empty()) rows.emplace_back("to", shown(added->to));
   if (!added->secret.empty())
     rows.emplace_back("secret", added->secret + " (used to sign requests; shown only once)");
-  if (!given.tests) rows.emplace_back("to test it", "patronusctl notify test " + added->name);
+  if (!options.tests) rows.emplace_back("to test it", "patronusctl notify test " + added->name);
   tell_rows(cluster, added, rows);
   picojson::array results;
-  return !given.tests || send_notify_test(cluster, added->name, "", results) ? kOk : kError;
+  return !options.tests || send_notify_test(cluster, added->name, "", results) ? kOk : kError;
 }
 
 std::string notify_target_state(const contract::NotifyTarget& target) {
@@ -119,9 +119,9 @@ int notify_list(Cluster& cluster) {
   return kOk;
 }
 
-int notify_test(Cluster& cluster, const NotifyOptions& given) {
-  std::vector<std::string> names{given.target.name};
-  if (given.target.name.empty()) {
+int notify_test(Cluster& cluster, const NotifyOptions& options) {
+  std::vector<std::string> names{options.target.name};
+  if (options.target.name.empty()) {
     names.clear();
     const auto all = call(cluster, to(contract::kGetNotifications));
     for (const contract::NotifyTarget& target : all->targets) names.push_back(target.name);
@@ -132,7 +132,7 @@ int notify_test(Cluster& cluster, const NotifyOptions& given) {
   picojson::array results;
   bool is_ok = true;
   for (const std::string& name : names)
-    is_ok = send_notify_test(cluster, name, given.node, results) && is_ok;
+    is_ok = send_notify_test(cluster, name, options.node, results) && is_ok;
   if (cluster.printer().is_json()) {
     const picojson::object all{{"ok", picojson::value(is_ok)}, {"tests", picojson::value(results)}};
     print_line(picojson::value(all).serialize());
@@ -140,20 +140,20 @@ int notify_test(Cluster& cluster, const NotifyOptions& given) {
   return is_ok ? kOk : kError;
 }
 
-int notify_remove(Cluster& cluster, const NotifyOptions& given) {
-  const std::string& name = given.target.name;
+int notify_remove(Cluster& cluster, const NotifyOptions& options) {
+  const std::string& name = options.target.name;
   const auto all = call(cluster, to(contract::kGetNotifications));
   if (std::ranges::count(all->targets, name, &contract::NotifyTarget::name) == 0)
     throw Stop{kError, "target " + name + " not found; see patronusctl notify list"};
   const std::string step = "remove target " + name + ", which will no longer receive notifications";
-  if (given.dry_run) return print_plan(cluster, step);
+  if (options.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kUsage;
   call(cluster, to(contract::kRemoveNotifyTarget, name));
   return print_done(cluster, "deleted", "removed target " + name);
 }
 
-int notify_pause(Cluster& cluster, const NotifyOptions& given) {
-  const int64_t seconds = in_ms(parse_duration(given.duration).value_or(Duration{})) / 1000;
+int notify_pause(Cluster& cluster, const NotifyOptions& options) {
+  const int64_t seconds = in_ms(parse_duration(options.duration).value_or(Duration{})) / 1000;
   if (seconds < 1 || seconds > contract::kNotifyPauseSecondsMax)
     throw Stop{kUsage, "invalid pause duration: expected 1s to 7d, such as 30m or 2h"};
   const auto all = call(cluster, to(contract::kPauseNotifications).with({seconds}).repeatable());
@@ -170,36 +170,36 @@ int notify_resume(Cluster& cluster) {
 }  // namespace
 
 void add_notify_commands(const Verb& top) {
-  auto& given = top.keep<NotifyOptions>();
-  contract::DesiredNotifyTarget& target = given.target;
+  auto& options = top.keep<NotifyOptions>();
+  contract::DesiredNotifyTarget& target = options.target;
   const Verb notify =
       top.group("notify", "Manage problem notifications by webhook, chat or email (administrators only).");
   notify.add("add", "Add a notification target. Its URL is stored encrypted and never shown again.",
-             {notify_add, given},
+             {notify_add, options},
              {{"NAME", target.name, "name for the new target"},
               Option("URL", target.url, "https://…, or smtp://… for email; - reads from standard input")
                   .required(false),
               Option("--kind", target.kind, "target type [detected from the URL, else webhook]")
                   .one_of(contract::kNotifyKind.choices)
                   .in_any_case(),
-              {"--test", given.tests, "also send a test notification"},
-              {"--url-file", given.url_file, "read the URL from a file instead of the command line"},
-              {"--secret-file", given.secret_file,
+              {"--test", options.tests, "also send a test notification"},
+              {"--url-file", options.url_file, "read the URL from a file instead of the command line"},
+              {"--secret-file", options.secret_file,
                "file containing the secret: the password for --user, a webhook signing key [generated], or "
                "otherwise a bearer token; - reads from standard input"},
               {"--user", target.user, "user name for authenticating to the target"},
               Option("--to", target.to, "email recipient; may be repeated").with_commas().repeated(),
               {"--from", target.from, "email sender [--user, or the first recipient]"},
-              {"--target-ca", given.authority_file, "CA file used to verify the target [the system CAs]"}});
+              {"--target-ca", options.authority_file, "CA file used to verify the target [the system CAs]"}});
   notify.add("list", "List the notification targets and their delivery status.", notify_list);
   notify.add("test", "Send a test notification and report whether the target accepted it.",
-             {notify_test, given},
+             {notify_test, options},
              {Option("NAME", target.name, "target to test [all targets]").required(false),
-              {"--node", given.node, "node to send the test from [the node that receives the request]"}});
-  notify.add("remove", "Remove a notification target.", {notify_remove, given},
-             {{"NAME", target.name}, {"--dry-run", given.dry_run, "show what would be removed"}});
-  notify.add("pause", "Pause notifications during planned maintenance.", {notify_pause, given},
-             {{"DURATION", given.duration, "length of the pause, such as 30m or 2h"}});
+              {"--node", options.node, "node to send the test from [the node that receives the request]"}});
+  notify.add("remove", "Remove a notification target.", {notify_remove, options},
+             {{"NAME", target.name}, {"--dry-run", options.dry_run, "show what would be removed"}});
+  notify.add("pause", "Pause notifications during planned maintenance.", {notify_pause, options},
+             {{"DURATION", options.duration, "length of the pause, such as 30m or 2h"}});
   notify.add("resume", "Resume notifications, and confirm the targets of a forked or copied cluster.",
              notify_resume);
 }

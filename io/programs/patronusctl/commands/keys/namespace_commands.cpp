@@ -68,8 +68,8 @@ void add_grant_rows(Cluster& cluster, const std::vector<contract::Grant>& grants
   }
 }
 
-int show_namespace(Cluster& cluster, const NamespaceOptions& given) {
-  const auto space = call(cluster, to(contract::kGetNamespace, given.name));
+int show_namespace(Cluster& cluster, const NamespaceOptions& options) {
+  const auto space = call(cluster, to(contract::kGetNamespace, options.name));
   return cluster.printer().result(space.body, [&] {
     Rows rows{{"namespace", space->name},
               {"private", space->settings.admits_earlier_tokens
@@ -85,30 +85,30 @@ int show_namespace(Cluster& cluster, const NamespaceOptions& given) {
     if (!space->application.empty()) rows.emplace_back("application", space->application);
     add_field_rows(rows, contract::table_of<contract::Namespace>(), json_of(space));
     if (space->grants) add_grant_rows(cluster, *space->grants, rows);
-    for (const contract::Token& token : tokens_that_name(cluster, given.name))
+    for (const contract::Token& token : tokens_that_name(cluster, options.name))
       rows.emplace_back("assigned to", "token " + token.name + " (" + token.id + "), " + token.role);
     return tell_rows(cluster, space, rows);
   });
 }
 
-int set_namespaces(Cluster& cluster, const NamespaceOptions& given) {
-  const picojson::object fields = given.fields.given();
-  if (fields.empty() && given.preset.empty() && !given.is_public)
+int set_namespaces(Cluster& cluster, const NamespaceOptions& options) {
+  const picojson::object fields = options.fields.given();
+  if (fields.empty() && options.preset.empty() && !options.is_public)
     throw Stop{kUsage,
                "specify at least one of --private, --public, --quota, --history, --eviction or --preset"};
   const auto change = [&](contract::Namespace& space) {
     const contract::Namespace before = space;
-    if (!given.preset.empty()) {
+    if (!options.preset.empty()) {
       space.settings.history_bytes = kKubernetesHistoryBytes;
       space.settings.eviction = Eviction::kNone;
       space.settings.is_private = true;
     }
-    if (given.is_public) space.settings.is_private = false;
-    if (fields.contains("private") || !given.preset.empty()) space.settings.admits_earlier_tokens = false;
+    if (options.is_public) space.settings.is_private = false;
+    if (fields.contains("private") || !options.preset.empty()) space.settings.admits_earlier_tokens = false;
     take_fields(picojson::value(fields), contract::table_of<contract::Namespace>(), &space);
     if (!may_take_steps(cluster, losses_of_namespace(cluster, before, space))) throw Stop{kUsage};
   };
-  for (const std::string& name : given.names) {
+  for (const std::string& name : options.names) {
     const auto space = update(cluster, to(contract::kPutNamespace, name), change);
     const NamespaceSettings& set = space->settings;
     tell(cluster, space,
@@ -134,25 +134,25 @@ void change_grant(const contract::Grant& grant, const std::string& grantee, cont
   if (!grant.access.empty()) space.grants->insert(at, grant);
 }
 
-int update_grant(Cluster& cluster, const NamespaceOptions& given) {
-  contract::Grant grant = given.grant;
+int update_grant(Cluster& cluster, const NamespaceOptions& options) {
+  contract::Grant grant = options.grant;
   const std::string typed = grant.group + grant.user + grant.token;
   if (typed.empty()) throw Stop{kUsage, "specify a grantee with --group, --user or --token"};
   const std::string grantee = grantee_of(grant, typed);
   if (!grant.user.empty()) grant.user = user_id(cluster, typed);
   if (!grant.token.empty()) grant.token = token_id(cluster, typed);
   if (!grant.token.empty() && grant.access != "write") {
-    for (const contract::Token& token : tokens_that_name(cluster, given.name)) {
+    for (const contract::Token& token : tokens_that_name(cluster, options.name)) {
       if (token.id == grant.token)
         print_warning(grantee + " is scoped to this namespace, so it keeps the permissions of its " +
                       token.role + " role");
     }
   }
-  const auto space = update(cluster, to(contract::kPutNamespace, given.name),
+  const auto space = update(cluster, to(contract::kPutNamespace, options.name),
                             [&](contract::Namespace& edited) { change_grant(grant, grantee, edited); });
   const char* may = grant.access == "read" ? " now has read access to" : " now has read and write access to";
   tell(cluster, space,
-       grantee + (grant.access.empty() ? " no longer has a grant on" : may) + " namespace " + given.name);
+       grantee + (grant.access.empty() ? " no longer has a grant on" : may) + " namespace " + options.name);
   cluster.printer().for_people([&] {
     flush_output();
     if (!space->settings.is_private)
@@ -161,77 +161,77 @@ int update_grant(Cluster& cluster, const NamespaceOptions& given) {
   return kOk;
 }
 
-int revoke_access(Cluster& cluster, const NamespaceOptions& given) {
-  NamespaceOptions without = given;
+int revoke_access(Cluster& cluster, const NamespaceOptions& options) {
+  NamespaceOptions without = options;
   without.grant.access.clear();
   return update_grant(cluster, without);
 }
 
 // Says what would be deleted, and asks. Ends the verb if nothing must be deleted.
-void confirm_deletion(Cluster& cluster, const NamespaceOptions& given, bool with_settings) {
-  const auto space = call(cluster, to(contract::kGetNamespace, given.name));
+void confirm_deletion(Cluster& cluster, const NamespaceOptions& options, bool with_settings) {
+  const auto space = call(cluster, to(contract::kGetNamespace, options.name));
   const std::string step = "delete " + keys_text(space->usage.keys) +
                            (with_settings ? " and all settings and grants" : "") + " from namespace " +
-                           given.name;
-  if (given.dry_run) throw Stop{print_plan(cluster, step)};
+                           options.name;
+  if (options.dry_run) throw Stop{print_plan(cluster, step)};
   if (!may_go_on(cluster, step)) throw Stop{kUsage};
 }
 
-int clear_namespace(Cluster& cluster, const NamespaceOptions& given) {
-  confirm_deletion(cluster, given, false);
-  const auto done = call(cluster, to(contract::kClearNamespace, given.name).once());
+int clear_namespace(Cluster& cluster, const NamespaceOptions& options) {
+  confirm_deletion(cluster, options, false);
+  const auto done = call(cluster, to(contract::kClearNamespace, options.name).once());
   return tell(cluster, done,
               "deleted " + keys_text(done->deleted) + " (revision " + shown(done->revision) + ")");
 }
 
-int remove_namespace(Cluster& cluster, const NamespaceOptions& given) {
-  confirm_deletion(cluster, given, true);
-  call(cluster, to(contract::kDeleteNamespace, given.name).once());
-  return print_done(cluster, "deleted", "deleted all keys, settings and grants in namespace " + given.name);
+int remove_namespace(Cluster& cluster, const NamespaceOptions& options) {
+  confirm_deletion(cluster, options, true);
+  call(cluster, to(contract::kDeleteNamespace, options.name).once());
+  return print_done(cluster, "deleted", "deleted all keys, settings and grants in namespace " + options.name);
 }
 
 }  // namespace
 
 void add_namespace_commands(const Verb& top) {
-  auto& given = top.keep<NamespaceOptions>();
+  auto& options = top.keep<NamespaceOptions>();
   const Verb space = top.group("namespace", "Manage namespace access and quotas.");
-  const Option name("NAMESPACE", given.name);
-  const Option dry_run("--dry-run", given.dry_run, "show what would be deleted");
+  const Option name("NAMESPACE", options.name);
+  const Option dry_run("--dry-run", options.dry_run, "show what would be deleted");
   const Options grantee{
       name,
-      {"--group", given.grant.group, "group name"},
-      Option("--user", given.grant.user, "user's email address or ID").excludes("--group"),
-      Option("--token", given.grant.token,
+      {"--group", options.grant.group, "group name"},
+      Option("--user", options.grant.user, "user's email address or ID").excludes("--group"),
+      Option("--token", options.grant.token,
              "token name or ID; to authenticate with your own token, put --token before the word namespace")
           .excludes("--group --user")};
 
   space.add("list", "List the namespaces you can read that have keys or settings.", list_namespaces);
   space.add("show", "Show a namespace's settings and usage. Administrators also see its grants.",
-            {show_namespace, given}, {name});
+            {show_namespace, options}, {name});
   const Verb set =
       space.add("set", "Update the specified settings and leave the rest unchanged.",
-                {set_namespaces, given}, {{"NAMESPACE", given.names, "one or more namespaces"}});
-  given.fields.add_to(set, contract::table_of<contract::Namespace>());
+                {set_namespaces, options}, {{"NAMESPACE", options.names, "one or more namespaces"}});
+  options.fields.add_to(set, contract::table_of<contract::Namespace>());
   set.with(
-      {Option("--public", given.is_public,
+      {Option("--public", options.is_public,
               "make the namespace readable by viewers and writable by operators")
            .excludes("--private"),
-       Option("--preset", given.preset,
+       Option("--preset", options.preset,
               "kubernetes: private, no eviction, and 256MiB of history to cover the five minutes that the "
               "API server retains; other options override it")
            .one_of("kubernetes")});
   space
       .add("grant", "Grant a group, user or token access to a namespace, regardless of role.",
-           {update_grant, given}, grantee)
-      .with({Option("--access", given.grant.access, "access level; write includes read")
+           {update_grant, options}, grantee)
+      .with({Option("--access", options.grant.access, "access level; write includes read")
                  .one_of("read write")
                  .with_default()});
-  space.add("revoke", "Revoke a grant.", {revoke_access, given}, grantee);
+  space.add("revoke", "Revoke a grant.", {revoke_access, options}, grantee);
   space.add("clear", "Delete all keys in a namespace at once, keeping its settings and locks.",
-            {clear_namespace, given}, {name, dry_run});
+            {clear_namespace, options}, {name, dry_run});
   space.add("remove",
             "Delete a namespace's keys, settings and grants. The namespace will no longer be private.",
-            {remove_namespace, given}, {name, dry_run});
+            {remove_namespace, options}, {name, dry_run});
 }
 
 }  // namespace patronus::ctl

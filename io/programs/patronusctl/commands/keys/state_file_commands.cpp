@@ -100,26 +100,27 @@ void require_namespace(Cluster& cluster, const std::string& ns) {
 
 // Only an earlier export of the same namespace is replaced without a confirmation, and only if the new one
 // has keys. `head` is how the exports of this namespace begin.
-bool may_replace_file(const Cluster& cluster, const StateFileOptions& given, const std::string& head,
+bool may_replace_file(const Cluster& cluster, const StateFileOptions& options, const std::string& head,
                       size_t keys) {
-  if (std::error_code ignored; !std::filesystem::is_regular_file(given.file, ignored) ||
-                               std::filesystem::is_empty(given.file, ignored))
+  if (std::error_code ignored; !std::filesystem::is_regular_file(options.file, ignored) ||
+                               std::filesystem::is_empty(options.file, ignored))
     return true;
   std::string present(head.size(), '\0');
-  std::ifstream(given.file).read(present.data(), std::ssize(present));
+  std::ifstream(options.file).read(present.data(), std::ssize(present));
   if (present != head)
-    return may_go_on(cluster, "replace " + given.file + ", which is not an export of namespace " + given.ns);
-  return keys > 0 || may_go_on(cluster, "replace " + given.file + " with an empty export");
+    return may_go_on(cluster,
+                     "replace " + options.file + ", which is not an export of namespace " + options.ns);
+  return keys > 0 || may_go_on(cluster, "replace " + options.file + " with an empty export");
 }
 
-int export_keys(Cluster& cluster, const StateFileOptions& given) {
+int export_keys(Cluster& cluster, const StateFileOptions& options) {
   std::string revision;
   std::string items;
   size_t count = 0;
   SkippedKeys skipped;
-  read_keys(cluster, given.ns, &revision, [&](const contract::KeyItem& listed) {
+  read_keys(cluster, options.ns, &revision, [&](const contract::KeyItem& listed) {
     if (!listed.lease_text().empty()) return skipped.add(listed);
-    const contract::KeyItem item = with_long_value(cluster, given.ns, listed);
+    const contract::KeyItem item = with_long_value(cluster, options.ns, listed);
     if (!item.type.empty()) return skipped.add(item);
     items += count++ == 0 ? "\n" : ",\n";
     const contract::KeyContent content{
@@ -129,21 +130,21 @@ int export_keys(Cluster& cluster, const StateFileOptions& given) {
     if (item.seconds_left() != 0) out.field("ttl_seconds", item.seconds_left());
     out.finish();
   });
-  skipped.check(given.allows_partial);
-  if (count == 0) require_namespace(cluster, given.ns);
-  const std::string head = R"({"namespace":")" + given.ns + R"(",)";
+  skipped.check(options.allows_partial);
+  if (count == 0) require_namespace(cluster, options.ns);
+  const std::string head = R"({"namespace":")" + options.ns + R"(",)";
   const std::string text = head + R"("revision":)" + revision + R"(,"items":[)" + items + "\n]}\n";
   if (text.size() > limits::kStateFileBytesMax)
     throw Stop{kError,
                "nothing was exported, because the file would be too large for state import; use patronusctl "
                "snapshot save"};
-  if (given.file == "-") {
+  if (options.file == "-") {
     print_data(text);
   } else {
-    if (!may_replace_file(cluster, given, head, count)) return kUsage;
-    or_stop(write_file(given.file, text, kPrivate, IfThere::kReplace));
+    if (!may_replace_file(cluster, options, head, count)) return kUsage;
+    or_stop(write_file(options.file, text, kPrivate, IfThere::kReplace));
     print_done(cluster, "exported",
-               "exported " + counted(count, "key") + " to " + given.file + " (revision " + revision + ")");
+               "exported " + counted(count, "key") + " to " + options.file + " (revision " + revision + ")");
   }
   return kOk;
 }
@@ -223,14 +224,14 @@ void write_keys(Cluster& cluster, const std::string& ns, const FileKeys& keys) {
   }
 }
 
-int import_keys(Cluster& cluster, const StateFileOptions& given) {
-  FileKeys keys = keys_of_file(given.file);
+int import_keys(Cluster& cluster, const StateFileOptions& options) {
+  FileKeys keys = keys_of_file(options.file);
   const size_t all = keys.size();
   size_t changed = 0;
-  read_keys(cluster, given.ns, nullptr, [&](const contract::KeyItem& listed) {
+  read_keys(cluster, options.ns, nullptr, [&](const contract::KeyItem& listed) {
     const auto wanted = keys.find(listed.key.bytes());
     if (wanted == keys.end()) return;
-    const contract::KeyItem there = with_long_value(cluster, given.ns, listed);
+    const contract::KeyItem there = with_long_value(cluster, options.ns, listed);
     const FileKey& key = wanted->second;
     const bool is_equal = there.type.empty() && key.value == there.value.bytes() &&
                           key.content_type == there.content_type &&
@@ -238,15 +239,15 @@ int import_keys(Cluster& cluster, const StateFileOptions& given) {
     if (is_equal) keys.erase(wanted);
     if (!is_equal) ++changed;
   });
-  if (!given.dry_run && changed > 0 &&
-      !may_go_on(cluster, "overwrite " + counted(changed, "value") + " in namespace " + given.ns))
+  if (!options.dry_run && changed > 0 &&
+      !may_go_on(cluster, "overwrite " + counted(changed, "value") + " in namespace " + options.ns))
     return kUsage;
-  if (!given.dry_run) write_keys(cluster, given.ns, keys);
+  if (!options.dry_run) write_keys(cluster, options.ns, keys);
   std::string text;
   json::Writer out(text);
-  out.begin_object().field("dry_run", given.dry_run).field("created", keys.size() - changed);
+  out.begin_object().field("dry_run", options.dry_run).field("created", keys.size() - changed);
   out.field("changed", changed).field("unchanged", all - keys.size()).finish();
-  const std::string tense = given.dry_run ? " would be" : "";
+  const std::string tense = options.dry_run ? " would be" : "";
   cluster.printer().result(text, "keys: " + std::to_string(keys.size() - changed) + tense + " created, " +
                                      std::to_string(changed) + tense + " changed, " +
                                      std::to_string(all - keys.size()) + " unchanged");
@@ -256,23 +257,23 @@ int import_keys(Cluster& cluster, const StateFileOptions& given) {
 }  // namespace
 
 void add_state_file_commands(const Verb& top) {
-  auto& given = top.keep<StateFileOptions>();
+  auto& options = top.keep<StateFileOptions>();
   const Verb state = top.group("state");
   state.add(
       "export",
       "Export the keys in a namespace to a JSON file, as of a single revision. Fails without writing if "
       "the namespace has leased keys, Redis collections or strings larger than 1.5 MiB.",
-      {export_keys, given},
-      {{"NAMESPACE", given.ns},
-       {"FILE", given.file, "output file; - for standard output"},
-       {"--allow-partial", given.allows_partial, "skip the keys that the file cannot hold"}});
+      {export_keys, options},
+      {{"NAMESPACE", options.ns},
+       {"FILE", options.file, "output file; - for standard output"},
+       {"--allow-partial", options.allows_partial, "skip the keys that the file cannot hold"}});
   state.add("import",
             "Import keys from an exported file into a namespace. Identical keys and keys not in the file are "
             "left unchanged. The whole file is validated first, then written in batches.",
-            {import_keys, given},
-            {{"NAMESPACE", given.ns},
-             {"FILE", given.file, "input file; - for standard input"},
-             {"--dry-run", given.dry_run, "show how many keys would change"}});
+            {import_keys, options},
+            {{"NAMESPACE", options.ns},
+             {"FILE", options.file, "input file; - for standard input"},
+             {"--dry-run", options.dry_run, "show how many keys would change"}});
 }
 
 }  // namespace patronus::ctl

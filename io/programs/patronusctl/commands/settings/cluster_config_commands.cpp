@@ -97,8 +97,8 @@ int print_settings(const Cluster& cluster, const Answer<ClusterConfig>& config,
   return cluster.printer().table(config.body, {"SETTING", "VALUE", "NODE OVERRIDES"}, rows);
 }
 
-int get_settings(Cluster& cluster, const SettingsOptions& given) {
-  const std::string name = given.name.empty() ? "" : shared_setting(given.name).name;
+int get_settings(Cluster& cluster, const SettingsOptions& options) {
+  const std::string name = options.name.empty() ? "" : shared_setting(options.name).name;
   const auto config = call(cluster, to(contract::kGetConfig));
   return name.empty() ? print_settings(cluster, config, shared_names())
                       : tell(cluster, config, value_in(*config, name));
@@ -167,9 +167,9 @@ std::optional<std::string> typed_value(const contract::SharedSetting& row, const
   return bytes.is<picojson::null>() ? std::nullopt : std::optional(bytes.to_str());
 }
 
-int set_settings(Cluster& cluster, const SettingsOptions& given) {
-  std::vector<std::string> words{given.name, given.value};
-  words.insert(words.end(), given.more.begin(), given.more.end());
+int set_settings(Cluster& cluster, const SettingsOptions& options) {
+  std::vector<std::string> words{options.name, options.value};
+  words.insert(words.end(), options.more.begin(), options.more.end());
   if (words.size() % 2 != 0)
     throw Stop{
         kUsage,
@@ -183,10 +183,10 @@ int set_settings(Cluster& cluster, const SettingsOptions& given) {
   return change_settings(cluster, values);
 }
 
-int unset_settings(Cluster& cluster, const SettingsOptions& given) {
+int unset_settings(Cluster& cluster, const SettingsOptions& options) {
   DesiredSettings values;
-  for (const std::string& word : given.more) values[shared_setting(word).name] = std::nullopt;
-  values[shared_setting(given.name).name] = std::nullopt;
+  for (const std::string& word : options.more) values[shared_setting(word).name] = std::nullopt;
+  values[shared_setting(options.name).name] = std::nullopt;
   return change_settings(cluster, values);
 }
 
@@ -223,14 +223,14 @@ DesiredSettings values_at(Cluster& cluster, uint64_t version) {
   return values;
 }
 
-int roll_back_settings(Cluster& cluster, const SettingsOptions& given) {
+int roll_back_settings(Cluster& cluster, const SettingsOptions& options) {
   const ClusterConfig before = call(cluster, to(contract::kGetConfig)).result;
   if (before.version == 0)
     throw Stop{kError, "no cluster settings have been changed, so there is nothing to roll back"};
-  const uint64_t version = given.version.value_or(before.version - 1);
+  const uint64_t version = options.version.value_or(before.version - 1);
   const DesiredSettings values = values_at(cluster, version);
   const Steps losses = losses_by_settings(cluster, before, values);
-  if (given.dry_run) {
+  if (options.dry_run) {
     std::string plan = "roll back the cluster settings to version " + shown(version) + " from version " +
                        shown(before.version);
     for (const auto& [name, value] : values)
@@ -252,30 +252,30 @@ int roll_back_settings(Cluster& cluster, const SettingsOptions& given) {
 }  // namespace
 
 void add_cluster_config_commands(const Verb& top) {
-  auto& given = top.keep<SettingsOptions>();
+  auto& options = top.keep<SettingsOptions>();
   const Verb config = top.group("config");
   const std::string names = names_with_commas();
-  const Option name("NAME", given.name, names);
+  const Option name("NAME", options.name, names);
   config.add("get", "Show the cluster settings. With NAME, print only that value, for use in scripts.",
-             {get_settings, given}, {name.required(false)});
+             {get_settings, options}, {name.required(false)});
   config.add("set",
              "Change settings on all nodes without a restart. A node's local setting overrides the cluster "
              "value. A quota increase is rejected unless every node has enough memory.",
-             {set_settings, given},
+             {set_settings, options},
              {name,
-              {"VALUE", given.value,
+              {"VALUE", options.value,
                "same format as the corresponding PATRONUS_ variable; for quota_bytes, 16MiB to 8GiB"},
-              Option("MORE", given.more, "additional NAME VALUE pairs; all changes are applied atomically")
+              Option("MORE", options.more, "additional NAME VALUE pairs; all changes are applied atomically")
                   .required(false)});
-  config.add("unset", "Reset cluster settings to their defaults.", {unset_settings, given},
-             {name, Option("MORE", given.more, "additional setting names").required(false)});
+  config.add("unset", "Reset cluster settings to their defaults.", {unset_settings, options},
+             {name, Option("MORE", options.more, "additional setting names").required(false)});
   config.add("history", "List recent changes to the cluster settings.", show_settings_history);
   config.add("rollback", "Roll back the cluster settings to an earlier version.",
-             {roll_back_settings, given},
-             {Option("VERSION", given.version,
+             {roll_back_settings, options},
+             {Option("VERSION", options.version,
                      "version from config history; 0 resets all settings [the previous version]")
                   .required(false),
-              {"--dry-run", given.dry_run, "show what would be done without making changes"}});
+              {"--dry-run", options.dry_run, "show what would be done without making changes"}});
   add_secret_commands(top);
 }
 

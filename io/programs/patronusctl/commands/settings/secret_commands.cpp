@@ -103,8 +103,8 @@ int post_patiently(Cluster& cluster, const Question& question) {
   return print_secrets(cluster, Answer<SecretStatus>(successful(reply)));
 }
 
-int switch_to_new_secret(Cluster& cluster, const SecretOptions& given) {
-  std::string wanted = given.fingerprint;
+int switch_to_new_secret(Cluster& cluster, const SecretOptions& options) {
+  std::string wanted = options.fingerprint;
   if (wanted.empty()) {
     const std::set<std::string> names = secrets_in(call(cluster, to(contract::kGetSecrets)).result, "new");
     if (names.size() != 1)
@@ -125,7 +125,7 @@ int switch_to_new_secret(Cluster& cluster, const SecretOptions& given) {
   return code;
 }
 
-int retire_previous_secret(Cluster& cluster, const SecretOptions& given) {
+int retire_previous_secret(Cluster& cluster, const SecretOptions& options) {
   const auto status = call(cluster, to(contract::kGetSecrets));
   if (status->previous.empty()) {
     print_warning("there is no previous secret to retire");
@@ -137,7 +137,7 @@ int retire_previous_secret(Cluster& cluster, const SecretOptions& given) {
     if (!node.secrets) step += "; node " + node.id + " is down and can only rejoin with the new secret";
   }
   warn_of_outdated_kit(cluster);
-  if (given.dry_run) return print_plan(cluster, step);
+  if (options.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kUsage;
   return post_patiently(cluster, to(contract::kRetireSecret).with({}).repeatable());
 }
@@ -159,26 +159,27 @@ void add_key_commands(const Verb& top) {
 }
 
 void add_secret_commands(const Verb& top) {
-  auto& given = top.keep<SecretOptions>();
+  auto& options = top.keep<SecretOptions>();
   const Verb secret = top.group("secret",
                                 "Rotate the cluster secret without downtime: add a new secret on every node, "
                                 "switch to it, then retire the old one.");
   secret.add("new",
              "Generate and print a new secret. Append it as a new line to the cluster-secret file on every "
              "node, then reload the nodes.",
-             {print_new_secret, given});
+             {print_new_secret, options});
   secret.add("status", "Show each node's secret fingerprints and the next step.", show_secrets);
-  secret.add("switch",
-             "Switch the cluster to the new secret. The old secret is still accepted, so no users are logged "
-             "out. If the cluster has a recovery kit, first renew it with backup kit.",
-             {switch_to_new_secret, given},
-             {Option("FINGERPRINT", given.fingerprint, "fingerprint from secret status [the only new secret]")
-                  .required(false)});
+  secret.add(
+      "switch",
+      "Switch the cluster to the new secret. The old secret is still accepted, so no users are logged "
+      "out. If the cluster has a recovery kit, first renew it with backup kit.",
+      {switch_to_new_secret, options},
+      {Option("FINGERPRINT", options.fingerprint, "fingerprint from secret status [the only new secret]")
+           .required(false)});
   secret.add("retire",
              "Stop accepting the previous secret. Users who have not been active since the switch must log "
              "in again; tokens and probe keys keep working.",
-             {retire_previous_secret, given},
-             {{"--dry-run", given.dry_run, "show what would be done without making changes"}});
+             {retire_previous_secret, options},
+             {{"--dry-run", options.dry_run, "show what would be done without making changes"}});
 }
 
 }  // namespace patronus::ctl

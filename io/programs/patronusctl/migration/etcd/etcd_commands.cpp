@@ -40,9 +40,9 @@ struct MoveArguments {
 };
 
 // As etcdctl takes it: of a list the first, and TLS if there is a file for it.
-RawConnection::Options read_endpoint(const MoveArguments& given, Duration timeout) {
-  const Url url(ascii_lower(trimmed(std::string_view(given.endpoint).substr(0, given.endpoint.find(',')))));
-  const bool has_files = !(given.tls.ca + given.tls.certificate).empty();
+RawConnection::Options read_endpoint(const MoveArguments& args, Duration timeout) {
+  const Url url(ascii_lower(trimmed(std::string_view(args.endpoint).substr(0, args.endpoint.find(',')))));
+  const bool has_files = !(args.tls.ca + args.tls.certificate).empty();
   if (url.scheme == "http" && has_files) throw Stop{kUsage, "TLS certificates require an https:// endpoint"};
   const std::optional<Address> address = url.bare_address(2379);
   if (!address || (!url.scheme.empty() && url.scheme != "http" && url.scheme != "https"))
@@ -50,7 +50,7 @@ RawConnection::Options read_endpoint(const MoveArguments& given, Duration timeou
   return {"etcd at " + address->text(),
           address->text(),
           url.scheme == "https" || has_files,
-          given.tls,
+          args.tls,
           timeout,
           true};
 }
@@ -95,15 +95,15 @@ void print_report(const CopyReport& report, const MoveOptions& options) {
              "; differences: " + (is_unknown ? "unknown" : std::to_string(report.differences.size())));
 }
 
-int copy_and_report(Cluster& cluster, const RawConnection::Options& address, const MoveArguments& given,
+int copy_and_report(Cluster& cluster, const RawConnection::Options& address, const MoveArguments& args,
                     const std::string& ns) {
-  const bool imports = given.target.imports;
+  const bool imports = args.target.imports;
   ClusterSide ours(cluster, ns);
   CopyReport report;
   std::optional<Stop> stop;
   try {
-    EtcdSide theirs = connect_to_etcd(address, given.user);
-    imports ? copy_keys(theirs, ours, given.options, report) : copy_keys(ours, theirs, given.options, report);
+    EtcdSide theirs = connect_to_etcd(address, args.user);
+    imports ? copy_keys(theirs, ours, args.options, report) : copy_keys(ours, theirs, args.options, report);
     report.is_finished = true;
     report.restart = clients_to_restart(report, ours.has_raised_revisions());
     const auto hosts =
@@ -116,14 +116,14 @@ int copy_and_report(Cluster& cluster, const RawConnection::Options& address, con
     if (report.copied + report.deleted == 0 && report.differences.empty()) return stop->code;
   }
   if (!imports && ours.etcd_revision() != 0) report.revision = ours.etcd_revision();
-  cluster.printer().result(contract::to_json(report), [&] { print_report(report, given.options); });
+  cluster.printer().result(contract::to_json(report), [&] { print_report(report, args.options); });
   flush_output();
   if (stop) throw Stop{stop->code, "the copy did not finish; run the same command again to resume"};
   if (imports) warn_if_open(cluster, {ns});
   judge_differences(
       report.differences,
       std::string(imports ? "etcd" : "the namespace") + " changed during the copy; stop its clients",
-      given.target.app || given.options.mirrors);
+      args.target.app || args.options.mirrors);
   return kOk;
 }
 
@@ -133,20 +133,20 @@ int move_etcd_keys(Cluster& cluster, const Connection& connection, const MoveArg
                "--follow is supported only for Redis; stop all etcd writers and copy without it. Use --check "
                "to estimate how long the copy will take"};
   }
-  MoveArguments given = typed;
-  given.options.replaces = given.options.replaces || given.options.mirrors;
-  given.options.confirm = [&](const std::string& step) { return may_go_on(cluster, step); };
-  const bool imports = given.target.imports;
-  const RawConnection::Options address = read_endpoint(given, connection.request_timeout());
+  MoveArguments args = typed;
+  args.options.replaces = args.options.replaces || args.options.mirrors;
+  args.options.confirm = [&](const std::string& step) { return may_go_on(cluster, step); };
+  const bool imports = args.target.imports;
+  const RawConnection::Options address = read_endpoint(args, connection.request_timeout());
   require_supported_version(cluster);
-  const MoveTarget target = resolve_target(cluster, given.target);
-  if (given.checks) {
-    EtcdSide theirs = connect_to_etcd(address, given.user);
-    return print_check((imports ? check_import : check_export)(cluster, target, theirs, given.options),
+  const MoveTarget target = resolve_target(cluster, args.target);
+  if (args.checks) {
+    EtcdSide theirs = connect_to_etcd(address, args.user);
+    return print_check((imports ? check_import : check_export)(cluster, target, theirs, args.options),
                        cluster.printer());
   }
-  accept_target(cluster, given.target, target, given.options.replaces);
-  return copy_and_report(cluster, address, given, target.ns);
+  accept_target(cluster, args.target, target, args.options.replaces);
+  return copy_and_report(cluster, address, args, target.ns);
 }
 
 }  // namespace
@@ -155,28 +155,28 @@ int move_etcd_keys(Cluster& cluster, const Connection& connection, const MoveArg
 void add_etcd_commands(const Verb& top) {
   const Verb group = top.group("etcd", "Migrate keys between a running etcd server and the cluster.");
   for (const bool imports : {true, false}) {
-    auto& given = top.keep<etcd_move::MoveArguments>();
-    given.target.imports = imports;
+    auto& args = top.keep<etcd_move::MoveArguments>();
+    args.target.imports = imports;
     group.add(imports ? "import" : "export",
               std::string(imports ? "Copy keys and leases from an etcd server into the cluster"
                                   : "Copy a namespace's keys and leases to an etcd server") +
                   ", then compare both sides. Stop all writers first. Exits with code 1 if anything cannot "
                   "be copied, or 6 if keys already exist with different values or the source changed. With "
                   "--app, also exits with 6 if the destination has extra keys.",
-              {etcd_move::move_etcd_keys, given},
-              {{"ENDPOINT", given.endpoint, "etcd address: host:2379, or https://host:2379 for TLS"},
-               Option("--app", given.target.app, "copy this application's etcd keys").type_name("NAME"),
-               {"--namespace", given.target.ns, "cluster namespace to use instead of --app [etcd]"},
-               {"--prefix", given.options.prefix, "copy only keys with this prefix and their leases"},
-               {"--check", given.checks, "report problems and estimate the copy time without making changes"},
-               {"--replace", given.options.replaces, "overwrite keys that already exist at the destination"},
-               {"--mirror", given.options.mirrors,
+              {etcd_move::move_etcd_keys, args},
+              {{"ENDPOINT", args.endpoint, "etcd address: host:2379, or https://host:2379 for TLS"},
+               Option("--app", args.target.app, "copy this application's etcd keys").type_name("NAME"),
+               {"--namespace", args.target.ns, "cluster namespace to use instead of --app [etcd]"},
+               {"--prefix", args.options.prefix, "copy only keys with this prefix and their leases"},
+               {"--check", args.checks, "report problems and estimate the copy time without making changes"},
+               {"--replace", args.options.replaces, "overwrite keys that already exist at the destination"},
+               {"--mirror", args.options.mirrors,
                 "like --replace, but also delete keys that exist only at the destination"},
-               Option("--follow", given.follows).under(""),
-               {"--etcd-user", given.user, "NAME:PASSWORD; the password can also be set in ETCDCTL_PASSWORD"},
-               {"--etcd-ca", given.tls.ca, "CA file for verifying the etcd server certificate [system CAs]"},
-               {"--etcd-cert", given.tls.certificate, "client certificate file, if etcd requires one"},
-               Option("--etcd-key", given.tls.key, "private key file for the client certificate")
+               Option("--follow", args.follows).under(""),
+               {"--etcd-user", args.user, "NAME:PASSWORD; the password can also be set in ETCDCTL_PASSWORD"},
+               {"--etcd-ca", args.tls.ca, "CA file for verifying the etcd server certificate [system CAs]"},
+               {"--etcd-cert", args.tls.certificate, "client certificate file, if etcd requires one"},
+               Option("--etcd-key", args.tls.key, "private key file for the client certificate")
                    .needs("--etcd-cert")});
   }
 }

@@ -45,12 +45,12 @@ std::string seconds_text(int64_t ms) {
   return std::to_string(ms / 1'000) + "." + std::to_string(ms % 1'000 / 100) + "s";
 }
 
-void print_report(const CopyReport& report, const MoveArguments& given) {
+void print_report(const CopyReport& report, const MoveArguments& args) {
   print_differences(report.differences);
   if (report.copy_ms && report.cutover_ms)
     print_line("the copy took " + seconds_text(*report.copy_ms) + " and the cutover took " +
                seconds_text(*report.cutover_ms));
-  const std::string deleted = given.mirrors || given.follows ? shown(report.deleted) + " deleted, " : "";
+  const std::string deleted = args.mirrors || args.follows ? shown(report.deleted) + " deleted, " : "";
   // An interrupted copy has compared only a part.
   const bool is_unknown = !report.is_finished && report.differences.empty();
   print_line("keys: " + shown(report.copied) + " copied, " + shown(report.unchanged) + " already present, " +
@@ -58,9 +58,9 @@ void print_report(const CopyReport& report, const MoveArguments& given) {
              " verified; differences: " + (is_unknown ? "unknown" : shown(report.differences.size())));
 }
 
-RedisUrl checked_url(const MoveArguments& given) {
-  RedisUrl url = or_stop(parse_redis_url(given.url), "", kUsage);
-  if (!url.has_tls && !(given.tls.ca + given.tls.certificate).empty())
+RedisUrl checked_url(const MoveArguments& args) {
+  RedisUrl url = or_stop(parse_redis_url(args.url), "", kUsage);
+  if (!url.has_tls && !(args.tls.ca + args.tls.certificate).empty())
     throw Stop{kUsage, "TLS certificates require a rediss:// URL"};
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
   if (const char* password = std::getenv("REDISCLI_AUTH"); password != nullptr && url.password.empty())
@@ -77,10 +77,10 @@ void refuse_mirror_of_other_keys(Cluster& cluster, const MoveTarget& target) {
 }
 
 // Prints what helps after a finished copy, and throws Stop if it has left differences.
-void judge_move(Cluster& cluster, const MoveArguments& given, const MoveTarget& target,
+void judge_move(Cluster& cluster, const MoveArguments& args, const MoveTarget& target,
                 const CopyReport& report) {
   std::vector<std::string> databases;
-  for (int64_t number = 0; given.target.imports && number < limits::kRedisDatabases; ++number)
+  for (int64_t number = 0; args.target.imports && number < limits::kRedisDatabases; ++number)
     databases.push_back(redis_database(target.ns, number));
   warn_if_open(cluster, databases);
   if (report.shortened > 0)
@@ -90,11 +90,11 @@ void judge_move(Cluster& cluster, const MoveArguments& given, const MoveTarget& 
                           [](const Difference& found) { return found.reason.starts_with("OOM"); }))
     print_error("the destination is full; use --check to see how much space the keys need");
   judge_differences(report.differences, "the source changed during the copy; stop all writers",
-                    given.refuses_extra());
-  if (given.follows) print_error("cutover complete; point your clients at the destination and start them");
+                    args.refuses_extra());
+  if (args.follows) print_error("cutover complete; point your clients at the destination and start them");
 }
 
-int copy_and_report(Cluster& cluster, const MoveArguments& given, const MoveTarget& target, Copier& copier,
+int copy_and_report(Cluster& cluster, const MoveArguments& args, const MoveTarget& target, Copier& copier,
                     const std::optional<CutoverRequests>& requests) {
   std::optional<Stop> stop;
   std::optional<FollowTimes> times;
@@ -117,33 +117,33 @@ int copy_and_report(Cluster& cluster, const MoveArguments& given, const MoveTarg
     report.copy_ms = times->copy_ms;
     report.cutover_ms = times->cutover_ms;
   }
-  cluster.printer().result(contract::to_json(report), [&] { print_report(report, given); });
+  cluster.printer().result(contract::to_json(report), [&] { print_report(report, args); });
   flush_output();
-  if (stop && given.follows)
+  if (stop && args.follows)
     throw Stop{stop->code,
                "stopped before the cutover; no further keys were deleted. Check both sides before restarting "
                "with --follow --mirror"};
   if (stop) throw Stop{stop->code, "the copy did not finish; run the same command again to resume"};
-  judge_move(cluster, given, target, report);
+  judge_move(cluster, args, target, report);
   return kOk;
 }
 
-int move_keys(Cluster& cluster, const Connection& connection, const MoveArguments& given) {
-  const bool imports = given.target.imports;
+int move_keys(Cluster& cluster, const Connection& connection, const MoveArguments& args) {
+  const bool imports = args.target.imports;
   std::optional<CutoverRequests> requests;
-  if (given.follows && !given.checks) requests.emplace();
-  const RedisUrl url = checked_url(given);
+  if (args.follows && !args.checks) requests.emplace();
+  const RedisUrl url = checked_url(args);
   require_supported_version(cluster);
-  const MoveTarget target = resolve_target(cluster, given.target);
-  if (imports && given.mirrors) refuse_mirror_of_other_keys(cluster, target);
-  const std::unique_ptr<Side> theirs = server_side(url, given.tls, connection.request_timeout());
+  const MoveTarget target = resolve_target(cluster, args.target);
+  if (imports && args.mirrors) refuse_mirror_of_other_keys(cluster, target);
+  const std::unique_ptr<Side> theirs = server_side(url, args.tls, connection.request_timeout());
   const std::unique_ptr<Side> ours = cluster_side(cluster, target.ns, !imports);
   Copier copier(imports ? *theirs : *ours, imports ? *ours : *theirs,
-                {url.database, given.replaces, given.mirrors, given.follows,
-                 [&](const std::string& step) { return may_go_on(cluster, step); }, given.refuses_extra()});
-  if (given.checks) return print_check(check_move(cluster, target, copier, imports), cluster.printer());
-  accept_target(cluster, given.target, target, given.replaces || given.mirrors);
-  return copy_and_report(cluster, given, target, copier, requests);
+                {url.database, args.replaces, args.mirrors, args.follows,
+                 [&](const std::string& step) { return may_go_on(cluster, step); }, args.refuses_extra()});
+  if (args.checks) return print_check(check_move(cluster, target, copier, imports), cluster.printer());
+  accept_target(cluster, args.target, target, args.replaces || args.mirrors);
+  return copy_and_report(cluster, args, target, copier, requests);
 }
 
 }  // namespace
@@ -152,8 +152,8 @@ int move_keys(Cluster& cluster, const Connection& connection, const MoveArgument
 void add_redis_commands(const Verb& top) {
   const Verb group = top.group("redis", "Migrate keys between a running Redis server and the cluster.");
   for (const bool imports : {true, false}) {
-    auto& given = top.keep<moving::MoveArguments>();
-    given.target = {MovedProtocol::kRedis, imports};
+    auto& args = top.keep<moving::MoveArguments>();
+    args.target = {MovedProtocol::kRedis, imports};
     group.add(
         imports ? "import" : "export",
         std::string(imports ? "Copy keys from a Redis server into the cluster"
@@ -161,25 +161,25 @@ void add_redis_commands(const Verb& top) {
             ", preserving types and expiry, then compare both sides. Exits with code 1 if anything cannot be "
             "copied, or 6 if keys already exist with different values or the source changed. With --app, "
             "also exits with 6 if the destination has extra keys.",
-        {moving::move_keys, given},
-        {{"URL", given.url,
+        {moving::move_keys, args},
+        {{"URL", args.url,
           "redis://user:password@host:6379, or rediss:// for TLS; append /N to copy only that database. The "
           "password can also be set in REDISCLI_AUTH"},
-         Option("--app", given.target.app, "copy this application's Redis databases").type_name("NAME"),
-         {"--namespace", given.target.ns,
+         Option("--app", args.target.app, "copy this application's Redis databases").type_name("NAME"),
+         {"--namespace", args.target.ns,
           "namespace for database 0, instead of --app; database N maps to NAME-N [redis]"},
-         {"--check", given.checks,
+         {"--check", args.checks,
           "report whether the keys fit, any incompatibilities and the effect of the other options, without "
           "making changes"},
-         {"--replace", given.replaces, "overwrite keys that already exist at the destination"},
-         {"--mirror", given.mirrors,
+         {"--replace", args.replaces, "overwrite keys that already exist at the destination"},
+         {"--mirror", args.mirrors,
           "like --replace, but also delete keys that exist only at the destination"},
-         {"--follow", given.follows,
+         {"--follow", args.follows,
           "keep copying while clients write to the source, until you trigger the cutover with Enter or "
           "SIGUSR1; requires an empty destination or --mirror"},
-         {"--redis-ca", given.tls.ca, "CA file for verifying the Redis server certificate [system CAs]"},
-         {"--redis-cert", given.tls.certificate, "client certificate file, if Redis requires one"},
-         Option("--redis-key", given.tls.key, "private key file for the client certificate")
+         {"--redis-ca", args.tls.ca, "CA file for verifying the Redis server certificate [system CAs]"},
+         {"--redis-cert", args.tls.certificate, "client certificate file, if Redis requires one"},
+         Option("--redis-key", args.tls.key, "private key file for the client certificate")
              .needs("--redis-cert")});
   }
 }
