@@ -32,10 +32,10 @@ void LogReader::follow_needs(Now now, Effects& out) {
 }
 
 void LogReader::on_read(Now now, LogRead&& read, Effects& out) {
-  const Index wanted = std::exchange(reading_, std::nullopt).value();
+  const Index requested = std::exchange(reading_, std::nullopt).value();
   const Log& log = raft_.log();
   // Its segment may have been removed meanwhile.
-  if (wanted <= log.stored_base()) return;
+  if (requested <= log.stored_base()) return;
   if (read.failure.empty()) {
     failures_ = 0;
     // Later entries need not be committed.
@@ -48,7 +48,7 @@ void LogReader::on_read(Now now, LogRead&& read, Effects& out) {
     return;
   }
   failures_ = 0;
-  while (log.stored_base() < wanted) raft_.compact_first();
+  while (log.stored_base() < requested) raft_.compact_first();
   out.emplace_back(CompactLog{log.needless_on_disk()});
   out.emplace_back(
       Notice{NoticeKind::kOperator, read.failure + "; discarded the log up to entry " +

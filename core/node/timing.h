@@ -16,16 +16,16 @@ class Timing : public Duty {
  public:
   explicit Timing(NodeContext& node) : Duty(node), wanted_(raft_.timeouts()) {}
 
-  void change(Now now, const Timeouts& wanted) {
-    if (wanted == wanted_) return;
-    wanted_ = wanted;
+  void change(Now now, const Timeouts& desired) {
+    if (desired == wanted_) return;
+    wanted_ = desired;
     // A node that has just started knows nothing of the others yet.
-    if (!raft_.had_leader_contact()) return raft_.set_timing(now, wanted);
+    if (!raft_.had_leader_contact()) return raft_.set_timing(now, desired);
     const Timeouts present = raft_.timeouts();
     settles_at_ = now.mono + present.contact;
     raft_.set_timing(
-        now, {std::min(wanted.heartbeat, present.heartbeat), std::max(wanted.election, present.election),
-              std::max(wanted.contact, present.contact)});
+        now, {std::min(desired.heartbeat, present.heartbeat), std::max(desired.election, present.election),
+              std::max(desired.contact, present.contact)});
   }
 
   void step(Now now, Effects&) {

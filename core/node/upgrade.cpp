@@ -34,8 +34,8 @@ protocol::Version spoken_by_all(const NodeContext& node) {
     lowest = std::min(lowest, node.reaches(id, incarnation) ? node.links.at(id).protocol : protocol::kOldest);
   };
   for (const Member& member : node.raft.log().configuration().members) count(member.id, member.incarnation);
-  for (const auto& [id, wanted] : node.store.members().wanted()) {
-    if (wanted.incarnation) count(id, wanted.incarnation);
+  for (const auto& [id, desired] : node.store.members().wanted()) {
+    if (desired.incarnation) count(id, desired.incarnation);
   }
   return lowest;
 }

@@ -6,15 +6,15 @@
 
 namespace patronus {
 
-void Raft::set_observers(Now now, const std::map<NodeId, Incarnation>& wanted, RaftOutput& out) {
+void Raft::set_observers(Now now, const std::map<NodeId, Incarnation>& desired, RaftOutput& out) {
   auto& leader = std::get<Leader>(role_);
   std::erase_if(leader.observers, [&](const auto& observer) {
-    const auto at = wanted.find(observer.first);
-    if (at != wanted.end() && at->second == observer.second) return false;
+    const auto at = desired.find(observer.first);
+    if (at != desired.end() && at->second == observer.second) return false;
     leader.peers.erase(observer.first);
     return true;
   });
-  for (const auto& [id, incarnation] : wanted) {
+  for (const auto& [id, incarnation] : desired) {
     if (id == self_) continue;
     const auto [peer, is_new] = leader.peers.try_emplace(id, log_.last_index().next(), now.mono);
     if (!is_new) continue;

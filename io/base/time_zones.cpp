@@ -99,13 +99,13 @@ std::string time_zone_advice(std::string_view name) {
   if (zone_files().size() == 1)
     return "is not available because this node has no time zone data other than UTC; install the tzdata "
            "package and restart the node";
-  const std::string wanted = zone_key(name);
-  if (zone_files().contains(wanted))
+  const std::string requested = zone_key(name);
+  if (zone_files().contains(requested))
     return "can't be loaded on this node; reinstall the tzdata package and restart the node";
   const ZoneFile* nearest = nullptr;
-  size_t least = city_of(wanted).size() > 4 ? 3 : 1;
+  size_t least = city_of(requested).size() > 4 ? 3 : 1;
   for (const auto& [key, zone] : zone_files()) {
-    const size_t length = differing_length(city_of(key), city_of(wanted));
+    const size_t length = differing_length(city_of(key), city_of(requested));
     if (length >= least) continue;
     nearest = &zone;
     least = length;

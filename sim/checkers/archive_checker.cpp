@@ -302,13 +302,13 @@ void ArchiveChecker::demand_complete_archive() {
   archive::KeyRing keys;
   for (const auth::ClusterSecret& secret : sim_secrets(hosts_[leader()->id()]->special().secrets, 0))
     keys.push_back(archive::key_of(*secret.crypto));
-  const Index wanted = store.applied();
+  const Index applied = store.applied();
   Index revision;
-  pass_until("the archive does not get revision " + std::to_string(wanted.value), [&] {
+  pass_until("the archive does not get revision " + std::to_string(applied.value), [&] {
     const std::vector<archive::BaseName> bases = bases_of(cluster);
     if (bases.empty() || std::ranges::count(keys, bases.back().secret, &archive::Key::secret) == 0)
       return false;
-    revision = std::max(wanted, bases.back().index);
+    revision = std::max(applied, bases.back().index);
     return is_covered(cluster, revision);
   });
   (void)restore(cluster, keys, {.revision = revision}, true);

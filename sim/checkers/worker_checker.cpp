@@ -111,11 +111,11 @@ void WorkerChecker::account_for_elements(const Keys& keys) {
     return true;
   });
   const std::multiset<std::string> found = queued_elements(keys);
-  const auto [wanted, got] = std::ranges::mismatch(listed_, found);
-  if (wanted == listed_.end() && got == found.end()) return;
-  const bool is_lost = wanted != listed_.end() && !found.contains(*wanted);
+  const auto [expected, got] = std::ranges::mismatch(listed_, found);
+  if (expected == listed_.end() && got == found.end()) return;
+  const bool is_lost = expected != listed_.end() && !found.contains(*expected);
   throw Violation("queue", is_lost
-                               ? *wanted + " is lost: it is not in the list, and no node has delivered it"
+                               ? *expected + " is lost: it is not in the list, and no node has delivered it"
                                : *got + " is in the list once too often");
 }
 

@@ -275,18 +275,18 @@ std::string token_words(const Json& token) {
 }
 
 Response create_token(Execution& run) {
-  const Json& wanted = run.request.body;
-  if (has(wanted, "expires_at") && run.number_arg("_expires_ms") <= run.node_wall_ms)
+  const Json& desired = run.request.body;
+  if (has(desired, "expires_at") && run.number_arg("_expires_ms") <= run.node_wall_ms)
     refuse(422, "invalid_fields");
   run.plan(check_databases);
   const std::string creator =
       run.state.is_closed ? user_behind(run.state, run.credential.principal) : creator_of_new_token(run);
   run.put_row(run.state.tokens, run.chosen_id,
-              with(wanted, {{"created_by", creator},
+              with(desired, {{"created_by", creator},
                              {"created_ms", run.chosen_number},
                              {"expires_ms", run.number_arg("_expires_ms")}}));
   close_namespaces_of(run, run.chosen_id);
-  run.audit("token.create", run.chosen_id, beginning_with(token_words(wanted)));
+  run.audit("token.create", run.chosen_id, beginning_with(token_words(desired)));
   // The response is made before the entry, so a creator may be named who has just handed the caller's token
   // over.
   return {201, with(token_item(run.chosen_id, run.state.tokens.at(run.chosen_id)),

@@ -23,7 +23,7 @@ Response cluster_settings_of(const State& state) {
   return {200, body, state.cluster_settings_modified};
 }
 
-Response replace_cluster_settings(Execution& run, const Json& wanted, const char* action) {
+Response replace_cluster_settings(Execution& run, const Json& desired, const char* action) {
   const int64_t modified = run.state.cluster_settings_modified;
   if (run.has_arg("If-Match") && run.number_arg("If-Match") != modified) {
     throw Refusal{{.later = [](const State& state) -> Response {
@@ -33,26 +33,26 @@ Response replace_cluster_settings(Execution& run, const Json& wanted, const char
   if (run.chosen_number != 0 && modified > run.began) refuse(409, "changed_meanwhile");
   std::string changed;
   for (const char* name : kSharedSettings) {
-    if (wanted.get(name) != run.state.cluster_settings.back().get(name))
+    if (desired.get(name) != run.state.cluster_settings.back().get(name))
       changed.append(changed.empty() ? "" : ", ").append(name);
   }
   if (changed.empty()) return cluster_settings_of(run.state);
-  run.state.cluster_settings.push_back(wanted);
+  run.state.cluster_settings.push_back(desired);
   run.state.cluster_settings_modified = run.revision;
   run.audit(action, changed, anything());
   return {.later = cluster_settings_of};
 }
 
 Response change_cluster_settings(Execution& run) {
-  picojson::object wanted = run.state.cluster_settings.back().get<picojson::object>();
+  picojson::object desired = run.state.cluster_settings.back().get<picojson::object>();
   for (const auto& [name, value] : run.request.body.get<picojson::object>()) {
-    wanted.erase(name);
-    if (!value.is<picojson::null>()) wanted.emplace(name, value);
+    desired.erase(name);
+    if (!value.is<picojson::null>()) desired.emplace(name, value);
   }
   if (text_of(run.request.body, "log_level") == "loud" &&
       (!run.has_arg("If-Match") || run.number_arg("If-Match") == run.state.cluster_settings_modified))
     refuse(422, "invalid_fields");
-  return replace_cluster_settings(run, Json(wanted), "config.set");
+  return replace_cluster_settings(run, Json(desired), "config.set");
 }
 
 Response roll_back_cluster_settings(Execution& run) {

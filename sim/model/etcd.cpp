@@ -45,9 +45,9 @@ std::vector<std::pair<std::string, Key>> keys_in_range(const Keys& all, const Js
 }
 
 Keys etcd_keys_to_read(const Execution& run, const Json& request) {
-  const int64_t wanted = numbering_of(run).index_of(number_of(request, "revision"));
-  if (wanted > run.revision) refuse_like_etcd(400, 11, "mvcc: required revision is a future revision");
-  std::optional<Keys> keys = run.keys_at(etcd_space(run), wanted);
+  const int64_t index = numbering_of(run).index_of(number_of(request, "revision"));
+  if (index > run.revision) refuse_like_etcd(400, 11, "mvcc: required revision is a future revision");
+  std::optional<Keys> keys = run.keys_at(etcd_space(run), index);
   if (!keys) refuse_like_etcd(400, 11, "mvcc: required revision has been compacted");
   return std::move(*keys);
 }
@@ -218,17 +218,17 @@ Response etcd_time_to_live(Execution& run) {
 }
 
 Json etcd_compact(Execution& run, const Json& request) {
-  const int64_t wanted = numbering_of(run).index_of(number_of(request, "revision"));
+  const int64_t index = numbering_of(run).index_of(number_of(request, "revision"));
   const int64_t oldest = run.state.usage.at(etcd_space(run)).oldest;
-  if (wanted > run.revision - (run.is_entry ? 1 : 0))
+  if (index > run.revision - (run.is_entry ? 1 : 0))
     refuse_like_etcd(400, 11, "mvcc: required revision is a future revision");
   // An entry begins with expiries, whose changes can push the revision out of a full history.
   const bool was_pushed_out =
-      run.chosen_number == 1 && run.usage_afterwards->at(etcd_space(run)).oldest > wanted;
-  if (wanted < oldest || (wanted == oldest && run.chosen_number == 1) || was_pushed_out)
+      run.chosen_number == 1 && run.usage_afterwards->at(etcd_space(run)).oldest > index;
+  if (index < oldest || (index == oldest && run.chosen_number == 1) || was_pushed_out)
     refuse_like_etcd(400, 11, "mvcc: required revision has been compacted");
   if (!run.is_entry) refuse(500, "a compaction needs an entry");
-  run.done.compactions[{etcd_space(run), run.revision}] = wanted;
+  run.done.compactions[{etcd_space(run), run.revision}] = index;
   return object();
 }
 

@@ -68,19 +68,19 @@ bool matches(const Json& pattern, const Json& value) {
     return number && *number >= number_of(pattern, "(least)") && *number <= number_of(pattern, "(most)");
   }
   if (pattern.is<List>() && value.is<List>()) {
-    const List& wanted = pattern.get<List>();
-    return std::equal(wanted.begin(), wanted.end(), value.get<List>().begin(), value.get<List>().end(),
+    const List& expected = pattern.get<List>();
+    return std::equal(expected.begin(), expected.end(), value.get<List>().begin(), value.get<List>().end(),
                       matches);
   }
   if (pattern.is<picojson::object>() && value.is<picojson::object>()) {
-    const auto& wanted = pattern.get<picojson::object>();
+    const auto& expected = pattern.get<picojson::object>();
     const auto& found = value.get<picojson::object>();
     const auto is_found = [&](const auto& field) {
       return (found.contains(field.first) || has(field.second, "(least)")) &&
              matches(field.second, value.get(field.first));
     };
-    const auto is_wanted = [&](const auto& field) { return wanted.contains(field.first); };
-    return std::all_of(wanted.begin(), wanted.end(), is_found) &&
+    const auto is_wanted = [&](const auto& field) { return expected.contains(field.first); };
+    return std::all_of(expected.begin(), expected.end(), is_found) &&
            std::all_of(found.begin(), found.end(), is_wanted);
   }
   // picojson would compare large whole numbers as floating-point numbers.

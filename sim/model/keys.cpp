@@ -101,14 +101,14 @@ bool batch_comparison_holds(const Execution& run, const Json& compare) {
   const std::string op = text_of(compare, "op");
   const Key* key = target == "lock" ? nullptr : run.find(run.arg("namespace"), text_of(compare, "key"));
   if (target == "value" && key == nullptr) return op == "!=";
-  const int64_t wanted = number_of(compare, "value");
+  const int64_t operand = number_of(compare, "value");
   const Key found = key == nullptr ? Key() : *key;
   const std::strong_ordering order = target == "value"     ? found.value <=> text_of(compare, "value")
                                      : target == "exists"  ? (key != nullptr) <=> flag_of(compare, "value")
-                                     : target == "version" ? found.version <=> wanted
+                                     : target == "version" ? found.version <=> operand
                                      : target == "lock"
-                                         ? fencing_token_of(run.state, text_of(compare, "key")) <=> wanted
-                                         : found.modified <=> wanted;
+                                         ? fencing_token_of(run.state, text_of(compare, "key")) <=> operand
+                                         : found.modified <=> operand;
   return op == "<" ? std::is_lt(order) : op == ">" ? std::is_gt(order) : std::is_eq(order) == (op == "=");
 }
 

@@ -432,9 +432,9 @@ void Model::check(Call& call, const Response& response, int64_t now_ms) const {
   const bool is_stale = consistency == "stale" || call.request.args.contains("max_staleness") ||
                         flag_of(call.request.body, "serializable") ||
                         (consistency.empty() && operation_of(call.request).is_stale);
-  const int64_t wanted = whole_number(arg_of(call.request, "min_revision")).value_or(0);
+  const int64_t min_revision = whole_number(arg_of(call.request, "min_revision")).value_or(0);
   const int64_t first =
-      is_stale ? std::max({oldest_known(call), wanted, oldest_in_bound(call)}) : call.began;
+      is_stale ? std::max({oldest_known(call), min_revision, oldest_in_bound(call)}) : call.began;
   // What expires while the request is under way may count as valid or as expired.
   for (const int64_t node_wall_ms : {latest_wall_ms(now_ms), earliest_wall_ms(call)}) {
     for (int64_t candidate = revision(); candidate >= first; --candidate) {

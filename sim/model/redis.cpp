@@ -62,9 +62,9 @@ Json redis_getdel(const Redis& r) {
 
 Json redis_expire(const Redis& r) {
   if (r.key() == nullptr) return to_json(0);
-  const int64_t wanted = r.now_ms() + std::max<int64_t>(r.number(2), 0) * (r.words[0] == "EXPIRE" ? 1000 : 1);
-  const bool is_unmet = !r.permits_end(r.end_ms(), wanted);
-  if (!is_unmet) r.end_at(wanted);
+  const int64_t expiry = r.now_ms() + std::max<int64_t>(r.number(2), 0) * (r.words[0] == "EXPIRE" ? 1000 : 1);
+  const bool is_unmet = !r.permits_end(r.end_ms(), expiry);
+  if (!is_unmet) r.end_at(expiry);
   return to_json(is_unmet ? 0 : 1);
 }
 
@@ -102,11 +102,13 @@ Json redis_exists(const Redis& r) {
 
 Json redis_getrange(const Redis& r) {
   const std::string value = r.value();
-  const auto place = [&](int64_t at) { return std::max<int64_t>(at < 0 ? std::ssize(value) + at : at, 0); };
+  const auto place = [&](int64_t at) {
+    return std::max<int64_t>(at < 0 ? std::ssize(value) + at : at, 0);
+  };
   const bool is_reversed = r.number(2) < 0 && r.number(3) < 0 && r.number(2) > r.number(3);
   std::string part = "$";
-  for (int64_t at = place(r.number(2)); !is_reversed && at <= place(r.number(3)) && at < std::ssize(value);
-       ++at)
+  for (int64_t at = place(r.number(2));
+       !is_reversed && at <= place(r.number(3)) && at < std::ssize(value); ++at)
     part += value[static_cast<size_t>(at)];
   return Json(part);
 }

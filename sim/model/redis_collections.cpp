@@ -77,10 +77,10 @@ Json redis_field_time(const Redis& r) {
   const int64_t old = field->expires_ms;
   if (r.words[0] != "HPEXPIRE" && old == 0) return to_json(-1);
   if (r.words[0] == "HPTTL") return r.run.time_left(old, 1, 0);
-  const int64_t wanted = r.words[0] == "HPERSIST" ? 0 : r.now_ms() + r.number(2);
-  if (!r.permits_end(old, wanted)) return to_json(0);
-  field->expires_ms = wanted;
-  const bool is_past = wanted != 0 && wanted <= r.now_ms();
+  const int64_t expiry = r.words[0] == "HPERSIST" ? 0 : r.now_ms() + r.number(2);
+  if (!r.permits_end(old, expiry)) return to_json(0);
+  field->expires_ms = expiry;
+  const bool is_past = expiry != 0 && expiry <= r.now_ms();
   if (is_past)
     std::erase_if(key.elements, [&](const Element& element) { return element.name == r.words.back(); });
   store_collection(r, key);
@@ -120,11 +120,11 @@ Json redis_pop(const Redis& r) {
 
 Json redis_zadd(const Redis& r) {
   Key key = collection_of(r, "zset");
-  const Element wanted{r.number(2), r.words[3]};
-  Element* old = element_named(key, wanted.name);
+  const Element desired{r.number(2), r.words[3]};
+  Element* old = element_named(key, desired.name);
   const bool is_new = old == nullptr;
-  if (!is_new && *old == wanted) return to_json(0);
-  (is_new ? key.elements.emplace_back() : *old) = wanted;
+  if (!is_new && *old == desired) return to_json(0);
+  (is_new ? key.elements.emplace_back() : *old) = desired;
   store_collection(r, key);
   return to_json(is_new ? 1 : 0);
 }

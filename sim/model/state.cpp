@@ -60,11 +60,11 @@ const Key* Execution::find(const std::string& space, const std::string& name) co
   return keys.contains(name) ? &keys.at(name) : nullptr;
 }
 
-std::optional<Keys> Execution::keys_at(const std::string& space, int64_t wanted) const {
+std::optional<Keys> Execution::keys_at(const std::string& space, int64_t at_revision) const {
   Keys keys = state.spaces.at(space);
-  if (wanted == 0) return keys;
-  if (wanted < state.usage.at(space).oldest) return std::nullopt;
-  for (auto at = past.changes.rbegin(); at != past.changes.rend() && at->revision > wanted; ++at) {
+  if (at_revision == 0) return keys;
+  if (at_revision < state.usage.at(space).oldest) return std::nullopt;
+  for (auto at = past.changes.rbegin(); at != past.changes.rend() && at->revision > at_revision; ++at) {
     if (at->space != space || at->revision > revision) continue;
     keys.erase(at->key);
     if (at->before) keys[at->key] = *at->before;

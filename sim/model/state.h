@@ -265,7 +265,7 @@ struct Execution {
     return find(space, name) != nullptr && find(space, name)->modified == key.modified;
   }
   // The keys as they were at an earlier revision, or else as they are; nullopt if that is compacted.
-  std::optional<Keys> keys_at(const std::string& space, int64_t wanted) const;
+  std::optional<Keys> keys_at(const std::string& space, int64_t at_revision) const;
   // Takes the content, expiry and lease from `key`, and sets its revisions.
   const Key& put(const std::string& space, const std::string& name, Key key);
   bool erase(const std::string& space, const std::string& name);

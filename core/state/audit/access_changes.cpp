@@ -287,13 +287,13 @@ class Describer {
   }
 
   [[nodiscard]] std::string of_settings(const std::string& ns, std::string_view value) const {
-    const NamespaceSettings wanted = deserialized<NamespaceSettings>(value).value_or(NamespaceSettings{});
+    const NamespaceSettings desired = deserialized<NamespaceSettings>(value).value_or(NamespaceSettings{});
     const auto present = registry_.configured().find(ns);
     const Words before = present != registry_.configured().end() ? settings_words(present->second) : Words();
-    const Words after = settings_words(wanted);
+    const Words after = settings_words(desired);
     const bool was_private = registry_.settings(ns).is_private;
-    return Detail(std::string(was_private == wanted.is_private ? "" : "made ") +
-                  (wanted.is_private ? "private" : "not private"))
+    return Detail(std::string(was_private == desired.is_private ? "" : "made ") +
+                  (desired.is_private ? "private" : "not private"))
         .add_changes(without(after, before), without(before, after))
         .text();
   }

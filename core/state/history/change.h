@@ -37,9 +37,9 @@ class ChangeList {
   using Iterator = std::deque<KeyChange>::const_iterator;
 
   // `wanted` is the oldest revision that a client has wanted to keep, if any.
-  ChangeList(Index compacted, const std::deque<KeyChange>* changes, Index wanted = {})
-      : compacted_(wanted ? std::max(compacted, wanted.prev()) : compacted),
-        oldest_(std::max(compacted, wanted)) {
+  ChangeList(Index compacted, const std::deque<KeyChange>* changes, Index keep_from = {})
+      : compacted_(keep_from ? std::max(compacted, keep_from.prev()) : compacted),
+        oldest_(std::max(compacted, keep_from)) {
     static const std::deque<KeyChange> kNone;
     changes_ = changes == nullptr ? &kNone : changes;
   }

@@ -120,12 +120,12 @@ void Histories::share(All::iterator history, bool enters) {
   }
 }
 
-void Histories::set_head(All::iterator history, Index compacted, Index wanted) {
+void Histories::set_head(All::iterator history, Index compacted, Index keep_from) {
   auto& [ns, own] = *history;
   if (std::exchange(own.touched, changes_.mark()) != changes_.mark()) changes_.touch(head_key(ns), *this);
   hash_ -= head_hash(ns, own);
   own.compacted = compacted;
-  own.wanted = wanted;
+  own.wanted = keep_from;
   hash_ += head_hash(ns, own);
 }
 

@@ -87,7 +87,7 @@ class Histories : public CustomComponent {
   void append(All::iterator history, KeyChange&& change, std::optional<uint64_t> before_hash);
   void drop_chunk(All::iterator history);
   void remove(All::iterator history);
-  void set_head(All::iterator history, Index compacted, Index wanted);
+  void set_head(All::iterator history, Index compacted, Index keep_from);
   // Drops chunks until this history and the shared budget are within their limits.
   void trim(All::iterator history, Compacted& floor);
   // Enters a history in the shared budget, or takes it out while anything but its last chunk changes.

@@ -212,13 +212,13 @@ std::optional<std::string> Histories::load_row(std::string_view key, std::string
     Reader in(value);
     const Index compacted{in.u64()};
     const bool has_desired = in.remaining() > 0;
-    const Index wanted{has_desired ? in.u64() : 0};
-    if (!in.ok() || in.remaining() > 0 || (has_desired && !wanted) ||
-        std::max(compacted, wanted) > how.applied)
+    const Index keep_from{has_desired ? in.u64() : 0};
+    if (!in.ok() || in.remaining() > 0 || (has_desired && !keep_from) ||
+        std::max(compacted, keep_from) > how.applied)
       return kFault;
     History& made = all_[std::string(name.ns)];
     made.compacted = made.latest = compacted;
-    made.wanted = wanted;
+    made.wanted = keep_from;
     hash_ += head_hash(name.ns, made);
     return std::nullopt;
   }

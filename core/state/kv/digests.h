@@ -54,11 +54,11 @@ class Digests {
   [[nodiscard]] std::pair<size_t, size_t> ties(const Lead& lead) const {
     if (const int order = lead.bytes().substr(0, prefix_.size()).compare(prefix_); order != 0)
       return order < 0 ? std::pair<size_t, size_t>() : std::pair(all_.size(), all_.size());
-    const Digest wanted = digest_of(lead);
-    const size_t first = count_below(wanted);
-    const auto is_tie = [&](size_t at) { return at < all_.size() && all_[at] == wanted; };
+    const Digest digest = digest_of(lead);
+    const size_t first = count_below(digest);
+    const auto is_tie = [&](size_t at) { return at < all_.size() && all_[at] == digest; };
     if (!is_tie(first + 1)) return {first, is_tie(first) ? first + 1 : first};
-    return {first, static_cast<size_t>(std::upper_bound(nth(first), all_.end(), wanted) - all_.begin())};
+    return {first, static_cast<size_t>(std::upper_bound(nth(first), all_.end(), digest) - all_.begin())};
   }
 
   // Each of the keys must be set() then.
@@ -106,12 +106,12 @@ class Digests {
   }
   // Each step of a binary search would wait for the one before. Here the processor fetches all digests of a
   // round at once, and has no comparison to predict.
-  [[nodiscard]] size_t count_below(Digest wanted) const {
+  [[nodiscard]] size_t count_below(Digest digest) const {
     size_t first = 0;
     size_t end = all_.size();
     const auto narrow = [&](size_t step) {
       size_t below = 0;
-      for (size_t at = first + step - 1; at < end; at += step) below += all_[at] < wanted ? 1U : 0U;
+      for (size_t at = first + step - 1; at < end; at += step) below += all_[at] < digest ? 1U : 0U;
       first += below * step;
       end = std::min(end, first + step - 1);
     };

@@ -48,7 +48,7 @@ auto skip_short_ttls(const Keys& keys, const Space& space, const SortedList<Item
 // Merges the namespaces' lists, which are each in the order of eviction, and appends to `chosen`.
 template <typename Order>
 void choose_victims(const Keys& keys, const Budget& budget, SortedList<Item, Order> Space::* list, Ttls ttls,
-                    EvictionGoal& wanted, std::vector<Victim>& chosen) {
+                    EvictionGoal& goal, std::vector<Victim>& chosen) {
   struct Cursor {
     std::string_view ns;
     const Space* space = nullptr;
@@ -57,18 +57,18 @@ void choose_victims(const Keys& keys, const Budget& budget, SortedList<Item, Ord
   std::vector<Cursor> cursors;
   // Its changes have an earlier revision, which only the histories of its own namespaces can take.
   const bool is_long_write = std::ranges::any_of(
-      keys.holds(), [&](const auto& held) { return held.second.revision == wanted.spared; });
+      keys.holds(), [&](const auto& held) { return held.second.revision == goal.spared; });
   keys.for_each_space(budget, [&](std::string_view ns, const Space& space) {
     const auto& all = space.*list;
-    const bool is_others = space.hold ? space.hold->revision != wanted.spared : is_long_write;
+    const bool is_others = space.hold ? space.hold->revision != goal.spared : is_long_write;
     if (all.empty() || is_others ||
         (budget.is_shared() && keys.registry().settings(ns).eviction == Eviction::kNone))
       return;
     const bool skips = ttls == Ttls::kLongOrNone && space.has_short_ttl(*all.begin(), keys.lease_ms());
-    const auto first = skips ? skip_short_ttls(keys, space, all, wanted.spared) : all.begin();
+    const auto first = skips ? skip_short_ttls(keys, space, all, goal.spared) : all.begin();
     if (first != all.end()) cursors.push_back({ns, &space, first});
   });
-  while (!cursors.empty() && wanted.bytes > 0 && chosen.size() < wanted.count_max) {
+  while (!cursors.empty() && goal.bytes > 0 && chosen.size() < goal.count_max) {
     const auto next =
         std::ranges::min_element(cursors, {}, [](const Cursor& cursor) { return Order::of(*cursor.at); });
     const auto& all = next->space->*list;
@@ -79,9 +79,9 @@ void choose_victims(const Keys& keys, const Budget& budget, SortedList<Item, Ord
         !chosen.empty() && chosen.front().ns == next->ns && chosen.front().item.key() == entry.key;
     const bool is_in_pass =
         ttls == Ttls::kAll || next->space->has_short_ttl(item, keys.lease_ms()) == (ttls == Ttls::kShort);
-    if (entry.mod_revision != wanted.spared && !is_chosen && is_in_pass) {
+    if (entry.mod_revision != goal.spared && !is_chosen && is_in_pass) {
       chosen.push_back({next->ns, item});
-      wanted.bytes -= next->space->is_cleared(entry) ? 0 : std::min(wanted.bytes, cost_of(entry));
+      goal.bytes -= next->space->is_cleared(entry) ? 0 : std::min(goal.bytes, cost_of(entry));
     }
     if (++next->at == all.end()) cursors.erase(next);
   }
@@ -93,16 +93,16 @@ size_t Transaction::evict(const Budget& budget, size_t bytes, size_t count_max) 
   if (bytes == 0 || budget.eviction == Eviction::kNone) return 0;
   // A node has done this between the entries.
   while (keys_.is_unordered()) keys_.order_some(keys_.meter());
-  EvictionGoal wanted{bytes, count_max, terms_.at};
+  EvictionGoal goal{bytes, count_max, terms_.at};
   std::vector<Victim> chosen;
   const auto choose = [&](Ttls ttls) {
     budget.eviction == Eviction::kOldest
-        ? choose_victims(keys_, budget, &Space::by_age, ttls, wanted, chosen)
-        : choose_victims(keys_, budget, &Space::expiring, ttls, wanted, chosen);
+        ? choose_victims(keys_, budget, &Space::by_age, ttls, goal, chosen)
+        : choose_victims(keys_, budget, &Space::expiring, ttls, goal, chosen);
   };
   const bool has_two_passes = terms_.version >= protocol::kShortTtlsLast;
   choose(has_two_passes ? Ttls::kLongOrNone : Ttls::kAll);
-  if (has_two_passes && wanted.bytes > 0) choose(Ttls::kShort);
+  if (has_two_passes && goal.bytes > 0) choose(Ttls::kShort);
   for (const auto& [ns, item] : chosen) {
     remove(ns, item.key());
     steps_.back().event = kEvictedEvent;

@@ -288,10 +288,10 @@ Object Call::open_to_pop(std::string_view key, ValueType type) {
   return open(key, type, std::move(value));
 }
 
-void Call::wait_for(Words wanted, int64_t timeout_ms) {
-  if (context.may_wait && wanted.size() > limits::kRedisWaitKeysMax)
+void Call::wait_for(Words queues, int64_t timeout_ms) {
+  if (context.may_wait && queues.size() > limits::kRedisWaitKeysMax)
     fail("ERR a command waits for at most " + std::to_string(limits::kRedisWaitKeysMax) + " keys");
-  if (context.may_wait) wait = Wait{{wanted.begin(), wanted.end()}, timeout_ms};
+  if (context.may_wait) wait = Wait{{queues.begin(), queues.end()}, timeout_ms};
   out.null_array();
 }
 

@@ -179,7 +179,7 @@ class Call {
   // Like open(), but one that has waited already passes over keys of other types.
   [[nodiscard]] Object open_to_pop(std::string_view key, ValueType type);
   // There is nothing to pop.
-  void wait_for(Words wanted, int64_t timeout_ms);
+  void wait_for(Words queues, int64_t timeout_ms);
 
   Overlay& keys;
   Context context;

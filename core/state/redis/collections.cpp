@@ -160,16 +160,16 @@ void remove_ranks(Call& c, Object& object, Ranks ranks, bool removes_others) {
 }
 
 std::vector<Named> random_named(Call& c, const Object& object, int64_t count) {
-  const auto wanted = static_cast<size_t>(std::abs(count));
-  if (object.empty() || (count > 0 && wanted >= object.size())) return all_named(c, object);
-  c.spend(std::min<uint64_t>(wanted, limits::kRedisWorkMax) * limits::kRedisFindWork);
+  const auto draws = static_cast<size_t>(std::abs(count));
+  if (object.empty() || (count > 0 && draws >= object.size())) return all_named(c, object);
+  c.spend(std::min<uint64_t>(draws, limits::kRedisWorkMax) * limits::kRedisFindWork);
   // Ranks in the tree include the fields that have expired.
   const std::vector<Named> alive = object.ended_ms == 0 ? std::vector<Named>() : all_named(c, object);
   std::vector<Named> drawn;
   std::set<size_t> taken;
-  for (size_t i = 0; i < wanted; ++i) {
+  for (size_t i = 0; i < draws; ++i) {
     // Floyd's sampling, which never draws in vain.
-    const size_t bound = count < 0 ? object.size() : object.size() - wanted + i + 1;
+    const size_t bound = count < 0 ? object.size() : object.size() - draws + i + 1;
     size_t rank = c.random_below(bound);
     if (count > 0 && !taken.insert(rank).second) taken.insert(rank = bound - 1);
     drawn.push_back(alive.empty() ? Collection::named(object.elements.rows.at(rank)) : alive[rank]);
@@ -205,16 +205,16 @@ MultiPop read_multi_pop(const Call& c, size_t at, std::string_view first_end, st
   return pop;
 }
 
-size_t count_to_pop(Call& c, const Object& object, const MultiPop& wanted) {
-  if (!c.context.waiter || wanted.count == 1) return wanted.count;
+size_t count_to_pop(Call& c, const Object& object, const MultiPop& pop) {
+  if (!c.context.waiter || pop.count == 1) return pop.count;
   const Tree& tree = object.type == ValueType::kSortedSet ? object.elements.by_score : object.elements.rows;
   size_t count = 0;
   size_t bytes = 0;
-  tree.for_each(0, tree.size(), !wanted.is_first_end, [&](const Tree::Entry& entry) {
+  tree.for_each(0, tree.size(), !pop.is_first_end, [&](const Tree::Entry& entry) {
     c.spend(1);
     bytes += entry.key.size() + entry.value.size() + kElementOverheadBytes;
     if (count > 0 && bytes > limits::kWideValueBytesMax) return false;
-    return ++count < wanted.count;
+    return ++count < pop.count;
   });
   return count;
 }

@@ -49,7 +49,7 @@ struct MultiPop {
 [[nodiscard]] MultiPop read_multi_pop(const Call& c, size_t at, std::string_view first_end,
                                       std::string_view last_end);
 // How many elements such a command pops: for a waiter, one, or as many as a single row could hold.
-[[nodiscard]] size_t count_to_pop(Call& c, const Object& object, const MultiPop& wanted);
+[[nodiscard]] size_t count_to_pop(Call& c, const Object& object, const MultiPop& pop);
 // In milliseconds; 0: for ever.
 [[nodiscard]] int64_t read_timeout(const Call& c, size_t at);
 // For SINTERCARD and ZINTERCARD: the options from this word on. SIZE_MAX if there is no limit.

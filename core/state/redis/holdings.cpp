@@ -114,18 +114,18 @@ uint64_t end_held(std::string_view key, bool gives_back, Transaction& changes) {
   return work;
 }
 
-void subscribe(uint64_t holder, const Subscription& wanted, protocol::Version version, Overlay& keys) {
-  const std::string_view name = wanted.name;
-  const std::string subscription = subscriptions_of(wanted.application, wanted.kind, &name);
+void subscribe(uint64_t holder, const Subscription& change, protocol::Version version, Overlay& keys) {
+  const std::string_view name = change.name;
+  const std::string subscription = subscriptions_of(change.application, change.kind, &name);
   const std::string key = row_name(holder) + subscription;
-  if (wanted.clients == 0) {
+  if (change.clients == 0) {
     release(keys, key);
     return;
   }
   const Held held{{subscription + row_name(holder)}};
-  const std::string_view owner = owner_in(version, wanted.application);
+  const std::string_view owner = owner_in(version, change.application);
   put_own(keys, kHeldNamespace, key, serialized(held), owner);
-  put_own(keys, kIndexNamespace, held.indexed.front(), row_name(wanted.clients), owner);
+  put_own(keys, kIndexNamespace, held.indexed.front(), row_name(change.clients), owner);
 }
 
 }  // namespace
@@ -162,8 +162,8 @@ bool note_waiter(Call& call, Index at) {
     std::string value;
     Writer(value).u64(waiter.holder);
     Writer(value).u64(waiter.ticket);
-    for (const std::string& wanted : call.wait->keys) {
-      held.indexed.push_back(queue_of(call.ns(), wanted) + row_name(at.value) + value);
+    for (const std::string& queue : call.wait->keys) {
+      held.indexed.push_back(queue_of(call.ns(), queue) + row_name(at.value) + value);
       put_own(call, kIndexNamespace, held.indexed.back(), value);
     }
   } else {
@@ -226,8 +226,8 @@ WriteResult run(const RedisHolderOp& op, Transaction& keys) {
   keys.commit();
   if (!lives) return refused(Outcome::kNoSuchLease);
   Overlay changes(&keys.keys());
-  for (const Subscription& wanted : op.subscriptions)
-    subscribe(op.holder, wanted, keys.terms().version, changes);
+  for (const Subscription& subscription : op.subscriptions)
+    subscribe(op.holder, subscription, keys.terms().version, changes);
   write_changes(changes, keys);
   if (keys.commit(kHeldNamespace, Share::kOrdinary)) result.outcome = Outcome::kQuotaExceeded;
   return result;

@@ -22,9 +22,9 @@ NamespaceSettings settings_of_copy(const RestoredNamespace& names, const SavedSe
   return settings;
 }
 
-bool has_grant(const NamespaceSettings& settings, const Grant& wanted) {
+bool has_grant(const NamespaceSettings& settings, const Grant& needed) {
   return std::ranges::any_of(settings.grants, [&](const Grant& grant) {
-    return grant.kind == wanted.kind && grant.name == wanted.name && grant.access >= wanted.access;
+    return grant.kind == needed.kind && grant.name == needed.name && grant.access >= needed.access;
   });
 }
 

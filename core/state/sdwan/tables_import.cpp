@@ -52,7 +52,7 @@ SiteContent content_of(const ImportedSite& row, const ImportSitesOp& op, const S
 
 // Adds a step unless the row stays as it is. `wanted(row, before)` is nullopt if a site is missing.
 template <typename Table, typename Op, typename Wanted>
-auto plan_rows(const Table& table, const Op& op, const Wanted& wanted) {
+auto plan_rows(const Table& table, const Op& op, const Wanted& desired) {
   ImportPlan<decltype(Table::Row::fields)> plan;
   const auto refuse = [&plan](Outcome outcome) {
     plan.outcome = outcome;
@@ -63,7 +63,7 @@ auto plan_rows(const Table& table, const Op& op, const Wanted& wanted) {
     plan.row = i;
     const std::string& name = op.rows[i].name();
     const auto* before = table.find_by_name(name);
-    auto fields = wanted(op.rows[i], before);
+    auto fields = desired(op.rows[i], before);
     if (!fields) return refuse(Outcome::kNoSuchSite);
     if (fault_of(*fields) || !names.insert(name).second) return refuse(Outcome::kRefused);
     if (before != nullptr && before->fields == *fields) continue;
@@ -92,7 +92,7 @@ ImportPlan<SiteContent> Tables::plan(const ImportSitesOp& op) const {
 }
 
 ImportPlan<PolicyFields> Tables::plan(const ImportPoliciesOp& op) const {
-  const auto wanted = [&](const ImportedPolicy& row, const Policy* before) -> std::optional<PolicyFields> {
+  const auto desired = [&](const ImportedPolicy& row, const Policy* before) -> std::optional<PolicyFields> {
     const Site* source = site_by_name(row.source_site);
     const Site* destination = site_by_name(row.destination_site);
     const bool is_from_tag = row.source_site.empty() && !row.source_tag.empty();
@@ -110,7 +110,7 @@ ImportPlan<PolicyFields> Tables::plan(const ImportPoliciesOp& op) const {
                         row.networks.value_or(old.networks),
                         row.priority.value_or(old.priority)};
   };
-  ImportPlan<PolicyFields> plan = plan_rows(policies_, op, wanted);
+  ImportPlan<PolicyFields> plan = plan_rows(policies_, op, desired);
   check_limits(plan);
   return plan;
 }

@@ -162,15 +162,15 @@ bool Tables::is_probed(const SiteLink& link) const {
 void Tables::rebuild_paths(const SiteLink& link) {
   const auto& [source, destination] = link;
   const bool stays = is_probed(link);
-  std::vector<PathKey> wanted;
+  std::vector<PathKey> desired;
   if (index_.links().contains(link)) {
     const std::vector<SiteEndpoint>& destinations = site(destination)->fields.endpoints;
     for (const SiteEndpoint& from : site(source)->fields.endpoints) {
       for (const SiteEndpoint& to : destinations)
-        wanted.push_back({source, from.address, destination, to.address});
+        desired.push_back({source, from.address, destination, to.address});
     }
   }
-  std::ranges::sort(wanted);
+  std::ranges::sort(desired);
   const auto is_of_link = [&](const PathKey& key, const std::string& from) {
     return key.source_site == link.first && key.source_endpoint == from &&
            key.destination_site == link.second;
@@ -183,14 +183,14 @@ void Tables::rebuild_paths(const SiteLink& link) {
     if (!is_of_link(at->first, from)) at = paths().lower_bound({source, from, destination, {}});
     while (at != paths().end() && is_of_link(at->first, from)) {
       const PathKey& key = (at++)->first;
-      if (!stays || !std::ranges::binary_search(wanted, key)) paths_.erase(key);
+      if (!stays || !std::ranges::binary_search(desired, key)) paths_.erase(key);
     }
     if (at != paths().end() && at->first.source_site == source && at->first.source_endpoint == from)
       at = paths().lower_bound({source, from + '\0', {}, {}});
     spend(limits::kPairWork);
   }
-  spend(wanted.size() * limits::kPairWork);
-  for (PathKey& key : wanted) paths_.add_empty(at, std::move(key));
+  spend(desired.size() * limits::kPairWork);
+  for (PathKey& key : desired) paths_.add_empty(at, std::move(key));
 }
 
 void Tables::reconsider(std::string key) {

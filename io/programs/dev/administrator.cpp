@@ -67,8 +67,8 @@ Result<Credentials> set_up_administrator(const Address& node, const std::string&
   const std::string bearer = "Bearer " + contract::from_json<contract::Tokens>(session.body).access_token;
 
   if (credentials.token.empty()) {
-    const contract::NewToken wanted{.name = std::string(kTokenUser), .role = "admin"};
-    const curl::Reply created = send_request(node, contract::kCreateToken.path, bearer, to_json(wanted));
+    const contract::NewToken request{.name = std::string(kTokenUser), .role = "admin"};
+    const curl::Reply created = send_request(node, contract::kCreateToken.path, bearer, to_json(request));
     // 403: the user is no administrator any more.
     if (created.status != 201 && created.status != 403)
       return Error::failed(failure("create a token", created));

@@ -191,8 +191,9 @@ int run_dev_node(Flags flags, bool no_password) {
                   kExitUsage);
   }
   const Signals signals;
-  const auto wanted = flags.find("DATA_DIR");
-  const auto opened = Directory::open(wanted == flags.end() ? std::nullopt : std::optional(wanted->second));
+  const auto data_dir = flags.find("DATA_DIR");
+  const auto opened =
+      Directory::open(data_dir == flags.end() ? std::nullopt : std::optional(data_dir->second));
   if (!opened.ok()) return report(opened.message());
   const auto& directory = *opened;
   replace_environment(directory, no_password);

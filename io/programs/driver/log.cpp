@@ -62,7 +62,8 @@ void Driver::write_log() {
   }
   wal::Write write = encoder_.encode(batch);
   const wal::Place place{write.segment, write.offset, write.offset + write.bytes.size()};
-  writing_ = Writing{write.through, place, write.new_segment.has_value(), write.last_entry, std::move(batch)};
+  writing_ =
+      Writing{write.through, place, write.new_segment.has_value(), write.last_entry, std::move(batch)};
   writing_since_ = now_.mono;
   report(LogWriteBegan{});
   metrics_.wal_bytes += write.bytes.size();
@@ -115,10 +116,10 @@ std::optional<size_t> Driver::log_space() const {
   if (!log_is_full_) return is_stalled ? std::optional(most) : std::nullopt;
   // The write needs a new segment, which doesn't exist yet.
   if (writing_ && writing_->new_segment) return 0;
-  size_t wanted = 0;
-  for (const Persist& persist : to_write_) wanted += wal::kBatchHeaderBytes + wal::batch_bytes(persist);
+  size_t queued = 0;
+  for (const Persist& persist : to_write_) queued += wal::kBatchHeaderBytes + wal::batch_bytes(persist);
   const size_t left = segment_bytes_ - std::min<size_t>(segment_bytes_, encoder_.position().offset);
-  return std::min(most, left - std::min(left, wanted));
+  return std::min(most, left - std::min(left, queued));
 }
 
 void Driver::check_log_health() {

@@ -60,9 +60,9 @@ void Driver::retune() {
   const std::string* preferred = node.store.registry().cluster_settings().find(kLeaderZoneSetting);
   const int bonus =
       preferred != nullptr && *preferred == services_.cluster.zone ? limits::kLeaderZonePriority : 0;
-  const Retune wanted{values.timeouts(), static_cast<uint8_t>(node.boot.leader_priority + bonus),
+  const Retune tuning{values.timeouts(), static_cast<uint8_t>(node.boot.leader_priority + bonus),
                       api::is_canary(node, node.boot.id)};
-  if (std::exchange(tuned_, wanted) != wanted) step(wanted);
+  if (std::exchange(tuned_, tuning) != tuning) step(tuning);
 }
 
 }  // namespace patronus

@@ -73,8 +73,8 @@ void limit_address_space() {
   rlim_t pages = 0;
   rlimit limit{};
   if (!(std::ifstream("/proc/self/statm") >> pages) || ::getrlimit(RLIMIT_AS, &limit) != 0) return;
-  const rlim_t wanted = pages * static_cast<rlim_t>(::sysconf(_SC_PAGESIZE)) + limits::kLuaProcessBytesMax;
-  limit.rlim_cur = limit.rlim_max = std::min(limit.rlim_cur, wanted);
+  const rlim_t bytes = pages * static_cast<rlim_t>(::sysconf(_SC_PAGESIZE)) + limits::kLuaProcessBytesMax;
+  limit.rlim_cur = limit.rlim_max = std::min(limit.rlim_cur, bytes);
   ::setrlimit(RLIMIT_AS, &limit);
 }
 

@@ -183,8 +183,8 @@ bool ScriptProcesses::await_news(Child& child) {
   ScriptLink& link = *child.link;
   if (child.asks ? link.spin() : link.has_news()) return true;
   if (!child.is_answered) return false;
-  pollfd wanted{child.socket, POLLIN, 0};
-  return !link.doze() || (::ppoll(&wanted, 1, &kNextQuestionWait, nullptr) > 0 && link.wake_up());
+  pollfd readable{child.socket, POLLIN, 0};
+  return !link.doze() || (::ppoll(&readable, 1, &kNextQuestionWait, nullptr) > 0 && link.wake_up());
 }
 
 void ScriptProcesses::lose(uint64_t process, std::string why) {

@@ -41,15 +41,15 @@ Result<> follow_authority_change(const std::string& authorities_path, const std:
   if (present.empty()) return Error::failed("can't read " + authorities_path);
   const std::string both = tls::with_authorities(present, change.authorities);
   if (both != present) TRY(rewrite_file(authorities_path, both));
-  const std::string wanted =
+  const std::string trusted =
       change.step < contract::AuthorityStep::kDrop
           ? both
           : tls::without_authorities(both, tls::without_authorities(change.retired, change.authorities));
   if (const std::string lists = pem_in(lists_path); !lists.empty()) {
-    const std::string next = tls::lists_of(wanted, lists, change.revocations);
+    const std::string next = tls::lists_of(trusted, lists, change.revocations);
     if (next != tls::lists_of(both, lists) && !next.empty()) TRY(rewrite_file(lists_path, next));
   }
-  return wanted == both ? Result<>() : rewrite_file(authorities_path, wanted);
+  return trusted == both ? Result<>() : rewrite_file(authorities_path, trusted);
 }
 
 Result<> follow_as_client(const std::string& authorities_path, const contract::AuthorityChange& change) {

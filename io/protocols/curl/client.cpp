@@ -443,8 +443,8 @@ Failure Stream::receive(std::string& buffer) {
 std::string Stream::error() const { return transfer_->reply().error; }
 
 bool Stream::await(short event) const {
-  pollfd wanted{socket_, event, 0};
-  const int ready = poll(&wanted, 1, static_cast<int>(in_ms(request_.connect_timeout)));
+  pollfd watched{socket_, event, 0};
+  const int ready = poll(&watched, 1, static_cast<int>(in_ms(request_.connect_timeout)));
   return ready > 0 || (ready < 0 && errno == EINTR);
 }
 

@@ -45,15 +45,15 @@ Problem no_such_group(const std::string& name) {
 Step respond_with_groups(AccountService& node, const http::Request& request, const ReadResult& read, Now) {
   const StateView& store = node.state;
   const auto& groups = store.registry().groups();
-  PageWanted wanted = page_in(request);
-  const auto first = groups.upper_bound(wanted.after);
+  PageWanted paging = page_in(request);
+  const auto first = groups.upper_bound(paging.after);
   // Large groups make a page shorter.
   size_t fitting = 0;
   size_t users = 0;
   for (auto at = first; at != groups.end() && users < limits::kUsersMax; ++at, ++fitting)
     users += at->second.users.size();
-  wanted.limit = std::min(wanted.limit, fitting);
-  Pager<contract::Group> page(wanted, read);
+  paging.limit = std::min(paging.limit, fitting);
+  Pager<contract::Group> page(paging, read);
   for (auto at = first; at != groups.end(); ++at) {
     const Index revision = revision_of_key(store, kGroupNamespace, at->first);
     if (!page.add(at->first, group_body(store, at->first, at->second, revision))) break;

@@ -62,11 +62,11 @@ void read_provider_change(AccountService& node, json::Fields& in, ProviderSetup&
 }
 
 // The groups here that logins fill by the present settings, but not by those that are wanted.
-std::set<std::string> groups_given_up(const StateView& store, const oidc::Settings& wanted) {
+std::set<std::string> groups_given_up(const StateView& store, const oidc::Settings& desired) {
   std::set<std::string> names;
   const ProviderSetup present = provider_setup(store).value_or(ProviderSetup{});
   for (const std::string& rule : present.settings.copied_groups) names.insert(oidc::copied_group(rule).here);
-  for (const std::string& rule : wanted.copied_groups) names.erase(oidc::copied_group(rule).here);
+  for (const std::string& rule : desired.copied_groups) names.erase(oidc::copied_group(rule).here);
   return names;
 }
 
@@ -96,9 +96,9 @@ Step leave_groups(AccountService& node, const Caller& caller, const std::set<std
 
 // The groups come first, so that a request that fails can be repeated, and again for logins in between. There
 // is no Idempotency-Key, since the log would get a hash of the secret.
-Step write_provider(AccountService& node, const Caller& caller, const oidc::Settings& wanted,
+Step write_provider(AccountService& node, const Caller& caller, const oidc::Settings& desired,
                     const BatchOp& op, const std::function<Step()>& respond) {
-  const std::set<std::string> groups = groups_given_up(node.state, wanted);
+  const std::set<std::string> groups = groups_given_up(node.state, desired);
   const auto written = [&node, caller, groups, respond](const WriteResult& result, Now) -> Step {
     if (result.outcome == Outcome::kCompareFailed)
       return Problem::conflict("changed_meanwhile", "the settings were modified concurrently");

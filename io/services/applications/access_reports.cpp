@@ -197,18 +197,18 @@ std::string scan_user(AccessScan& survey, const StateView& store, const User& us
 
 Step report_user_access(View& node, Call& call, Now) {
   const StateView& store = node.state;
-  const PageWanted wanted = TRY(page_wanted(call.request));
+  const PageWanted paging = TRY(page_wanted(call.request));
   const User* user = store.accounts().user(call.request.path_param("id"));
   if (user == nullptr) return no_such_user();
   contract::UserAccessReport report{user_body(*user, store)};
-  if (wanted.after.empty()) {
+  if (paging.after.empty()) {
     report.personal_tokens = personal_tokens_body(*user, store.registry());
     store.meter().add(store.registry().tokens().size() * limits::kRedisFindWork);
     for (const std::string& id : store.registry().tokens_created_by(user->id))
       report.created_tokens.push_back(listed_token(node, id));
   }
-  AccessScan survey(store, wanted.limit);
-  if (!user->disabled) report.cursor = scan_user(survey, store, *user, wanted.after);
+  AccessScan survey(store, paging.limit);
+  if (!user->disabled) report.cursor = scan_user(survey, store, *user, paging.after);
   report.items = survey.take();
   return respond_with(report);
 }
@@ -262,14 +262,14 @@ std::string scan_application(AccessScan& survey, View& node, const std::string& 
 }
 
 Step report_application_access(View& node, Call& call, Now now) {
-  const PageWanted wanted = TRY(page_wanted(call.request));
+  const PageWanted paging = TRY(page_wanted(call.request));
   const std::string& name = call.request.path_param("name");
   const std::optional<Application> application = find_application(node.state, name);
   if (!application) return no_such_application(name);
   node.state.meter().add(node.state.accounts().user_count());
-  AccessScan survey(node.state, wanted.limit);
+  AccessScan survey(node.state, paging.limit);
   contract::Slice<AccessItem> page{.cursor =
-                                       scan_application(survey, node, name, *application, wanted.after, now)};
+                                       scan_application(survey, node, name, *application, paging.after, now)};
   page.items = survey.take();
   return respond_with(page);
 }

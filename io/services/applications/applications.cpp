@@ -48,12 +48,12 @@ http::Response application_response(View& node, const Caller& caller, const std:
   return object_response(200, contract::to_json(body), revision);
 }
 
-http::Response application_page(const StateView& store, const Caller& caller, const PageWanted& wanted,
+http::Response application_page(const StateView& store, const Caller& caller, const PageWanted& paging,
                                 const ReadResult& read) {
   const Registry::ByName<Application>& stored = store.registry().applications();
   const Registry::ByName<Application> of_tokens = applications_of_tokens(store);
-  auto first = stored.upper_bound(wanted.after);
-  auto second = of_tokens.upper_bound(wanted.after);
+  auto first = stored.upper_bound(paging.after);
+  auto second = of_tokens.upper_bound(paging.after);
   contract::Page<contract::Application> page{.revision = read.revision};
   for (size_t bytes = 0; first != stored.end() || second != of_tokens.end();) {
     const bool is_stored =
@@ -61,7 +61,7 @@ http::Response application_page(const StateView& store, const Caller& caller, co
     const auto& [name, application] = is_stored ? *first++ : *second++;
     store.meter().add(limits::kRedisFindWork);
     if (!may_see_application(store, caller, name)) continue;
-    if (page.items.size() == wanted.limit || bytes >= kApplicationPageBytes) {
+    if (page.items.size() == paging.limit || bytes >= kApplicationPageBytes) {
       page.cursor = page.items.back().name;
       break;
     }
@@ -73,9 +73,9 @@ http::Response application_page(const StateView& store, const Caller& caller, co
 }
 
 Step list_applications(View& node, Call& call, Now) {
-  const PageWanted wanted = TRY(page_wanted(call.request));
+  const PageWanted paging = TRY(page_wanted(call.request));
   return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable,
-                  [&node, caller = *call.caller, page = wanted](const ReadResult& read, Now) {
+                  [&node, caller = *call.caller, page = paging](const ReadResult& read, Now) {
                     return application_page(node.state, caller, page, read);
                   });
 }
@@ -139,14 +139,14 @@ std::optional<Problem> refuse_idempotency_key(const http::Request& request) {
 }
 
 void check_history_budgets(json::Fields& in, const Registry& registry, const std::string& name,
-                           const Application& wanted) {
+                           const Application& desired) {
   uint64_t before = 0;
   uint64_t after = 0;
-  for (const std::string& ns : wanted.namespaces(name)) {
+  for (const std::string& ns : desired.namespaces(name)) {
     const auto own = registry.configured().find(ns);
     if (own != registry.configured().end() && own->second.history_bytes) continue;
     before += registry.settings(ns).history_bytes.value_or(0);
-    after += wanted.history_bytes.value_or(0);
+    after += desired.history_bytes.value_or(0);
   }
   if (after <= before) return;
   const uint64_t others = history_budgets(registry) - before;

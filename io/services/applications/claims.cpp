@@ -53,10 +53,10 @@ std::optional<std::string> application_name_error(const std::string& name) {
 }
 
 std::optional<Problem> check_namespaces(const StateView& store, const std::string& name,
-                                        const Application& wanted, Claim claim) {
+                                        const Application& application, Claim claim) {
   const Registry& registry = store.registry();
   const Registry::ByName<Application> of_tokens = applications_of_tokens(store);
-  for (const std::string& ns : wanted.namespaces(name)) {
+  for (const std::string& ns : application.namespaces(name)) {
     if (registry.owner_of(ns) == name) continue;
     store.meter().add(2 * registry.tokens().size() * limits::kLookedKeyWork);
     if (const auto fault = namespace_fault(ns))

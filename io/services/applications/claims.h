@@ -21,6 +21,6 @@ enum class Claim : uint8_t {
 
 // Checks the namespaces that the application doesn't own yet.
 [[nodiscard]] std::optional<Problem> check_namespaces(const StateView& store, const std::string& name,
-                                                      const Application& wanted, Claim claim);
+                                                      const Application& application, Claim claim);
 
 }  // namespace patronus::api

@@ -79,22 +79,22 @@ Step create_personal_token(AccountService& node, Call& call, Now now) {
   const StateView& store = node.state;
   const Caller& caller = *call.caller;
   const User& user = *store.accounts().user(caller.user);
-  contract::NewPersonalToken wanted;
+  contract::NewPersonalToken request;
   PersonalToken token;
   const auto check = [&](json::Fields& in) {
-    token.applications = chosen_applications(in, store, caller, wanted.applications);
+    token.applications = chosen_applications(in, store, caller, request.applications);
     // The cluster learns only at a login that the provider has taken a user's rights away.
-    if (user.login.provider && wanted.ttl_seconds.value_or(0) > limits::kPersonalTokenSeconds)
+    if (user.login.provider && request.ttl_seconds.value_or(0) > limits::kPersonalTokenSeconds)
       in.error("ttl_seconds", "must be at most 30 days for single sign-on users");
   };
-  if (auto problem = read_into(wanted, call, check)) return std::move(*problem);
+  if (auto problem = read_into(request, call, check)) return std::move(*problem);
   if (auto problem = refuse_old_login(node, caller, now)) return std::move(*problem);
   const std::string secret = auth::new_personal_token(node.crypto);
   token.id = auth::personal_token_id(secret, node.crypto);
-  token.name = std::move(wanted.name);
+  token.name = std::move(request.name);
   token.created_wall_ms = node.cluster_stamp(now).wall_ms;
   token.expires_wall_ms =
-      std::min(token.created_wall_ms + wanted.ttl_seconds.value_or(limits::kPersonalTokenSeconds) * 1000,
+      std::min(token.created_wall_ms + request.ttl_seconds.value_or(limits::kPersonalTokenSeconds) * 1000,
                limits::kStampMax);
   token.has_factor = user.has_shown_factor(caller.session);
   const contract::CreatedPersonalToken body{personal_token_body(token, store.registry()), secret};

@@ -115,33 +115,33 @@ struct DesiredReplay {
 
 // The status of the archive if it may still lack changes from before the point. It is about a second behind.
 std::optional<contract::ArchiveStatus> missing_from_archive(const BackupService& node,
-                                                            const DesiredReplay& wanted) {
-  const Index needed = std::min(wanted.applied, wanted.point.revision.value_or(wanted.applied));
+                                                            const DesiredReplay& replay) {
+  const Index needed = std::min(replay.applied, replay.point.revision.value_or(replay.applied));
   for (contract::ArchiveStatus& status : node.archiver.status()) {
-    const bool has_time = wanted.point.at_ms && *wanted.point.at_ms < status.restorable_until.unix_ms;
-    if (status.name == wanted.target.target.name && status.revision && status.revision < needed && !has_time)
+    const bool has_time = replay.point.at_ms && *replay.point.at_ms < status.restorable_until.unix_ms;
+    if (status.name == replay.target.target.name && status.revision && status.revision < needed && !has_time)
       return std::move(status);
   }
   return std::nullopt;
 }
 
-Step start_replay(BackupService& node, const DesiredReplay& wanted, Now now) {
+Step start_replay(BackupService& node, const DesiredReplay& replay, Now now) {
   if (replay_status(node).state == "running")
     return Problem::conflict("replay_under_way",
                              "this node is already replaying its archive; wait for the replay to finish");
-  const std::optional<contract::ArchiveStatus> behind = missing_from_archive(node, wanted);
-  if (behind && now.mono < wanted.until) {
-    return Pause{now.mono + kAnswerPoll, [&node, wanted](Pause::Reason reason, Now later) -> Step {
-                   return reason == Pause::Reason::kProgress ? start_replay(node, wanted, later)
+  const std::optional<contract::ArchiveStatus> behind = missing_from_archive(node, replay);
+  if (behind && now.mono < replay.until) {
+    return Pause{now.mono + kAnswerPoll, [&node, replay](Pause::Reason reason, Now later) -> Step {
+                   return reason == Pause::Reason::kProgress ? start_replay(node, replay, later)
                                                              : archive_busy();
                  }};
   }
-  if (behind && (wanted.point.at_ms || wanted.point.revision))
+  if (behind && (replay.point.at_ms || replay.point.revision))
     return Problem::conflict("archive_behind", "the archive at " + behind->name +
                                                    " only extends to revision " +
                                                    std::to_string(behind->revision.value) +
                                                    "; run patronusctl backup status for details");
-  const std::optional<uint64_t> ticket = node.archiver.ask(wanted.target, archive::Replay{wanted.point});
+  const std::optional<uint64_t> ticket = node.archiver.ask(replay.target, archive::Replay{replay.point});
   if (!ticket) return archive_busy();
   node.archiver.forget(std::exchange(node.replay_ticket, *ticket));
   node.replay_request =
@@ -165,10 +165,10 @@ Step begin_replay(BackupService& node, Call& call, Now now) {
                                               rfc3339(node.cluster_stamp(now).wall_ms));
   }
   StoredTarget target = TRY(target_named(node, body.target));
-  const DesiredReplay wanted{std::move(target), point, node.state.applied(), now.mono + kUploadTimeout};
-  if (missing_from_archive(node, wanted))
-    node.archiver.request_upload(node.backup_requests.now, wanted.applied, now);
-  return start_replay(node, wanted, now);
+  const DesiredReplay replay{std::move(target), point, node.state.applied(), now.mono + kUploadTimeout};
+  if (missing_from_archive(node, replay))
+    node.archiver.request_upload(node.backup_requests.now, replay.applied, now);
+  return start_replay(node, replay, now);
 }
 
 const Operation kArchiveOperations[] = {

@@ -99,8 +99,8 @@ void Archiver::follow_targets(const ArchivedNode& node) {
     for (auth::Crypto* secret : view_.crypto.accepted()) keys_.push_back(archive::key_of(*secret));
   }
   const bool is_same_cluster = std::exchange(cluster_, node.cluster) == node.cluster;
-  std::vector<Destination> wanted = desired_destinations();
-  for (Destination& destination : wanted) {
+  std::vector<Destination> desired = desired_destinations();
+  for (Destination& destination : desired) {
     destination.retention = default_retention(destination);
     const auto known = std::ranges::find_if(destinations_, [&](const Destination& old) {
       return old.stored.target == destination.stored.target &&
@@ -111,13 +111,13 @@ void Archiver::follow_targets(const ArchivedNode& node) {
     destination = std::move(*known);
     destinations_.erase(known);
   }
-  for (Destination& destination : wanted) {
+  for (Destination& destination : desired) {
     if (destination.archiver) continue;
     // A lane is used again, so that threads don't add up.
     const auto is_taken = [&](const Destination& other) {
       return other.archiver && other.first_lane == destination.first_lane;
     };
-    for (destination.first_lane = kFirstTargetLane; std::ranges::any_of(wanted, is_taken);)
+    for (destination.first_lane = kFirstTargetLane; std::ranges::any_of(desired, is_taken);)
       destination.first_lane += 2;
     ArchivePace pace = pace_;
     pace.retention = destination.retention;
@@ -130,7 +130,7 @@ void Archiver::follow_targets(const ArchivedNode& node) {
     view_.ports.cancel_archive_jobs(old.first_lane);
     view_.ports.cancel_archive_jobs(old.first_lane + 1);
   }
-  destinations_ = std::move(wanted);
+  destinations_ = std::move(desired);
 }
 
 void Archiver::take(archive::JobResult&& result) {
@@ -208,8 +208,8 @@ void Archiver::follow_record(Destination& destination, const ArchivedNode& node)
   for (uint64_t i = 0; i < std::min(archiver.missing_entries(node), limits::kArchivePaddingEntries); ++i)
     writes_.push_back(settings_batch(kArchiveNamespace, "padding", std::nullopt, {}));
   if (node.now < destination.next_record || !is_writable) return;
-  if (const std::optional<ArchiveRecord> wanted = archiver.desired_record(node, is_own)) {
-    writes_.push_back(settings_batch(kArchiveNamespace, key, serialized(*wanted),
+  if (const std::optional<ArchiveRecord> desired = archiver.desired_record(node, is_own)) {
+    writes_.push_back(settings_batch(kArchiveNamespace, key, serialized(*desired),
                                      stored ? stored->mod_revision : Index{}));
     destination.next_record = node.now + limits::kArchiveRecordRetry;
   }

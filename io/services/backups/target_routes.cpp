@@ -145,16 +145,16 @@ Step test_targets(BackupService& node, const std::shared_ptr<TargetChange>& chan
 }
 
 Checked<StoredTarget> read_target(const BackupService& node, backup::Target target,
-                                  const contract::DesiredTarget& wanted, const StoredTarget* former) {
+                                  const contract::DesiredTarget& desired, const StoredTarget* former) {
   const bool needs_key = target.kind != backup::TargetKind::kAzure;
-  if (wanted.secret.empty() ? !wanted.key.empty() : needs_key && wanted.key.empty())
+  if (desired.secret.empty() ? !desired.key.empty() : needs_key && desired.key.empty())
     return Problem::invalid("bad_target",
                             "the credentials for " + target.url() + " must include both a key and a secret");
-  if (former == nullptr && !backup::parameter_in(wanted.url, "retention"))
+  if (former == nullptr && !backup::parameter_in(desired.url, "retention"))
     target.retention = std::max(limits::kNewArchiveRetention, recorded_retention(node.state, target));
-  if (!wanted.keeps_credentials)
-    return StoredTarget{std::move(target), backup::Credentials{wanted.key, wanted.secret}};
-  if (former == nullptr || !wanted.secret.empty())
+  if (!desired.keeps_credentials)
+    return StoredTarget{std::move(target), backup::Credentials{desired.key, desired.secret}};
+  if (former == nullptr || !desired.secret.empty())
     return Problem::invalid(
         "bad_target",
         "keeps_credentials requires an existing target and can't be combined with new credentials");
@@ -182,12 +182,12 @@ Step set_targets(BackupService& node, Call& call, Now now) {
       targets_after(before, urls, call.request.method == http::Method::kPost);
   if (!after.ok()) return Problem::invalid("bad_target", after.message());
   for (const backup::Target& target : *after) {
-    const auto wanted = std::ranges::find(
+    const auto desired = std::ranges::find(
         body.targets, target.place(),
         [](const contract::DesiredTarget& named) { return backup::parse_target(named.url)->place(); });
     const StoredTarget* former = change->former(target);
-    if (wanted != body.targets.end()) {
-      change->targets.push_back(TRY(read_target(node, target, *wanted, former)));
+    if (desired != body.targets.end()) {
+      change->targets.push_back(TRY(read_target(node, target, *desired, former)));
       change->untested.insert(change->untested.begin(), change->targets.back());
     } else {
       change->targets.push_back({target, former->credentials});

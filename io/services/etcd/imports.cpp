@@ -67,12 +67,12 @@ Step respond_to_etcd_import(const StateView& store, const ImportEtcdOp& op, cons
 
 Step import_etcd_state(View& node, Call& call, Now) {
   if (const auto fault = refuse_namespace(call.request)) return *fault;
-  contract::EtcdImport wanted;
+  contract::EtcdImport request;
   if (auto problem =
-          read_into(wanted, call, nullptr, {limits::kHttpBodyBytesMax, 4 * limits::kImportedLeasesMax}))
+          read_into(request, call, nullptr, {limits::kHttpBodyBytesMax, 4 * limits::kImportedLeasesMax}))
     return *problem;
-  ImportEtcdOp op{call.request.path_param("namespace"), wanted.compacted_revision};
-  for (const contract::ImportedLease& lease : wanted.leases)
+  ImportEtcdOp op{call.request.path_param("namespace"), request.compacted_revision};
+  for (const contract::ImportedLease& lease : request.leases)
     op.leases.push_back({TRY(read_lease(lease.etcd_id)), lease.ttl_seconds * 1000});
   return write_for(call, ImportEtcdOp(op), [&node, op](const WriteResult& result, Now) {
     return respond_to_etcd_import(node.state, op, result);

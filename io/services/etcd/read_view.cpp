@@ -25,10 +25,10 @@ void ReadView::keep() {
 
 Result<KeysAt, Error> ReadView::keys(const RangeRequest& request, const KeyRange& part) const {
   const bool is_past = request.revision > 0;
-  const Index wanted = is_past ? Index{static_cast<uint64_t>(request.revision)} : revision_;
-  if (wanted > revision_) return future_revision();
+  const Index index = is_past ? Index{static_cast<uint64_t>(request.revision)} : revision_;
+  if (index > revision_) return future_revision();
   if (!is_past && store_->applied() == revision_) return KeysAt(store_->kv(), ns_, part);
-  if (std::optional<KeysAt> past = store_->keys_at(ns_, part, wanted)) return std::move(*past);
+  if (std::optional<KeysAt> past = store_->keys_at(ns_, part, index)) return std::move(*past);
   return is_past ? compacted() : keys_have_changed();
 }
 

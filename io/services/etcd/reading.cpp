@@ -108,12 +108,12 @@ Progress Reading::compare(const Compare& comparison) {
 }
 
 Progress Reading::list(size_t range) {
-  const RangeRequest& wanted = request_.ranges[range];
+  const RangeRequest& query = request_.ranges[range];
   Listing& listing = listings_[range];
-  if (!cursor_) cursor_.emplace(*view_, wanted);
+  if (!cursor_) cursor_.emplace(*view_, query);
   const EtcdNumbering& numbering = client_.numbering();
   Progress progress = cursor_->advance([&](const Item& item, const KeyView& key) {
-    const size_t bytes = key_size(numbering, kRangeKeys, key, !wanted.keys_only);
+    const size_t bytes = key_size(numbering, kRangeKeys, key, !query.keys_only);
     listing.bytes += bytes;
     bytes_ += bytes;
     kept_bytes_ += kJsonFieldsBytes + bytes;
@@ -137,11 +137,11 @@ Progress Reading::list(size_t range) {
 }
 
 void Reading::put_range(Out& out, size_t range) {
-  const RangeRequest& wanted = request_.ranges[range];
+  const RangeRequest& query = request_.ranges[range];
   Listing& listing = listings_[range];
   if (listing.bytes > 0 && listing.kept.empty()) {
-    auto again = [self = shared_from_this(), cursor = RangeCursor(*view_, wanted),
-                  with_value = !wanted.keys_only](const EtcdNumbering& numbering,
+    auto again = [self = shared_from_this(), cursor = RangeCursor(*view_, query),
+                  with_value = !query.keys_only](const EtcdNumbering& numbering,
                                                  const Gap::Emit& emit) mutable {
       return cursor.advance([&](const Item&, const KeyView& key) {
         return emit(key_size(numbering, kRangeKeys, key, with_value),
@@ -151,7 +151,7 @@ void Reading::put_range(Out& out, size_t range) {
     out.gap({kRangeKeys, listing.bytes, std::move(again)});
   }
   out.messages(kRangeKeys, std::exchange(listing.kept, {}),
-               [&](const Item& item) { put_key(out, item.view(), !wanted.keys_only); });
+               [&](const Item& item) { put_key(out, item.view(), !query.keys_only); });
   put_count(out, listing.has_more, listing.count);
 }
 

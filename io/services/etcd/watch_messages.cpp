@@ -64,7 +64,7 @@ size_t WatchMessages::size_of(const KeyChange& change) const {
 std::string WatchMessages::next(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) {
   const ChangeList changes = log.to_watch(client_.ns, watched.seen);
   if (large_) return next_piece(watched, changes, bytes_max);
-  std::vector<const KeyChange*> wanted;
+  std::vector<const KeyChange*> matching;
   size_t bytes = 0;
   constexpr auto kAtOnce = static_cast<std::ptrdiff_t>(kChangesAtOnce);
   auto at = changes.after(watched.seen);
@@ -77,14 +77,14 @@ std::string WatchMessages::next(WatchList& watched, const ChangeLog& log, Index 
     watched.seen = at->revision;
     for (; at != changes.end() && at->revision == watched.seen; ++at, ++turns_.compared) {
       if (!request_.wants(*at)) continue;
-      wanted.push_back(&*at);
+      matching.push_back(&*at);
       bytes += size_of(*at);
     }
   }
   if (at == changes.end()) watched.seen = std::max(watched.seen, changes.last(applied));
-  client_.store().meter().add(wanted.size() * limits::kRedisFindWork);
-  if (!wanted.empty()) told_ = wanted.back()->revision;
-  return events(wanted, watched.seen);
+  client_.store().meter().add(matching.size() * limits::kRedisFindWork);
+  if (!matching.empty()) told_ = matching.back()->revision;
+  return events(matching, watched.seen);
 }
 
 std::string WatchMessages::next_piece(WatchList& watched, const ChangeList& changes, size_t bytes_max) {

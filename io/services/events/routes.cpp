@@ -30,14 +30,14 @@ Step events_response(View& node, const http::Request& request, const ReadResult&
   const std::optional<int64_t> since_ms = since == nullptr ? 0 : parse_time(*since);
   if (!since_ms)
     return Problem::bad_request("bad_parameter", "since must be a timestamp such as 2026-03-01T12:00:00Z");
-  const PageWanted wanted = page_in(request);
+  const PageWanted paging = page_in(request);
   uint64_t below = UINT64_MAX;
-  const char* end = wanted.after.data() + wanted.after.size();
-  if (!wanted.after.empty() && std::from_chars(wanted.after.data(), end, below).ptr != end)
+  const char* end = paging.after.data() + paging.after.size();
+  if (!paging.after.empty() && std::from_chars(paging.after.data(), end, below).ptr != end)
     return Problem::bad_request("bad_parameter", "cursor must come from the previous page");
   std::vector<events::StoredEvent> all =
       state != nullptr && *state == "open" ? events::open_events(node.state) : events::all_events(node.state);
-  Pager<contract::ClusterEvent> page(wanted, read);
+  Pager<contract::ClusterEvent> page(paging, read);
   for (events::StoredEvent& stored : std::views::reverse(all)) {
     const contract::ClusterEvent& event = stored.event;
     if (stored.number >= below || !matches(request.param("code"), event.code) ||

@@ -62,14 +62,14 @@ http::Response namespace_response(int status, const contract::Namespace& body) {
   return object_response(status, contract::to_json(body), body.mod_revision);
 }
 
-http::Response namespace_page(const Gateway& gateway, const Caller& caller, const PageWanted& wanted,
+http::Response namespace_page(const Gateway& gateway, const Caller& caller, const PageWanted& paging,
                               const ReadResult& read) {
   const StateView& store = gateway.store();
   const Keys::Spaces& spaces = store.kv().spaces();
   const auto& configured = store.registry().configured();
-  auto space = spaces.upper_bound(wanted.after);
-  auto settings = configured.upper_bound(wanted.after);
-  Pager<contract::Namespace> page(wanted, read);
+  auto space = spaces.upper_bound(paging.after);
+  auto settings = configured.upper_bound(paging.after);
+  Pager<contract::Namespace> page(paging, read);
   while (space != spaces.end() || settings != configured.end()) {
     const bool has_settings =
         settings != configured.end() && (space == spaces.end() || settings->first <= space->first);
@@ -84,9 +84,9 @@ http::Response namespace_page(const Gateway& gateway, const Caller& caller, cons
 }
 
 Step list_namespace_objects(View& node, Call& call, Now) {
-  const PageWanted wanted = TRY(page_wanted(call.request));
+  const PageWanted paging = TRY(page_wanted(call.request));
   return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable,
-                  [&node, caller = *call.caller, page = wanted](const ReadResult& read, Now) {
+                  [&node, caller = *call.caller, page = paging](const ReadResult& read, Now) {
                     return namespace_page(node.gateway, caller, page, read);
                   });
 }
@@ -109,7 +109,7 @@ bool has_grantee(const NamespaceSettings& settings, const Grant& grant) {
 
 // Adds a grant to `wanted`. A deleted user or token that `present` still names is left out.
 void add_grant(json::Fields& in, const std::string& place, contract::Grant& input, const StateView& store,
-               const NamespaceSettings& present, NamespaceSettings& wanted) {
+               const NamespaceSettings& present, NamespaceSettings& desired) {
   if (in.is_wrong(place)) return;
   Grant grant;
   int named = 0;
@@ -127,18 +127,18 @@ void add_grant(json::Fields& in, const std::string& place, contract::Grant& inpu
   const bool is_new_group = grant.kind == Grantee::kGroup && !has_grantee(present, grant);
   if (const auto fault = is_new_group ? unknown_group(store, grant.name) : std::nullopt)
     return in.error(field, "is '" + grant.name + "', which " + *fault);
-  if (has_grantee(wanted, grant))
+  if (has_grantee(desired, grant))
     return in.error(field, "is a duplicate of an earlier grant for '" + grant.name + "'");
   if (is_known_grantee(store, grant)) {
-    wanted.grants.push_back(std::move(grant));
+    desired.grants.push_back(std::move(grant));
   } else if (!has_grantee(present, grant)) {
     in.error(field, "is '" + grant.name + "', which is not a known " + kind + " ID");
   }
 }
 
-void check_history_budget(json::Fields& in, const Registry& registry, uint64_t present, uint64_t wanted) {
+void check_history_budget(json::Fields& in, const Registry& registry, uint64_t present, uint64_t desired) {
   const uint64_t others = history_budgets(registry) - present;
-  if (wanted <= present || others + wanted <= registry.quota()) return;
+  if (desired <= present || others + desired <= registry.quota()) return;
   in.error("history_bytes",
            "is too large: the total for all namespaces must not exceed the cluster quota of " +
                format_size(registry.quota()) + ", and other namespaces already reserve " +
@@ -148,10 +148,10 @@ void check_history_budget(json::Fields& in, const Registry& registry, uint64_t p
 // Completes the settings that a request wants in effect, and returns those to store. What equals the
 // application's settings is not stored, so that it goes on following them.
 NamespaceSettings own_settings(const json::Fields& in, const Application& owner,
-                               const NamespaceSettings& stored, NamespaceSettings& wanted) {
-  if (!in.has("eviction") && !wanted.quota_bytes) wanted.eviction = owner.eviction;
-  if (!wanted.history_bytes) wanted.history_bytes = owner.history_bytes;
-  NamespaceSettings own = wanted;
+                               const NamespaceSettings& stored, NamespaceSettings& desired) {
+  if (!in.has("eviction") && !desired.quota_bytes) desired.eviction = owner.eviction;
+  if (!desired.history_bytes) desired.history_bytes = owner.history_bytes;
+  NamespaceSettings own = desired;
   if (own.history_bytes == owner.history_bytes &&
       (!in.has("history_bytes") || own.history_bytes != stored.history_bytes))
     own.history_bytes.reset();

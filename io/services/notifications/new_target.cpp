@@ -82,7 +82,7 @@ TargetError complete_target_path(Kind kind, TargetUrl& url) {
   return std::nullopt;
 }
 
-TargetError take_target_login(const contract::DesiredNotifyTarget& wanted, const TargetUrl& url,
+TargetError take_target_login(const contract::DesiredNotifyTarget& desired, const TargetUrl& url,
                               Access& access) {
   const std::string login = url.login.value_or("");
   const size_t colon = std::min(login.find(':'), login.size());
@@ -91,13 +91,13 @@ TargetError take_target_login(const contract::DesiredNotifyTarget& wanted, const
   if (!user || !password)
     return "the credentials in the URL contain a % that is not followed by two hexadecimal digits; encode it "
            "as %25";
-  if (!login.empty() && !wanted.user.empty())
+  if (!login.empty() && !desired.user.empty())
     return "specify the user either in the URL or with --user, not both";
-  access.user = login.empty() ? std::string(trimmed(wanted.user)) : *user;
+  access.user = login.empty() ? std::string(trimmed(desired.user)) : *user;
   access.password = *password;
   const bool lacks_password = !access.user.empty() && access.password.empty();
   (lacks_password ? access.password : access.token) =
-      lacks_password ? wanted.secret : std::string(trimmed(wanted.secret));
+      lacks_password ? desired.secret : std::string(trimmed(desired.secret));
   if (lacks_password && access.password.empty())
     return "a password is required for this user; provide it with --secret-file";
   if (access.user.empty() && !access.password.empty())
@@ -140,48 +140,48 @@ TargetError take_mail_address(std::string_view typed, std::string& address) {
          "' is not a valid email address: expected an ASCII address such as ops@example.org";
 }
 
-TargetError take_mail_addresses(const contract::DesiredNotifyTarget& wanted, NewTarget& made) {
+TargetError take_mail_addresses(const contract::DesiredNotifyTarget& desired, NewTarget& made) {
   Target& target = made.target;
   if (target.kind != Kind::kMail)
-    return wanted.to.empty() && wanted.from.empty()
+    return desired.to.empty() && desired.from.empty()
                ? TargetError()
                : "--to and --from apply only to email targets with an smtp:// URL";
-  if (wanted.to.empty()) return "email targets require a recipient; specify one with --to ADDRESS";
-  for (const std::string& recipient : wanted.to) {
+  if (desired.to.empty()) return "email targets require a recipient; specify one with --to ADDRESS";
+  for (const std::string& recipient : desired.to) {
     if (TargetError error = take_mail_address(recipient, target.recipients.emplace_back())) return error;
   }
-  if (!wanted.from.empty()) return take_mail_address(wanted.from, target.sender);
+  if (!desired.from.empty()) return take_mail_address(desired.from, target.sender);
   if (take_mail_address(made.access.user, target.sender)) target.sender = target.recipients.front();
   return std::nullopt;
 }
 
 }  // namespace
 
-Result<NewTarget> new_target(const contract::DesiredNotifyTarget& wanted) {
+Result<NewTarget> new_target(const contract::DesiredNotifyTarget& desired) {
   NewTarget made;
   Target& target = made.target;
-  target.name = trimmed(wanted.name);
+  target.name = trimmed(desired.name);
   if (target.name.empty() || !is_alphanumeric(target.name, ".-_") ||
       !is_alphanumeric(target.name.substr(0, 1), ""))
     return Error::invalid(
         "the name must start with a letter or digit and contain only letters, digits, dots, hyphens and "
         "underscores");
-  TargetUrl url(without_stray_spaces(wanted.url));
+  TargetUrl url(without_stray_spaces(desired.url));
   if (TargetError error = normalize_target_url(url)) return Error::invalid(*error);
-  target.kind = wanted.kind.empty() ? kind_shown_by(url) : kind_named(wanted.kind);
+  target.kind = desired.kind.empty() ? kind_shown_by(url) : kind_named(desired.kind);
   if (url.is_mail() != (target.kind == Kind::kMail))
     return Error::invalid(
         "mail targets require an smtp:// or smtps:// URL; all other kinds require https:// or http://");
   if (TargetError error = complete_target_path(target.kind, url)) return Error::invalid(*error);
   made.access.url = url.scheme + "://" + url.authority + url.rest;
-  if (TargetError error = take_target_login(wanted, url, made.access)) return Error::invalid(*error);
+  if (TargetError error = take_target_login(desired, url, made.access)) return Error::invalid(*error);
   if (TargetError error = check_target_secrets(target.kind, url, made.access)) return Error::invalid(*error);
-  if (TargetError error = take_mail_addresses(wanted, made)) return Error::invalid(*error);
-  if (!wanted.authority.empty() && (!wanted.authority.contains("-----BEGIN CERTIFICATE-----") ||
-                                     wanted.authority.contains("PRIVATE KEY")))
+  if (TargetError error = take_mail_addresses(desired, made)) return Error::invalid(*error);
+  if (!desired.authority.empty() && (!desired.authority.contains("-----BEGIN CERTIFICATE-----") ||
+                                     desired.authority.contains("PRIVATE KEY")))
     return Error::invalid("the CA must consist of PEM certificates, without a private key");
   target.host = url.authority;
-  target.authority = wanted.authority;
+  target.authority = desired.authority;
   return made;
 }
 

@@ -15,6 +15,6 @@ struct NewTarget {
 };
 
 // The error says what to change, and repeats no secret.
-Result<NewTarget> new_target(const contract::DesiredNotifyTarget& wanted);
+Result<NewTarget> new_target(const contract::DesiredNotifyTarget& desired);
 
 }  // namespace patronus::notify

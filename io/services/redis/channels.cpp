@@ -231,12 +231,12 @@ void Channels::deliver(const Message& message, Now now) {
   Announced& announced = announced_[application];
   const auto send = [&](const auto& subscribed) {
     const auto& [own_application, own_kind, own_name] = subscribed.first;
-    const std::pair wanted(own_kind, own_name);
+    const std::pair subscription(own_kind, own_name);
     for (const auto& [conn, since] : subscribed.second) {
       gateway_.meter().add(limits::kRedisVisitWork);
       Connection& client = clients_.at(conn);
       if (message.number <= since || client.closes || client.is_overrun ||
-          !client.subscriptions.contains(wanted))
+          !client.subscriptions.contains(subscription))
         continue;
       clients_.touch(client);
       const auto may_read = [&](std::string_view space) {
@@ -293,9 +293,9 @@ void Channels::announce_key_event(const News& news, Now now) {
       dash == std::string::npos ? 0 : exact_number(news.space.substr(dash + 1)).value_or(0);
   for (const int64_t database : std::set<int64_t>{0, number}) {
     const std::string application = database == 0 ? news.space : news.space.substr(0, dash);
-    const std::optional<KeyView> wanted = gateway_.store().get(kKeyEventsNamespace, application);
-    const auto has = [&](char letter) { return wanted->value.contains(letter); };
-    const bool is_wanted = wanted && (has(news.group) || (has('A') && news.group != 'n'));
+    const std::optional<KeyView> classes = gateway_.store().get(kKeyEventsNamespace, application);
+    const auto has = [&](char letter) { return classes->value.contains(letter); };
+    const bool is_wanted = classes && (has(news.group) || (has('A') && news.group != 'n'));
     if (!is_wanted || database >= limits::kRedisDatabases) continue;
     const std::string suffix = '@' + std::to_string(database) + "__:";
     if (has('K'))

@@ -46,9 +46,9 @@ Query Tracker::redirect_query(const Connection& source, const TrackingMode& mode
 }
 
 void Tracker::add_source(const Query& query, activity::RedisReport& report, Now now) {
-  const activity::Redirect& wanted = query.redirect;
-  Connection* target = find_target(wanted.targets.front(), query.application, wanted.first_namespace,
-                                   wanted.databases, now);
+  const activity::Redirect& redirect = query.redirect;
+  Connection* target = find_target(redirect.targets.front(), query.application, redirect.first_namespace,
+                                   redirect.databases, now);
   if (target == nullptr) return;
   uint64_t& number = target->session.tracking.proxy;
   if (number == 0) number = add_listener(*target, now);
@@ -65,7 +65,7 @@ void Tracker::add_source(const Query& query, activity::RedisReport& report, Now 
   } else {
     for (const std::string_view prefix : prefixes) add_prefix(number, prefix);
   }
-  if (wanted.invalidates_all) tell(proxy, {}, now);
+  if (redirect.invalidates_all) tell(proxy, {}, now);
   report.targets = {target->session.id};
 }
 

@@ -50,13 +50,13 @@ void reply_entry(const activity::SlowEntry& entry, const Asked& asked) {
 
 void get_slow_entries(const Asked& asked) {
   if (asked.words.size() > 3) return asked.out.error(wrong_word_count("slowlog|get"));
-  const std::optional<int64_t> wanted =
+  const std::optional<int64_t> count =
       asked.words.size() == 2 ? kEntriesByDefault : exact_number(asked.words[2]);
-  if (!wanted || *wanted < -1) return asked.out.error("ERR count should be greater than or equal to -1");
+  if (!count || *count < -1) return asked.out.error("ERR count should be greater than or equal to -1");
   const activity::Gathered* all = asked.server.ask_nodes({activity::Topic::kSlow});
   if (all == nullptr) return;
   std::vector<const activity::SlowEntry*> entries = redis_entries(*all);
-  if (*wanted >= 0) entries.resize(std::min(entries.size(), static_cast<size_t>(*wanted)));
+  if (*count >= 0) entries.resize(std::min(entries.size(), static_cast<size_t>(*count)));
   asked.out.array(entries.size());
   for (const activity::SlowEntry* entry : entries) reply_entry(*entry, asked);
 }

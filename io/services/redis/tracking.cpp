@@ -28,8 +28,8 @@ struct TrackingRequest {
 };
 
 // These return an error for the client, or an empty text.
-std::string read_tracking_options(Words words, TrackingRequest& wanted) {
-  TrackingMode& mode = wanted.mode;
+std::string read_tracking_options(Words words, TrackingRequest& options) {
+  TrackingMode& mode = options.mode;
   for (size_t i = 0; i < words.size(); ++i) {
     const bool has_more = i + 1 < words.size();
     if (is_word(words[i], "redirect") && has_more) {
@@ -38,7 +38,7 @@ std::string read_tracking_options(Words words, TrackingRequest& wanted) {
       if (!id || *id <= 0) return std::string(id ? kNoTarget : kNoInteger);
       mode.redirect = static_cast<uint64_t>(*id);
     } else if (is_word(words[i], "prefix") && has_more) {
-      wanted.prefixes.push_back(words[++i]);
+      options.prefixes.push_back(words[++i]);
     } else if (is_word(words[i], "bcast")) {
       mode.broadcasts = true;
     } else if (is_word(words[i], "optin")) {
@@ -54,9 +54,9 @@ std::string read_tracking_options(Words words, TrackingRequest& wanted) {
   return {};
 }
 
-std::string check_tracking_mode(const TrackingRequest& wanted, const Tracking& present) {
-  const TrackingMode& mode = wanted.mode;
-  if (!mode.broadcasts && !wanted.prefixes.empty())
+std::string check_tracking_mode(const TrackingRequest& options, const Tracking& present) {
+  const TrackingMode& mode = options.mode;
+  if (!mode.broadcasts && !options.prefixes.empty())
     return "ERR PREFIX option requires BCAST mode to be enabled";
   if (present.is_on() && present.mode.broadcasts != mode.broadcasts)
     return "ERR You can't switch BCAST mode on/off" + std::string(kTurnOffFirst);
@@ -68,15 +68,15 @@ std::string check_tracking_mode(const TrackingRequest& wanted, const Tracking& p
   return {};
 }
 
-std::string check_prefixes(Words wanted, const Tracking& present, WorkMeter& meter) {
-  const size_t count = wanted.size() + present.prefixes.size();
+std::string check_prefixes(Words prefixes, const Tracking& present, WorkMeter& meter) {
+  const size_t count = prefixes.size() + present.prefixes.size();
   const auto is_long = [](std::string_view prefix) { return prefix.size() > limits::kTrackedPrefixBytesMax; };
-  if (count > limits::kTrackedPrefixesMax || std::ranges::any_of(wanted, is_long)) {
+  if (count > limits::kTrackedPrefixesMax || std::ranges::any_of(prefixes, is_long)) {
     return "ERR a connection can track at most " + std::to_string(limits::kTrackedPrefixesMax) +
            " prefixes of up to " + std::to_string(limits::kTrackedPrefixBytesMax) + " bytes each";
   }
-  for (size_t i = 0; i < wanted.size(); ++i) {
-    const std::string_view prefix = wanted[i];
+  for (size_t i = 0; i < prefixes.size(); ++i) {
+    const std::string_view prefix = prefixes[i];
     meter.add(count * (1 + work_of_bytes(prefix.size()) / 8));
     const auto overlaps = [&](std::string_view other) {
       return other.starts_with(prefix) || prefix.starts_with(other);
@@ -87,7 +87,7 @@ std::string check_prefixes(Words wanted, const Tracking& present, WorkMeter& met
     };
     if (const auto old = std::ranges::find_if(present.prefixes, overlaps); old != present.prefixes.end())
       return error("an existing", *old);
-    const Words later = wanted.subspan(i + 1);
+    const Words later = prefixes.subspan(i + 1);
     if (const auto other = std::ranges::find_if(later, overlaps); other != later.end())
       return error("another provided", *other);
   }
@@ -101,37 +101,37 @@ std::string_view check_tracking_client(const Asked& asked) {
   return server.tracker.may_read_any(server.own, server.now) ? "" : kNoRightToKey;
 }
 
-void turn_tracking_on(const Asked& asked, TrackingRequest&& wanted) {
+void turn_tracking_on(const Asked& asked, TrackingRequest&& options) {
   const ServerView& server = asked.server;
   const Tracking& present = asked.session.tracking;
   Tracker& tracker = server.tracker;
   std::string error(check_tracking_client(asked));
-  if (error.empty()) error = check_tracking_mode(wanted, present);
-  if (error.empty()) error = check_prefixes(wanted.prefixes, present, server.gateway.meter());
-  if (wanted.mode.broadcasts && wanted.prefixes.empty()) wanted.prefixes.emplace_back();
-  if (error.empty() && !tracker.has_space_for(server.own, wanted.prefixes))
+  if (error.empty()) error = check_tracking_mode(options, present);
+  if (error.empty()) error = check_prefixes(options.prefixes, present, server.gateway.meter());
+  if (options.mode.broadcasts && options.prefixes.empty()) options.prefixes.emplace_back();
+  if (error.empty() && !tracker.has_space_for(server.own, options.prefixes))
     error = "ERR the application is tracking too many prefixes on this node";
   if (!error.empty()) return asked.out.error(error);
-  TrackingMode& mode = wanted.mode;
+  TrackingMode& mode = options.mode;
   mode.is_remote = mode.redirect != 0 && !tracker.has_target(server.own, mode.redirect, server.now);
   if (mode.is_remote) {
     const activity::Gathered* all =
-        server.ask_nodes(tracker.redirect_query(server.own, mode, wanted.prefixes, server.now));
+        server.ask_nodes(tracker.redirect_query(server.own, mode, options.prefixes, server.now));
     if (all == nullptr) return;
     const auto has_target = [](const auto& report) { return !report.second.redis.targets.empty(); };
     if (std::ranges::none_of(all->reports, has_target)) return asked.out.error(kNoTarget);
   }
-  tracker.turn_on(asked.session.id, mode, wanted.prefixes, server.now);
+  tracker.turn_on(asked.session.id, mode, options.prefixes, server.now);
   asked.out.ok();
 }
 
 }  // namespace
 
 void set_tracking(const Asked& asked) {
-  TrackingRequest wanted;
-  if (const std::string error = read_tracking_options(asked.words.subspan(3), wanted); !error.empty())
+  TrackingRequest options;
+  if (const std::string error = read_tracking_options(asked.words.subspan(3), options); !error.empty())
     return asked.out.error(error);
-  if (is_word(asked.words[2], "on")) return turn_tracking_on(asked, std::move(wanted));
+  if (is_word(asked.words[2], "on")) return turn_tracking_on(asked, std::move(options));
   if (!is_word(asked.words[2], "off")) return asked.out.error(kSyntaxError);
   asked.server.tracker.turn_off(asked.session.id, asked.server.now);
   asked.out.ok();

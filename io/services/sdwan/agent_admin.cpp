@@ -39,18 +39,18 @@ contract::SiteInvitationView site_invitation_view(const View& node, const std::s
 
 // The ids in ascending order, also of sites that have an agent.
 Checked<std::vector<std::string>> sites_to_invite(const Tables& tables,
-                                                  const contract::SiteInvitationRequest& wanted) {
+                                                  const contract::SiteInvitationRequest& request) {
   std::vector<std::string> ids;
-  if (wanted.all) {
+  if (request.all) {
     for (const auto& site : tables.sites()) ids.push_back(site.first);
-  } else if (!wanted.tag.empty()) {
-    const PairIndex::Ids& tagged = tables.index().sites_with(wanted.tag);
+  } else if (!request.tag.empty()) {
+    const PairIndex::Ids& tagged = tables.index().sites_with(request.tag);
     ids.assign(tagged.begin(), tagged.end());
   }
-  for (const std::string& name : wanted.sites) {
+  for (const std::string& name : request.sites) {
     const Site* site = tables.site(name) != nullptr ? tables.site(name) : tables.site_by_name(name);
     if (site == nullptr) return Problem::invalid("no_such_site", "unknown site \"" + name + "\"");
-    if (!wanted.replace && tables.agents().active(site->id) != nullptr) {
+    if (!request.replace && tables.agents().active(site->id) != nullptr) {
       return Problem::conflict(
           "site_has_agent",
           "site \"" + site->fields.name +
@@ -59,8 +59,8 @@ Checked<std::vector<std::string>> sites_to_invite(const Tables& tables,
     ids.push_back(site->id);
   }
   if (ids.empty())
-    return Problem::invalid("no_such_site", wanted.all ? "no sites are configured"
-                                                        : "no site has the tag \"" + wanted.tag + "\"");
+    return Problem::invalid("no_such_site", request.all ? "no sites are configured"
+                                                        : "no site has the tag \"" + request.tag + "\"");
   std::ranges::sort(ids);
   ids.erase(std::ranges::unique(ids).begin(), ids.end());
   return ids;
@@ -77,35 +77,35 @@ Problem site_invitation_problem(const WriteResult& result) {
 }
 
 // The word that patronusctl site join takes; empty without addresses.
-std::string invitation_word(const contract::SiteInvitationRequest& wanted, const std::string& secret) {
-  if (wanted.addresses.empty()) return {};
-  return auth::format_site_invitation({secret, wanted.addresses, wanted.authorities});
+std::string invitation_word(const contract::SiteInvitationRequest& request, const std::string& secret) {
+  if (request.addresses.empty()) return {};
+  return auth::format_site_invitation({secret, request.addresses, request.authorities});
 }
 
-bool has_usable_authorities(const contract::SiteInvitationRequest& wanted) {
-  if (wanted.addresses.empty() || wanted.authorities.empty()) return true;
+bool has_usable_authorities(const contract::SiteInvitationRequest& request) {
+  if (request.addresses.empty() || request.authorities.empty()) return true;
   const std::string any_secret(auth::kSiteInvitationSecretBytes, '0');
-  const auto parsed = auth::parse_site_invitation(invitation_word(wanted, any_secret));
+  const auto parsed = auth::parse_site_invitation(invitation_word(request, any_secret));
   const auto* text = parsed.if_ok();
   return text != nullptr && !text->authorities.empty();
 }
 
 Step invite_sites(View& node, Call& call, Now now) {
-  contract::SiteInvitationRequest wanted;
+  contract::SiteInvitationRequest request;
   const auto check = [&](json::Fields& in) {
-    const std::array selectors{!wanted.sites.empty(), !wanted.tag.empty(), wanted.all};
+    const std::array selectors{!request.sites.empty(), !request.tag.empty(), request.all};
     if (std::ranges::count(selectors, true) != 1 && !in.is_wrong("sites"))
       in.error("sites", "or tag or all is required; specify exactly one");
-    if (!in.is_wrong("addresses") && !in.is_wrong("authorities") && !has_usable_authorities(wanted))
+    if (!in.is_wrong("addresses") && !in.is_wrong("authorities") && !has_usable_authorities(request))
       in.error("authorities", "must contain one to four PEM certificates");
   };
-  if (auto wrong = read_into(wanted, call, check, {limits::kHttpBodyBytesMax, limits::kSitesMax + 64}))
+  if (auto wrong = read_into(request, call, check, {limits::kHttpBodyBytesMax, limits::kSitesMax + 64}))
     return std::move(*wrong);
   const Tables& tables = node.state.tables();
-  auto ids = TRY(sites_to_invite(tables, wanted));
+  auto ids = TRY(sites_to_invite(tables, request));
   node.gateway.meter().add(ids.size() * limits::kCopiedRowWork);
   const size_t left_out = std::erase_if(
-      ids, [&](const std::string& id) { return !wanted.replace && tables.agents().active(id) != nullptr; });
+      ids, [&](const std::string& id) { return !request.replace && tables.agents().active(id) != nullptr; });
   if (ids.empty()) {
     return Problem::conflict(
         "site_has_agent",
@@ -114,14 +114,14 @@ Step invite_sites(View& node, Call& call, Now now) {
   const std::string secret = node.crypto.random(auth::kSiteInvitationSecretBytes);
   const std::string hash = site_secret_hash(secret, node.crypto);
   const auto life_ms =
-      static_cast<int64_t>(wanted.expires_in_seconds.value_or(limits::kSiteInvitationSeconds)) * 1'000;
+      static_cast<int64_t>(request.expires_in_seconds.value_or(limits::kSiteInvitationSeconds)) * 1'000;
   InviteSitesOp op{site_invitation_id(hash), hash, std::move(ids), life_ms,
                    inviter_for(node.state, *call.caller)};
   const SiteInvitation planned{hash, op.sites, node.state.applied().next(),
                                node.cluster_stamp(now).wall_ms + life_ms};
   const contract::NewSiteInvitation body{site_invitation_view(node, op.id, planned),
                                          json::base64url_encode(secret), left_out,
-                                         invitation_word(wanted, secret)};
+                                         invitation_word(request, secret)};
   return Write{write_by(*call.caller, SiteAgentOp{std::move(op)}),
                [response = respond_with(body, 201)](const WriteResult& result, Now) -> Step {
                  return result.outcome == Outcome::kOk ? Step(response) : site_invitation_problem(result);
@@ -166,11 +166,11 @@ Step list_site_agents(View& node, const http::Request& request, const ReadResult
   if (state != nullptr && std::ranges::count(kAgentStateNames, *state) == 0)
     return Problem::bad_request("bad_parameter",
                                 "state must be none, online, silent or revoked, not '" + *state + "'");
-  const PageWanted wanted = page_in(request);
-  Pager<contract::SiteAgentView> page(wanted, read);
+  const PageWanted paging = page_in(request);
+  Pager<contract::SiteAgentView> page(paging, read);
   const SiteTable::Rows& sites = node.state.tables().sites();
   const int64_t lease_ms = node.cluster_stamp(now).lease_ms;
-  for (auto at = sites.upper_bound(wanted.after); at != sites.end(); ++at) {
+  for (auto at = sites.upper_bound(paging.after); at != sites.end(); ++at) {
     node.gateway.meter().add(limits::kCopiedRowWork);
     contract::SiteAgentView view = site_agent_view(node, at->second, lease_ms);
     const bool fits = matches(state, kAgentStateNames.at(static_cast<size_t>(view.state)));

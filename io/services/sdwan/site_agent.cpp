@@ -61,7 +61,7 @@ Problem site_agent_revoked() {
 
 // The same for a site that doesn't exist, so that an invitation reveals no other names.
 Problem site_not_invited(const Tables& tables, const SiteInvitation& invitation,
-                         const std::string& wanted) {
+                         const std::string& requested) {
   std::string names;
   size_t open = 0;
   for (const std::string& id : invitation.sites) {
@@ -70,11 +70,11 @@ Problem site_not_invited(const Tables& tables, const SiteInvitation& invitation,
   }
   if (open > kInvitedNamesShown) names += " and " + std::to_string(open - kInvitedNamesShown) + " more";
   const std::string rest = open == 0 ? "; all of its sites have been claimed" : "; available sites: " + names;
-  if (wanted.empty())
+  if (requested.empty())
     return Problem::invalid("site_required",
                             "the invitation covers several sites, so specify one with --site NAME" + rest);
   return Problem::forbidden("site_not_invited",
-                            "the invitation does not cover site \"" + wanted + "\"" + rest);
+                            "the invitation does not cover site \"" + requested + "\"" + rest);
 }
 
 // Null unless exactly one of the invited sites has an endpoint at one of these IP addresses.
@@ -99,10 +99,10 @@ const Site* invited_site_at(const Tables& tables, const SiteInvitation& invitati
 
 const Site* invited_site(const Tables& tables, const SiteInvitation& invitation,
                          const contract::SiteClaim& claim) {
-  const std::string& wanted = claim.site;
-  if (wanted.empty() && invitation.sites.size() == 1) return tables.site(invitation.sites.front());
-  if (wanted.empty()) return invited_site_at(tables, invitation, claim.addresses);
-  for (const Site* site : {tables.site(wanted), tables.site_by_name(wanted)}) {
+  const std::string& requested = claim.site;
+  if (requested.empty() && invitation.sites.size() == 1) return tables.site(invitation.sites.front());
+  if (requested.empty()) return invited_site_at(tables, invitation, claim.addresses);
+  for (const Site* site : {tables.site(requested), tables.site_by_name(requested)}) {
     if (site != nullptr && invitation.names(site->id)) return site;
   }
   return nullptr;

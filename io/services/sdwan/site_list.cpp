@@ -106,22 +106,22 @@ Step list_sites(SdwanService& node, const http::Request& request, const ReadResu
   const Tables& tables = node.state.tables();
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
   const SiteFilter filter(tables, request, now_ms);
-  const PageWanted wanted = page_in(request);
-  Pager<contract::SiteView> page(wanted, read);
+  const PageWanted paging = page_in(request);
+  Pager<contract::SiteView> page(paging, read);
   if (const std::string* name = request.param("name")) {
     const Site* site = tables.site_by_name(*name);
     if (site != nullptr && filter.takes(*site)) (void)page.add(site->id, view_of(tables, *site, now_ms));
     return page.response();
   }
   if (const std::string* sort = request.param("sort"); sort == nullptr || *sort == "id") {
-    for (auto at = tables.sites().upper_bound(wanted.after); at != tables.sites().end(); ++at) {
+    for (auto at = tables.sites().upper_bound(paging.after); at != tables.sites().end(); ++at) {
       node.state.meter().add(work_to_list(at->second));
       if (filter.takes(at->second) && !page.add(at->first, view_of(tables, at->second, now_ms))) break;
     }
     return page.response();
   }
   // The cursor is a name.
-  const std::string after = natural_key(wanted.after);
+  const std::string after = natural_key(paging.after);
   std::vector<std::pair<std::string, const Site*>> later;
   for (const auto& [id, site] : tables.sites()) {
     node.state.meter().add(work_to_list(site));
@@ -130,7 +130,7 @@ Step list_sites(SdwanService& node, const http::Request& request, const ReadResu
       later.emplace_back(std::move(key), &site);
   }
   std::ranges::partial_sort(later,
-                            later.begin() + static_cast<ptrdiff_t>(std::min(later.size(), wanted.limit + 1)));
+                            later.begin() + static_cast<ptrdiff_t>(std::min(later.size(), paging.limit + 1)));
   for (const auto& [key, site] : later) {
     if (!page.add(site->fields.name, view_of(tables, *site, now_ms))) break;
   }

@@ -142,11 +142,11 @@ std::vector<SettingEdit> edits_between(const SettingTexts& before, const Setting
   return edits;
 }
 
-std::string settings_after(ClusterSettings settings, const SettingTexts& wanted, SettingsChange&& change) {
+std::string settings_after(ClusterSettings settings, const SettingTexts& desired, SettingsChange&& change) {
   change.version = settings.version() + 1;
   settings.history.push_back(std::move(change));
   settings.values.clear();
-  for (const auto& [name, text] : wanted) settings.values.push_back({name, text});
+  for (const auto& [name, text] : desired) settings.values.push_back({name, text});
   while (settings.history.size() > limits::kSettingsHistoryMax ||
          (settings.history.size() > 1 && serialized(settings).size() > limits::kSettingsBytesKept))
     settings.history.erase(settings.history.begin());
@@ -167,7 +167,7 @@ Step submit_settings(SettingsService& node, const Call& call, std::string value,
 }
 
 // The values were checked against the present ones, so the write counts only if those are still there.
-Step write_settings(SettingsService& node, const Call& call, Now now, SettingTexts wanted,
+Step write_settings(SettingsService& node, const Call& call, Now now, SettingTexts desired,
                     std::optional<uint64_t> rolled_back_to) {
   const StateView& store = node.state;
   const Expected expected = TRY(settings_conditions(call.request));
@@ -179,25 +179,25 @@ Step write_settings(SettingsService& node, const Call& call, Now now, SettingTex
     return submit_settings(node, call, "", Index{UINT64_MAX}, expected);
   }
   std::vector<json::FieldError> fields;
-  for (SettingError& error : check_settings(wanted, store.registry()))
+  for (SettingError& error : check_settings(desired, store.registry()))
     fields.push_back({std::move(error.name), std::move(error.reason)});
-  if (would_lack_factor(store, *call.caller, wanted))
+  if (would_lack_factor(store, *call.caller, desired))
     fields.push_back({std::string(kFactorRolesSetting),
                       "includes your own role; add a second factor in the dashboard first"});
   if (!fields.empty())
     return Problem::invalid("invalid_fields", "a value is invalid; no changes were made").with_errors(fields);
   for (const contract::SharedSetting& row : contract::shared_settings()) {
-    if (wanted.contains(row.name) && store.version() < row.since) return upgrade_pending();
+    if (desired.contains(row.name) && store.version() < row.since) return upgrade_pending();
   }
   SettingsChange change{0, node.cluster_stamp(now).wall_ms, call.caller->user, rolled_back_to,
-                        edits_between(cluster_texts(store), wanted)};
+                        edits_between(cluster_texts(store), desired)};
   if (change.edits.empty()) return present_config(node, now);
-  if (const uint64_t quota = quota_in(wanted).value_or(default_quota());
+  if (const uint64_t quota = quota_in(desired).value_or(default_quota());
       quota > store.registry().configured_quota() && !was_quota(store, quota)) {
     if (const auto refusal = refuse_higher_quota(node, quota, now)) return *refusal;
   }
   return submit_settings(node, call,
-                         settings_after(store.registry().cluster_settings(), wanted, std::move(change)),
+                         settings_after(store.registry().cluster_settings(), desired, std::move(change)),
                          present, expected);
 }
 
@@ -247,15 +247,15 @@ Step roll_back_config(SettingsService& node, Call& call, Now now) {
     return Problem::not_found("unknown_version", "the history only contains versions " +
                                                      std::to_string(oldest) + " to " +
                                                      std::to_string(settings.version()));
-  SettingTexts wanted = cluster_texts(store);
+  SettingTexts desired = cluster_texts(store);
   for (const SettingsChange& change : std::views::reverse(settings.history)) {
     if (change.version <= version) break;
     for (const SettingEdit& edit : change.edits) {
-      wanted.erase(edit.name);
-      if (edit.before) wanted.emplace(edit.name, *edit.before);
+      desired.erase(edit.name);
+      if (edit.before) desired.emplace(edit.name, *edit.before);
     }
   }
-  return write_settings(node, call, now, std::move(wanted), version);
+  return write_settings(node, call, now, std::move(desired), version);
 }
 
 contract::ConfigHistory config_history(const StateView& store) {

@@ -31,15 +31,15 @@ std::string command_name(std::string_view typed) {
 }
 
 // The first of the wanted namespaces that is a Redis database of the application.
-std::optional<std::string> database_among(const std::vector<std::string>& wanted,
+std::optional<std::string> database_among(const std::vector<std::string>& namespaces,
                                           const std::string& application) {
-  const auto found = std::ranges::find_if(wanted, [&](const std::string& ns) {
+  const auto found = std::ranges::find_if(namespaces, [&](const std::string& ns) {
     return ns == application || first_database_of(ns) == application;
   });
-  return found == wanted.end() ? std::nullopt : std::optional(*found);
+  return found == namespaces.end() ? std::nullopt : std::optional(*found);
 }
 
-void describe_redis(const RedisOp& op, const std::vector<std::string>& wanted, const NoteChange& note) {
+void describe_redis(const RedisOp& op, const std::vector<std::string>& namespaces, const NoteChange& note) {
   const Undo whole{"app", op.application};
   // Its commands are in earlier entries.
   if (op.staged != 0)
@@ -52,7 +52,7 @@ void describe_redis(const RedisOp& op, const std::vector<std::string>& wanted, c
       // These change other databases too, so they show in the list of each.
       if (name == "FLUSHALL" || name == "SWAPDB" || name == "MOVE" ||
           (name == "COPY" && arguments.size() > 4)) {
-        note(database_among(wanted, op.application).value_or(own), name, whole);
+        note(database_among(namespaces, op.application).value_or(own), name, whole);
       } else {
         note(own, name, {"namespace", own});
       }
@@ -93,16 +93,16 @@ std::string operation_name(const Command& command) {
   return batch != nullptr ? batch_name(*batch) : std::string(listed_name(op));
 }
 
-void describe(const Command& command, const std::vector<std::string>& wanted, const NoteChange& note) {
-  if (const auto* redis = std::get_if<RedisOp>(&command.op)) return describe_redis(*redis, wanted, note);
+void describe(const Command& command, const std::vector<std::string>& namespaces, const NoteChange& note) {
+  if (const auto* redis = std::get_if<RedisOp>(&command.op)) return describe_redis(*redis, namespaces, note);
   if (const auto* op = std::get_if<ApplicationOp>(&command.op)) {
     const auto name_in = [](const auto& concrete) {
       if constexpr (requires { concrete.name; }) return concrete.name;
       return std::string(kApiTokenNamespace);
     };
     const std::string name = std::visit(name_in, *op);
-    const std::string other = std::ranges::contains(wanted, name + ".etcd") ? name + ".etcd" : name;
-    return note(database_among(wanted, name).value_or(other), operation_name(command),
+    const std::string other = std::ranges::contains(namespaces, name + ".etcd") ? name + ".etcd" : name;
+    return note(database_among(namespaces, name).value_or(other), operation_name(command),
                 std::holds_alternative<RemoveApplicationOp>(*op) ? Undo{"app", name} : Undo{});
   }
   if (const std::string* ns = namespace_of(command.op))

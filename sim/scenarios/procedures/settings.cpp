@@ -139,16 +139,16 @@ void SettingTrials::failover_switches_between_its_modes() {
 
 void SettingTrials::the_leader_moves_to_its_zone() {
   become_program();
-  Host& wanted = follower();
-  configure(any(), R"({"leader_zone":")" + wanted.zone() + R"("})");
-  const auto leads = [&] { return wanted.is_up() && wanted.node().raft().is_leader(); };
+  Host& desired = follower();
+  configure(any(), R"({"leader_zone":")" + desired.zone() + R"("})");
+  const auto leads = [&] { return desired.is_up() && desired.node().raft().is_leader(); };
   world().wait_until("leadership doesn't move to the preferred zone", 20s, leads);
-  const picojson::value status = read(insist(get(wanted.id(), "/api/v1/cluster/status"), 200, "the status"));
+  const picojson::value status = read(insist(get(desired.id(), "/api/v1/cluster/status"), 200, "the status"));
   expect_that(json::array_of(status, "zones").size() == 3, "the status lacks zones: " + status.serialize());
-  wanted.crash(true);
+  desired.crash(true);
   pass(4 * profile_.election_timeout);
-  (void)insist(put(others(wanted.id())[0], "k", "v"), 201, "a write without the preferred zone");
-  wanted.start();
+  (void)insist(put(others(desired.id())[0], "k", "v"), 201, "a write without the preferred zone");
+  desired.start();
   world().wait_until("leadership doesn't return to the preferred zone", 60s, leads);
 }
 

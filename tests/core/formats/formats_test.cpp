@@ -68,11 +68,11 @@ TEST(Encodings, AreWrittenAndComputedAsTheirReleaseDid) {
 
 TEST(Encodings, OperationsAndMessagesAreRead) {
   for (const Lines& fixture : fixtures()) {
-    const Named<WriteOp> wanted = operations(version_of(fixture));
+    const Named<WriteOp> expected = operations(version_of(fixture));
     const Named<std::string> stored = lines_of(fixture, "operation");
-    ASSERT_EQ(stored.size(), wanted.size());
+    ASSERT_EQ(stored.size(), expected.size());
     for (size_t i = 0; i < stored.size(); ++i)
-      EXPECT_TRUE(decode_command(stored[i].second) == command_with(wanted[i].second)) << stored[i].first;
+      EXPECT_TRUE(decode_command(stored[i].second) == command_with(expected[i].second)) << stored[i].first;
     for (const auto& [name, bytes] : lines_of(fixture, "message")) {
       const std::optional<Message> message = decode_message(bytes);
       std::string again;

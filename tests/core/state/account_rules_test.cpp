@@ -74,9 +74,9 @@ TEST_P(AccountRules, AUserHasWhatWasWritten) {
   const int64_t created_ms = now.wall_ms;
   const auto is = [&](const char* email, const char* name, UserRole role, bool disabled, const char* password,
                       uint64_t version) {
-    const User wanted{"v",      email,   name,       role,    disabled,
+    const User expected{"v",      email,   name,       role,    disabled,
                         password, version, created_ms, created, store.applied()};
-    return fields(*accounts().user("v")) == fields(wanted) &&
+    return fields(*accounts().user("v")) == fields(expected) &&
            accounts().user_by_email(email) == accounts().user("v");
   };
   EXPECT_TRUE(is("v@x", "V", kViewer, false, "p", 1));
@@ -148,12 +148,12 @@ TEST_P(AccountRules, ASessionRecordsItsUse) {
   pass(1);
   EXPECT_TRUE(is_done(open("x"), "x", 1));
   const auto [lease, wall] = now;
-  Session wanted{"x", "u", 1, {lease}, wall, wall + kLifeMs, kIdleMs, lease, wall, "::1", "browser"};
-  wanted.expires_lease_ms = lease + kLifeMs;
+  Session expected{"x", "u", 1, {lease}, wall, wall + kLifeMs, kIdleMs, lease, wall, "::1", "browser"};
+  expected.expires_lease_ms = lease + kLifeMs;
   const auto is_as_wanted = [&] {
-    wanted.seen_lease_ms = now.lease_ms;
-    wanted.seen_wall_ms = now.wall_ms;
-    return fields(accounts().session("x").value()) == fields(wanted);
+    expected.seen_lease_ms = now.lease_ms;
+    expected.seen_wall_ms = now.wall_ms;
+    return fields(accounts().session("x").value()) == fields(expected);
   };
   EXPECT_TRUE(is_as_wanted());
   pass(10);
@@ -161,8 +161,8 @@ TEST_P(AccountRules, ASessionRecordsItsUse) {
   EXPECT_TRUE(is_as_wanted());
   pass(10);
   EXPECT_TRUE(is_done(refresh("x", 1), "x", 2));
-  wanted.generation = 2;
-  wanted.began_lease_ms = {now.lease_ms, lease};
+  expected.generation = 2;
+  expected.began_lease_ms = {now.lease_ms, lease};
   EXPECT_TRUE(is_as_wanted());
 }
 

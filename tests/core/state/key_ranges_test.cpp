@@ -23,13 +23,13 @@ TEST(KeyRanges, HaveTheKeysOfTheRangesThatWereAdded) {
     std::vector<KeyRange> added(random.below(5));
     KeyRanges ranges;
     for (KeyRange& range : added) ranges.add(range = draw());
-    const KeyRange wanted = draw();
-    const std::vector<KeyRange> parts = ranges.outside(wanted);
+    const KeyRange queried = draw();
+    const std::vector<KeyRange> parts = ranges.outside(queried);
     for (const std::string& key : keys) {
       const auto has_key = [&](const KeyRange& range) { return range.contains(key); };
       const bool is_in = std::ranges::any_of(added, has_key);
       ASSERT_EQ(ranges.contains({key}), is_in) << round;
-      ASSERT_EQ(std::ranges::count_if(parts, has_key), has_key(wanted) && !is_in ? 1 : 0) << round;
+      ASSERT_EQ(std::ranges::count_if(parts, has_key), has_key(queried) && !is_in ? 1 : 0) << round;
     }
   }
 }

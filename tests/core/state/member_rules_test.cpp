@@ -34,8 +34,8 @@ class MemberRules : public WithAndWithoutRestarts {
   [[nodiscard]] bool was_removed(uint64_t disk) const {
     return store.members().was_removed(Incarnation{disk});
   }
-  [[nodiscard]] bool b_is(const WantedNode& wanted) const {
-    return store.members().wanted().at("b") == wanted;
+  [[nodiscard]] bool b_is(const WantedNode& expected) const {
+    return store.members().wanted().at("b") == expected;
   }
 };
 INSTANTIATE_TEST_SUITE_P(Restarts, MemberRules, testing::Bool());

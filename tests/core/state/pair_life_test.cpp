@@ -95,8 +95,8 @@ class PairLife : public RestartedState {
       const auto known = selections_.find(pair.key());
       const Selection* before = known == selections_.end() ? nullptr : &known->second;
       const std::optional<Selection> next = next_selection(tables(), pair, before, store.applied(), now);
-      const Selection& wanted = all[pair.key()] = next ? *next : *before;
-      require(tables().selection(pair) != nullptr && *tables().selection(pair) == wanted,
+      const Selection& expected = all[pair.key()] = next ? *next : *before;
+      require(tables().selection(pair) != nullptr && *tables().selection(pair) == expected,
               "each selection is that of a look at all pairs");
       if (next && before != nullptr && before->due_lease_ms != 0 && now.lease_ms >= before->due_lease_ms)
         ++switches_after_hold;

@@ -111,8 +111,8 @@ RC_GTEST_PROP(PartialRestore, ReplacesOnlyItsNamespacesWhateverIsWrittenMeanwhil
   for (int round = 0; round < 3; ++round) {
     write_some(80);
     const RestoreSelection& selection = selections[dice.below(selections.size())];
-    std::map<std::string, KeyTexts> wanted;
-    for (const auto& [from, to] : selection) wanted[to] = content_of(store, from, false);
+    std::map<std::string, KeyTexts> expected;
+    for (const auto& [from, to] : selection) expected[to] = content_of(store, from, false);
     const std::vector<RestoreOp> ops = restore_of(store, selection, 1 + dice.below(3));
     for (size_t i = 0; i + 1 < ops.size(); ++i) {
       write(ops[i]);
@@ -122,8 +122,8 @@ RC_GTEST_PROP(PartialRestore, ReplacesOnlyItsNamespacesWhateverIsWrittenMeanwhil
     write(ops.back());
     RC_ASSERT(store.staging().last()->stage == RestoreStage::kDone);
     for (const std::string& ns : kNames) {
-      if (wanted.contains(ns)) {
-        require(content_of(store, ns, false) == wanted[ns], "a restored namespace has the snapshot's keys");
+      if (expected.contains(ns)) {
+        require(content_of(store, ns, false) == expected[ns], "a restored namespace has the snapshot's keys");
         require(store.change_log().of(ns).compacted() == store.applied(), "its watches begin again");
       } else {
         require(all_about(store, ns) == all_about(before, ns), "another namespace is untouched");

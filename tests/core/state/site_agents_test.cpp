@@ -112,8 +112,8 @@ TEST_F(SiteAgentRows, ARevocationEndsTheCredentialTheKeyAndEarlierInvitations) {
 }
 
 TEST_F(SiteAgentRows, APutRevivesNoKeyOfASiteThatHasHadAnAgent) {
-  const auto put = [&](const std::string& id, uint32_t wanted) {
-    change(PutSiteOp{id, false, {id, {{id + ":1", "dsl", 0}}, wanted}, {}});
+  const auto put = [&](const std::string& id, uint32_t desired) {
+    change(PutSiteOp{id, false, {id, {{id + ":1", "dsl", 0}}, desired}, {}});
     return generation(id);
   };
   EXPECT_EQ(claim("all", "a", "first"), Outcome::kOk);

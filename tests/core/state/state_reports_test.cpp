@@ -119,14 +119,14 @@ class StateReports : public WithAndWithoutRestarts {
     const WriteResult result = write(op, kRoot);
     return result.outcome == outcome && result.number == number;
   }
-  [[nodiscard]] bool last_restore_is(const Restoration& wanted) const {
+  [[nodiscard]] bool last_restore_is(const Restoration& expected) const {
     const auto fields = [](const Restoration& restoration) {
       const auto& [op, by, since, began, stepped, stage, first, next, rows, hash, revision, end, counts,
                    first_collection, began_lease_ms] = restoration;
       return std::tie(op, by, since, began, stepped, stage, first, next, rows, hash, revision, end, counts,
                       first_collection, began_lease_ms);
     };
-    return fields(store.staging().last().value()) == fields(wanted);
+    return fields(store.staging().last().value()) == fields(expected);
   }
 
  private:
@@ -153,10 +153,10 @@ TEST_P(StateReports, ARestoreShowsItsProgress) {
   write(PutOp{"ns", "later", Blob("v"), "", {}});
   const BeginRestoreOp begin{"r", Index{7}, 8, {{3, 4}}, 3};
   EXPECT_TRUE(step(begin, kOk, 1));
-  Restoration wanted{
+  Restoration expected{
       begin, "root", store.applied(), now.wall_ms, now.lease_ms, RestoreStage::kStaging, 1, 1, 0, 0, {}, 0,
       {},    {}};
-  EXPECT_TRUE(last_restore_is(wanted));
+  EXPECT_TRUE(last_restore_is(expected));
   StagedSum sum;
   for (uint64_t number = 1; number <= 3; ++number) {
     std::string rows;
@@ -164,28 +164,28 @@ TEST_P(StateReports, ARestoreShowsItsProgress) {
     EXPECT_TRUE(sum.add(rows));
     EXPECT_TRUE(step(StageRowsOp{"r", number + 1, Blob(rows)}, kOutOfOrder, number));
     EXPECT_TRUE(step(StageRowsOp{"r", number, Blob(rows)}, kOk, number + 1));
-    wanted.stepped_lease_ms = now.lease_ms;
-    wanted.next_piece = number + 1;
-    wanted.rows = number;
-    wanted.hash = sum.hash;
+    expected.stepped_lease_ms = now.lease_ms;
+    expected.next_piece = number + 1;
+    expected.rows = number;
+    expected.hash = sum.hash;
     EXPECT_TRUE(step(StageRowsOp{"r", number, Blob(rows)}, kOk, number + 1) && step(begin, kOk, number + 1));
-    EXPECT_TRUE(last_restore_is(wanted)) << "what is repeated or too early is no progress";
+    EXPECT_TRUE(last_restore_is(expected)) << "what is repeated or too early is no progress";
   }
   EXPECT_TRUE(step(BeginRestoreOp{"other", Index{7}, 8, {}, 3}, kRestoreUnderWay, 4));
   EXPECT_TRUE(step(DropStagedOp{"r", true}, kRestoreUnderWay, 3));
 
   EXPECT_TRUE(step(FinishRestoreOp{"r", 3, sum.hash, false}, kOk, 0));
-  wanted.stage = RestoreStage::kDone;
-  wanted.revision = store.applied();
-  wanted.ended_wall_ms = now.wall_ms;
-  wanted.counts.put = 2;
-  wanted.counts.unchanged = wanted.counts.deleted = 1;
+  expected.stage = RestoreStage::kDone;
+  expected.revision = store.applied();
+  expected.ended_wall_ms = now.wall_ms;
+  expected.counts.put = 2;
+  expected.counts.unchanged = expected.counts.deleted = 1;
   EXPECT_EQ(store.get("ns", "2")->expires_lease_ms, 0);
   EXPECT_TRUE(step(begin, kRestoreOver, 4) && step(StageRowsOp{"r", 1, {}}, kRestoreOver, 4));
   EXPECT_TRUE(step(FinishRestoreOp{"r", 3, sum.hash + 1, false}, kMismatch, 0));
   EXPECT_TRUE(step(DropStagedOp{"r", true}, kOk, 1));
-  wanted.first_piece = 3;
-  EXPECT_TRUE(last_restore_is(wanted));
+  expected.first_piece = 3;
+  EXPECT_TRUE(last_restore_is(expected));
   EXPECT_TRUE(step(BeginRestoreOp{"next", Index{7}, 8, {}, 3}, kRestoreLeft, 4));
 
   EXPECT_TRUE(step(BeginRestoreOp{"next", Index{7}, 8, {}, 3}, kOk, 1));
@@ -196,14 +196,14 @@ TEST_P(StateReports, ARestoreShowsItsProgress) {
 
 TEST_P(StateReports, TheLatestLeadersAreListedAndAllAreCounted) {
   lower(Ceiling::kHistoryLeaders, 3);
-  std::vector<LeaderChange> wanted;
+  std::vector<LeaderChange> expected;
   for (uint8_t cause = 1; cause <= 6; ++cause) {
     pass(1);
     const LeaderRecord record{"n" + std::to_string(cause), static_cast<LeaderCause>(cause)};
     apply(EntryKind::kLeader, serialized(record));
-    wanted.insert(wanted.begin(), {store.applied(), Term{1}, record.leader, record.cause, now});
-    if (wanted.size() > 3) wanted.pop_back();
-    EXPECT_TRUE(std::ranges::equal(store.history().changes, wanted));
+    expected.insert(expected.begin(), {store.applied(), Term{1}, record.leader, record.cause, now});
+    if (expected.size() > 3) expected.pop_back();
+    EXPECT_TRUE(std::ranges::equal(store.history().changes, expected));
     EXPECT_EQ(store.history().total, cause);
   }
 }

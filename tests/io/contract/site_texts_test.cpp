@@ -18,12 +18,12 @@ using TextCases = std::vector<std::pair<std::string, std::string>>;
 // `describe` makes a text of a value. A case that begins with '!' wants a mistake with the rest in its
 // reason.
 void expect_read(const auto& read, const auto& describe, const TextCases& cases) {
-  for (const auto& [text, wanted] : cases) {
+  for (const auto& [text, expected] : cases) {
     const auto result = read(text);
     const std::optional<Error> mistake = result.failure();
     const std::string got = mistake ? "!" + mistake->message : describe(*result);
-    const bool is_wanted_mistake = mistake && wanted.starts_with('!') && got.contains(wanted.substr(1));
-    EXPECT_TRUE(is_wanted_mistake || got == wanted) << text << " gives " << got << ", not " << wanted;
+    const bool is_wanted_mistake = mistake && expected.starts_with('!') && got.contains(expected.substr(1));
+    EXPECT_TRUE(is_wanted_mistake || got == expected) << text << " gives " << got << ", not " << expected;
   }
 }
 

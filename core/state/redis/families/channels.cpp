@@ -78,16 +78,16 @@ void count_subscribers(Call& c) {
 
 // CONFIG SET notify-keyspace-events.
 void set_key_events(Call& c) {
-  std::string wanted(c[1]);
-  if (wanted.find_first_not_of(std::string(kEventLetters) + 'A') != std::string::npos) {
+  std::string requested(c[1]);
+  if (requested.find_first_not_of(std::string(kEventLetters) + 'A') != std::string::npos) {
     fail(
         "ERR CONFIG SET failed (possibly related to argument 'notify-keyspace-events') - Invalid event class "
         "character. Use 'Ag$lshzxeKEtmdn'.");
   }
-  if (wanted.contains('A')) wanted += kAllEventLetters;
+  if (requested.contains('A')) requested += kAllEventLetters;
   std::string letters;
   for (const char letter : kEventLetters) {
-    if (wanted.contains(letter)) letters += letter;
+    if (requested.contains(letter)) letters += letter;
   }
   if (letters.starts_with(kAllEventLetters)) letters.replace(0, kAllEventLetters.size(), "A");
   const std::string_view application = c.context.application;

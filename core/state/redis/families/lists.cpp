@@ -65,21 +65,21 @@ void pop(Call& c) {
 }
 
 // Pops from the first of the keys that has something for this client, or waits.
-void pop_from_first(Call& c, const MultiPop& wanted, bool replies_array, std::optional<int64_t> timeout_ms) {
-  for (const std::string_view key : wanted.keys) {
+void pop_from_first(Call& c, const MultiPop& request, bool replies_array, std::optional<int64_t> timeout_ms) {
+  for (const std::string_view key : request.keys) {
     const Object list = c.open_to_pop(key, ValueType::kList);
     if (!c.has_turn(list)) continue;
     const std::vector<Tree::Entry> popped =
-        pop_elements(c, list, wanted.is_first_end, count_to_pop(c, list, wanted));
+        pop_elements(c, list, request.is_first_end, count_to_pop(c, list, request));
     c.out.array(2);
     c.text(key);
     replies_array ? reply_elements(c, popped) : c.text(popped.front().value);
     if (!c.context.waiter) return;
-    std::vector<std::string_view> back{wanted.is_first_end ? "lpush" : "rpush", key};
+    std::vector<std::string_view> back{request.is_first_end ? "lpush" : "rpush", key};
     for (auto entry = popped.rbegin(); entry != popped.rend(); ++entry) back.push_back(entry->value);
     return pack(c.give_back, back);
   }
-  timeout_ms ? c.wait_for(wanted.keys, *timeout_ms) : c.out.null_array();
+  timeout_ms ? c.wait_for(request.keys, *timeout_ms) : c.out.null_array();
 }
 
 void blocking_pop(Call& c) {
@@ -90,8 +90,8 @@ void blocking_pop(Call& c) {
 void lmpop(Call& c) { pop_from_first(c, read_multi_pop(c, 1, "left", "right"), true, std::nullopt); }
 
 void blmpop(Call& c) {
-  const MultiPop wanted = read_multi_pop(c, 2, "left", "right");
-  pop_from_first(c, wanted, true, read_timeout(c, 1));
+  const MultiPop request = read_multi_pop(c, 2, "left", "right");
+  pop_from_first(c, request, true, read_timeout(c, 1));
 }
 
 void lmove(Call& c) {

@@ -133,12 +133,12 @@ void zpop(Call& c) {
 }
 
 // Pops from the first of the keys that has something for this client, or waits.
-void pop_from_first_set(Call& c, const MultiPop& wanted, bool replies_array,
+void pop_from_first_set(Call& c, const MultiPop& request, bool replies_array,
                         std::optional<int64_t> timeout_ms) {
-  for (const std::string_view key : wanted.keys) {
+  for (const std::string_view key : request.keys) {
     const Object set = c.open_to_pop(key, ValueType::kSortedSet);
     if (!c.has_turn(set)) continue;
-    const std::vector<Named> popped = pop_scored(c, set, wanted.is_first_end, count_to_pop(c, set, wanted));
+    const std::vector<Named> popped = pop_scored(c, set, request.is_first_end, count_to_pop(c, set, request));
     c.out.array(replies_array ? 2 : 3);
     c.text(key);
     if (replies_array) c.out.array(popped.size());
@@ -150,7 +150,7 @@ void pop_from_first_set(Call& c, const MultiPop& wanted, bool replies_array,
     }
     return pack(c.give_back, back);
   }
-  timeout_ms ? c.wait_for(wanted.keys, *timeout_ms) : c.out.null_array();
+  timeout_ms ? c.wait_for(request.keys, *timeout_ms) : c.out.null_array();
 }
 
 void bzpop(Call& c) {
@@ -161,8 +161,8 @@ void bzpop(Call& c) {
 void zmpop(Call& c) { pop_from_first_set(c, read_multi_pop(c, 1, "min", "max"), true, std::nullopt); }
 
 void bzmpop(Call& c) {
-  const MultiPop wanted = read_multi_pop(c, 2, "min", "max");
-  pop_from_first_set(c, wanted, true, read_timeout(c, 1));
+  const MultiPop request = read_multi_pop(c, 2, "min", "max");
+  pop_from_first_set(c, request, true, read_timeout(c, 1));
 }
 
 void zscan(Call& c) {

@@ -205,15 +205,16 @@ struct DesiredId {
 
 void xadd(Call& c) {
   const Trim trim = read_trim(c);
-  const DesiredId wanted = trim.end < c.count() ? DesiredId::of(c[trim.end]) : DesiredId{};
+  const DesiredId desired = trim.end < c.count() ? DesiredId::of(c[trim.end]) : DesiredId{};
   check_trim(c, trim);
   if (trim.end + 3 > c.count() || (c.count() - trim.end) % 2 == 0) fail(wrong_word_count("xadd"));
-  if (wanted.ms == 0U && wanted.sequence == 0U) fail("ERR The ID specified in XADD must be greater than 0-0");
+  if (desired.ms == 0U && desired.sequence == 0U)
+    fail("ERR The ID specified in XADD must be greater than 0-0");
   Object stream = open_stream(c, c[1]);
   if (!stream.exists && trim.needs_stream) return c.out.null();
   if (stream.head.last == kLastId)
     fail("ERR The stream has exhausted the last possible ID, unable to add more items");
-  const StreamId id = wanted.after(stream.head.last, static_cast<uint64_t>(c.context.now.wall_ms));
+  const StreamId id = desired.after(stream.head.last, static_cast<uint64_t>(c.context.now.wall_ms));
   if (id <= stream.head.last)
     fail("ERR The ID specified in XADD is equal or smaller than the target stream top item");
   std::string fields;

@@ -35,11 +35,11 @@ void OwnPorts::observe(const Enrolment& self, const Wanted& cluster, const Hapro
   }
   if (Clock::now() < next_look_) return;
   next_look_ = Clock::now() + limits::kBalancerProbeInterval;
-  const std::array<uint64_t, limits::kBalancerPortsMax> wanted{https_listener(text_of(kHaproxyDefaults)).port,
+  const std::array<uint64_t, limits::kBalancerPortsMax> ports{https_listener(text_of(kHaproxyDefaults)).port,
                                                               cluster.redis_port.value_or(0),
                                                               cluster.etcd_port.value_or(0)};
   for (size_t i = 0; i < frontends_.size(); ++i) {
-    const auto port = static_cast<uint16_t>(wanted.at(i));
+    const auto port = static_cast<uint16_t>(ports.at(i));
     // The operator may have bound it to another address or port.
     const bool listens =
         port != 0 && haproxy.accepts.at(i).has_value() && !dev::is_free({self.address, port});

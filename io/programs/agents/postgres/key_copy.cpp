@@ -138,10 +138,10 @@ void copy_namespace(Cluster& cluster, Schema& schema, const std::string& ns, uin
 }  // namespace
 
 size_t export_keys(Cluster& cluster, Schema& schema, const ExportState& stored,
-                   const std::set<std::string>& wanted, const Marker& marker) {
+                   const std::set<std::string>& namespaces, const Marker& marker) {
   std::set<std::string> known;
   for (const std::string& ns : stored.namespaces) {
-    if (!wanted.contains(ns)) {
+    if (!namespaces.contains(ns)) {
       print_warning("namespace " + ns +
                     " is no longer listed in --namespace; deleting its rows from the keys table");
       schema.remove_other_keys(ns);
@@ -150,10 +150,10 @@ size_t export_keys(Cluster& cluster, Schema& schema, const ExportState& stored,
     }
   }
   const std::set<std::string> current = follow_changes(cluster, schema, known, stored.revision, marker);
-  for (const std::string& ns : wanted) {
+  for (const std::string& ns : namespaces) {
     if (!current.contains(ns)) copy_namespace(cluster, schema, ns, marker.revision);
   }
-  return wanted.size() - current.size();
+  return namespaces.size() - current.size();
 }
 
 }  // namespace patronus::ctl::postgres

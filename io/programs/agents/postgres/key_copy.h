@@ -15,6 +15,6 @@ namespace patronus::ctl::postgres {
 // is too short for that, is copied as it was at the marker. Deletes the namespaces that aren't wanted.
 // Returns how many were copied. Throws Failure.
 size_t export_keys(Cluster& cluster, Schema& schema, const ExportState& stored,
-                   const std::set<std::string>& wanted, const Marker& marker);
+                   const std::set<std::string>& namespaces, const Marker& marker);
 
 }  // namespace patronus::ctl::postgres

@@ -72,8 +72,8 @@ void Schema::create(const std::string& cluster_id) {
 }
 
 // Fails if that is impossible. A user's own column of the same name is never overwritten.
-void Schema::add_columns(const ExportTable& wanted, std::span<const Column> columns) {
-  const std::string table = qualified(name_, wanted.name);
+void Schema::add_columns(const ExportTable& target, std::span<const Column> columns) {
+  const std::string table = qualified(name_, target.name);
   std::string names;
   std::string additions;
   for (const Column& column : columns) {
@@ -91,12 +91,12 @@ void Schema::add_columns(const ExportTable& wanted, std::span<const Column> colu
   if (present == columns.size()) return;
   const std::string statement = "ALTER TABLE " + table + " " + additions;
   if (present > 0) {
-    throw Failure::lasting("table " + std::string(wanted.name) + " in " + place() + " needs the columns " +
+    throw Failure::lasting("table " + std::string(target.name) + " in " + place() + " needs the columns " +
                                names + "; rename the existing column with the conflicting name",
                            kConflict);
   }
   if (!is_owner) {
-    throw Failure::lasting("table " + std::string(wanted.name) + " in " + place() +
+    throw Failure::lasting("table " + std::string(target.name) + " in " + place() +
                                " lacks columns; as the table owner, run: " + statement,
                            kNotAllowed);
   }

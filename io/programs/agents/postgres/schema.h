@@ -70,7 +70,7 @@ class Schema {
 
  private:
   void create(const std::string& cluster_id);
-  void add_columns(const ExportTable& wanted, std::span<const Column> columns);
+  void add_columns(const ExportTable& target, std::span<const Column> columns);
   ExportState read_state(std::string_view locking);
   std::string state_table() const { return qualified(name_, "export_state"); }
 

@@ -21,10 +21,10 @@ namespace {
 constexpr int kCompacted = 410;
 
 Question watch_request(const std::set<std::string>& namespaces, uint64_t seen, const Marker& marker) {
-  contract::WantedWatches wanted;
-  for (const std::string& ns : namespaces) wanted.watches.push_back({ns, "", Index{seen + 1}});
-  wanted.watches.push_back({marker.ns, marker.key, Index{marker.revision}});
-  return to(contract::kWatchLists).with(wanted).repeatable();
+  contract::WantedWatches body;
+  for (const std::string& ns : namespaces) body.watches.push_back({ns, "", Index{seen + 1}});
+  body.watches.push_back({marker.ns, marker.key, Index{marker.revision}});
+  return to(contract::kWatchLists).with(body).repeatable();
 }
 
 void take_event(const client::WatchEvent& event, const std::set<std::string>& namespaces,

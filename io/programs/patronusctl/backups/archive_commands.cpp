@@ -141,7 +141,7 @@ int set_targets(Cluster& cluster, const SetArguments& args) {
   std::vector<contract::StoredTargetView> named = stored->targets;
   std::erase_if(named, [&](const contract::StoredTargetView& view) {
     return !std::ranges::contains(body.targets, place_of_url(view.url),
-                                  [](const auto& wanted) { return place_of_url(wanted.url); });
+                                  [](const auto& desired) { return place_of_url(desired.url); });
   });
   auto until = std::chrono::steady_clock::now() + kFirstBaseTimeout;
   using enum NodeArchives::State;

@@ -71,10 +71,10 @@ std::vector<Interface> interfaces_here() {
 }
 
 const Interface* interface_with(const std::vector<Interface>& all, const std::string& address) {
-  const std::optional<Network> wanted = Network::parse(address);
-  if (!wanted) return nullptr;
+  const std::optional<Network> parsed = Network::parse(address);
+  if (!parsed) return nullptr;
   const auto found = std::ranges::find_if(all, [&](const Interface& interface) {
-    return interface.address.address_bytes() == wanted->address_bytes();
+    return interface.address.address_bytes() == parsed->address_bytes();
   });
   return found == all.end() ? nullptr : &*found;
 }

@@ -91,17 +91,17 @@ HttpReply update_json(Cluster& cluster, const Question& put, const ChangeJson& c
     const std::string present = is_new ? "{}" : successful(read).body;
     const auto [before, after] = change(present);
     if (!is_new && before == after) return read;
-    picojson::object wanted = parsed_members(present);
+    picojson::object merged = parsed_members(present);
     picojson::object known = parsed_members(before);
     Question question = put;
     question.headers.push_back(is_new ? "If-None-Match: *"
-                                      : "If-Match: \"" + wanted["mod_revision"].to_str() + "\"");
+                                     : "If-Match: \"" + merged["mod_revision"].to_str() + "\"");
     for (const auto& [name, value] : parsed_members(after)) {
-      if (is_new || known[name] != value) wanted[name] = value;
+      if (is_new || known[name] != value) merged[name] = value;
       known.erase(name);
     }
-    for (const auto& [left_out, value] : known) wanted.erase(left_out);
-    question.body = picojson::value(wanted).serialize();
+    for (const auto& [left_out, value] : known) merged.erase(left_out);
+    question.body = picojson::value(merged).serialize();
     apply_once(question);
     HttpReply written = cluster.ask(question);
     if (written.status != 412 || attempts == kChangeAttempts) return successful(std::move(written));

@@ -111,15 +111,15 @@ ProvisionOptions desired_certificates(const Api& api, const Release& release, co
     std::erase(options.names, node);
     break;
   }
-  std::vector<std::string> wanted{release.name,
-                                  release.name + domain,
-                                  release.name + "-redis" + domain,
-                                  release.name + "-etcd" + domain,
-                                  "*." + release.name + "-nodes" + domain,
-                                  "localhost",
-                                  "127.0.0.1"};
-  for (const std::string& name : release.names) wanted.push_back(ascii_lower(name));
-  for (const std::string& name : wanted) {
+  std::vector<std::string> desired{release.name,
+                                   release.name + domain,
+                                   release.name + "-redis" + domain,
+                                   release.name + "-etcd" + domain,
+                                   "*." + release.name + "-nodes" + domain,
+                                   "localhost",
+                                   "127.0.0.1"};
+  for (const std::string& name : release.names) desired.push_back(ascii_lower(name));
+  for (const std::string& name : desired) {
     if (std::ranges::count(options.names, name) > 0) continue;
     options.names.push_back(name);
     has_new_name = true;

@@ -120,10 +120,10 @@ contract::SiteInvitationRequest site_invitation_wanted(const SiteInviteOptions& 
 }
 
 int invite_site_machines(Cluster& cluster, const SiteInviteOptions& options) {
-  const contract::SiteInvitationRequest wanted = site_invitation_wanted(options);
+  const contract::SiteInvitationRequest request = site_invitation_wanted(options);
   auth::SiteInvitationText text{
       {}, addresses_for_agents(cluster, options), authorities_for_agents(cluster, options)};
-  const auto made = call(cluster, to(contract::kInviteSites).with(wanted));
+  const auto made = call(cluster, to(contract::kInviteSites).with(request));
   text.secret = json::base64url_decode(made->secret).value_or("");
   const contract::SiteInvitationView& view = *made;
   const PrintedInvitation printed{view, auth::format_site_invitation(text), text.endpoints, made->left_out};

@@ -19,10 +19,10 @@ bool is_plain_device_name(std::string_view name) {
          name.find_first_of("\"'#\\,") == std::string_view::npos;
 }
 
-bool is_same_hop(const NextHop& present, const NextHop& wanted) {
+bool is_same_hop(const NextHop& present, const NextHop& desired) {
   if (present.is_exposed) return false;
-  return present.is_block == wanted.is_block && present.gateway == wanted.gateway &&
-         (present.device == wanted.device || (wanted.device.empty() && !wanted.gateway.empty()));
+  return present.is_block == desired.is_block && present.gateway == desired.gateway &&
+         (present.device == desired.device || (desired.device.empty() && !desired.gateway.empty()));
 }
 
 std::string route_arguments(const Network& network, const NextHop& hop) {

@@ -48,7 +48,7 @@ struct ListedRule {
 
 [[nodiscard]] bool is_plain_device_name(std::string_view name);
 // Linux finds the device of a gateway itself.
-[[nodiscard]] bool is_same_hop(const NextHop& present, const NextHop& wanted);
+[[nodiscard]] bool is_same_hop(const NextHop& present, const NextHop& desired);
 [[nodiscard]] std::string route_arguments(const Network& network, const NextHop& hop);
 // A route with several next hops is there once for each.
 [[nodiscard]] std::vector<ListedRoute> routes_in(const std::string& listing, bool is_v6);

@@ -23,11 +23,11 @@ CheckPace::Duration CheckPace::interval_after(Duration check_time) {
   return std::clamp(kIntervalPerCheckTime * std::ranges::min(recent_), kIntervalMin, kIntervalMax);
 }
 
-void RouteKeeper::follow(Wanted wanted, MachineNetworks machine) {
+void RouteKeeper::follow(Wanted desired, MachineNetworks machine) {
   std::map<PairKey, size_t> index;
   std::set<size_t> switched;
-  for (size_t i = 0; i < wanted.pairs.size(); ++i) {
-    DesiredPair& pair = wanted.pairs[i];
+  for (size_t i = 0; i < desired.pairs.size(); ++i) {
+    DesiredPair& pair = desired.pairs[i];
     index.emplace(pair.key, i);
     const auto known = index_.find(pair.key);
     if (known == index_.end()) continue;
@@ -36,21 +36,21 @@ void RouteKeeper::follow(Wanted wanted, MachineNetworks machine) {
     if (pair.path != before.path || switched_.contains(known->second)) switched.insert(i);
   }
   machine_ = std::move(machine);
-  take_layout(lay_out(wanted, machine_), wanted);
-  wanted_ = std::move(wanted);
+  take_layout(lay_out(desired, machine_), desired);
+  wanted_ = std::move(desired);
   index_ = std::move(index);
   switched_ = std::move(switched);
   std::erase_if(told_, [&](const auto& told) { return !index_.contains(told.first); });
 }
 
 // `layout` is that of `wanted`, while index_ still belongs to layout_.
-void RouteKeeper::take_layout(RouteLayout layout, const Wanted& wanted) {
+void RouteKeeper::take_layout(RouteLayout layout, const Wanted& desired) {
   size_t routes = 0;
-  for (size_t i = 0; i < wanted.pairs.size(); ++i) {
+  for (size_t i = 0; i < desired.pairs.size(); ++i) {
     const std::vector<Network>& networks = layout.shares[i].networks;
     if (networks.empty()) continue;
     routes += networks.size();
-    const auto known = index_.find(wanted.pairs[i].key);
+    const auto known = index_.find(desired.pairs[i].key);
     if (known == index_.end() || layout_.shares[known->second].networks != networks) needs_complete_ = true;
   }
   size_t routes_before = 0;

@@ -37,7 +37,7 @@ class RouteKeeper {
   RouteKeeper(RoutingMode mode, RouteTarget& target) : mode_(mode), target_(target) {}
 
   // These four only note what the next apply() has to do.
-  void follow(Wanted wanted, MachineNetworks machine);
+  void follow(Wanted desired, MachineNetworks machine);
   // Returns true if the pair needs its block in the guard table from now on.
   bool switch_path(const PairKey& pair, PathInUse path);
   void set_machine(MachineNetworks machine);
@@ -54,7 +54,7 @@ class RouteKeeper {
   [[nodiscard]] bool has_unresolved_name() const;
 
  private:
-  void take_layout(RouteLayout layout, const Wanted& wanted);
+  void take_layout(RouteLayout layout, const Wanted& desired);
   [[nodiscard]] RouteBatch next_batch() const;
   [[nodiscard]] Outcome outcome_of(size_t pair) const;
 

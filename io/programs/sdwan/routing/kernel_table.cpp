@@ -90,15 +90,15 @@ void KernelTable::replace_routes(const Hops& routes, BatchResult& result) {
 }
 
 void KernelTable::remove_others(const RouteBatch& batch, BatchResult& result) {
-  std::set<Network> wanted(batch.exceptions.begin(), batch.exceptions.end());
-  for (const PairRoute& route : batch.routes) wanted.insert(route.network);
+  std::set<Network> desired(batch.exceptions.begin(), batch.exceptions.end());
+  for (const PairRoute& route : batch.routes) desired.insert(route.network);
   std::vector<std::string> commands;
   // A wide route comes before the exceptions within it, so they are never uncovered.
   std::erase_if(present_, [&](const auto& route) {
     const bool is_address_exception = !route.second.is_block && route.second.device.empty() &&
                                       route.second.gateway.empty() &&
                                       route.first.length == route.first.full_length();
-    if (wanted.contains(route.first) || (batch.keeps_address_exceptions && is_address_exception))
+    if (desired.contains(route.first) || (batch.keeps_address_exceptions && is_address_exception))
       return false;
     commands.push_back("route delete " + route.first.text() + in_own_table() + " metric " +
                        std::to_string(kOwnMetric));
@@ -114,21 +114,21 @@ Result<> KernelTable::set_rule(bool is_v6, BatchResult& result) {
   // IPv4 networks come first.
   const bool is_needed =
       !present_.empty() && (is_v6 ? present_.rbegin()->first.is_v6 : !present_.begin()->first.is_v6);
-  const ListedRule wanted{options_.rule_priority, options_.table_number, std::string(kOwnProtocol)};
+  const ListedRule desired{options_.rule_priority, options_.table_number, std::string(kOwnProtocol)};
   const auto is_wanted = [&](const ListedRule& rule) {
-    return is_needed && rule.priority == wanted.priority && !rule.is_exposed();
+    return is_needed && rule.priority == desired.priority && !rule.is_exposed();
   };
   std::vector<ListedRule>& rules = rules_[is_v6];
   std::vector<std::string> commands;
   if (is_needed && std::ranges::none_of(rules, is_wanted))
-    commands.push_back("rule add priority " + std::to_string(wanted.priority) + in_own_table() +
-                       " protocol " + wanted.protocol);
+    commands.push_back("rule add priority " + std::to_string(desired.priority) + in_own_table() +
+                       " protocol " + desired.protocol);
   for (const ListedRule& other : rules) {
     if (!is_wanted(other)) commands.push_back(other.deletion());
   }
   const auto errors = run_commands(commands, is_v6, result);
   if (!errors.empty()) return Error::failed("can't change the routing rule: " + errors.begin()->second);
-  rules.assign(is_needed ? 1 : 0, wanted);
+  rules.assign(is_needed ? 1 : 0, desired);
   return {};
 }
 

@@ -37,13 +37,13 @@ class PrefixMap {
 };
 
 // Each value completes the sentence "10.1.0.0/24 is not routed: it ...".
-PrefixMap<std::string_view> untouchable_networks(const Wanted& wanted, const MachineNetworks& machine) {
+PrefixMap<std::string_view> untouchable_networks(const Wanted& desired, const MachineNetworks& machine) {
   PrefixMap<std::string_view> all;
-  for (const Network& network : wanted.own_networks)
+  for (const Network& network : desired.own_networks)
     all.add(network.masked(), "belongs to this site's own networks");
   for (const Network& network : machine.connected) all.add(network.masked(), "is directly connected");
   for (const Network& address : machine.cluster) all.add(address, "is a cluster address");
-  for (const std::string& text : wanted.peer_addresses) {
+  for (const std::string& text : desired.peer_addresses) {
     if (const auto address = Network::parse_address(text)) all.add(*address, "is a peer's uplink address");
   }
   return all;
@@ -112,13 +112,13 @@ bool is_public(const Network& address) {
   return !is_within(address, private_networks()) && !is_within(address, kSpecial);
 }
 
-RouteLayout lay_out(const Wanted& wanted, const MachineNetworks& machine) {
-  const PrefixMap<std::string_view> untouchable = untouchable_networks(wanted, machine);
+RouteLayout lay_out(const Wanted& desired, const MachineNetworks& machine) {
+  const PrefixMap<std::string_view> untouchable = untouchable_networks(desired, machine);
   PrefixMap<const DesiredPair*> taken;
   RouteLayout layout;
-  layout.shares.resize(wanted.pairs.size());
-  for (const size_t i : in_order_of_priority(wanted.pairs)) {
-    const DesiredPair& pair = wanted.pairs[i];
+  layout.shares.resize(desired.pairs.size());
+  for (const size_t i : in_order_of_priority(desired.pairs)) {
+    const DesiredPair& pair = desired.pairs[i];
     PairShare& share = layout.shares[i];
     if (pair.networks.empty()) share.note = "there are no networks to route to " + pair.peer_name;
     for (const Network& prefix : pair.networks) {
@@ -149,7 +149,7 @@ RouteLayout lay_out(const Wanted& wanted, const MachineNetworks& machine) {
   for (const Network& route : machine.statics) {
     const auto* summary = taken.around(route);
     if (summary == nullptr || summary->first == route || untouchable.around(route) != nullptr) continue;
-    PairShare& share = layout.shares[static_cast<size_t>(summary->second - wanted.pairs.data())];
+    PairShare& share = layout.shares[static_cast<size_t>(summary->second - desired.pairs.data())];
     if (!share.note.empty()) continue;
     share.hides_route = true;
     share.note = summary->first.text() + " shadows this machine's static route to " + route.text() +

@@ -41,6 +41,6 @@ struct RouteLayout {
 
 // The shares are meant for a router that prefers the longest prefix. Of a network that is wider than the
 // allowed ones, the allowed parts are routed.
-[[nodiscard]] RouteLayout lay_out(const Wanted& wanted, const MachineNetworks& machine);
+[[nodiscard]] RouteLayout lay_out(const Wanted& desired, const MachineNetworks& machine);
 
 }  // namespace patronus::ctl::routing

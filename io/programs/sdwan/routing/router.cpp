@@ -79,15 +79,15 @@ class Router::Threads {
     CheckPace pace;
     auto next_check = CheckClock::now() + CheckPace::kIntervalMin;
     while (worker_.wait_until(next_check, has_work)) {
-      auto [wanted, switches] = worker_.locked([&](Shared& shared) {
+      auto [desired, switches] = worker_.locked([&](Shared& shared) {
         if (std::exchange(shared.has_skipped, false)) keeper.forget_outcomes();
         return std::pair(std::exchange(shared.wanted, std::nullopt), std::exchange(shared.switches, {}));
       });
-      if (wanted) {
-        MachineNetworks machine = machine_for(*wanted);
-        keeper.follow(std::move(*wanted), std::move(machine));
+      if (desired) {
+        MachineNetworks machine = machine_for(*desired);
+        keeper.follow(std::move(*desired), std::move(machine));
       }
-      bool needs_underlay = wanted.has_value();
+      bool needs_underlay = desired.has_value();
       for (auto& [pair, path] : switches)
         needs_underlay = keeper.switch_path(pair, std::move(path)) || needs_underlay;
       if (needs_underlay) keep_underlay(keeper);
@@ -120,14 +120,14 @@ class Router::Threads {
     publish({{}, table.apply({.is_complete = true}).log});
   }
 
-  MachineNetworks machine_for(const Wanted& wanted) {
+  MachineNetworks machine_for(const Wanted& desired) {
     MachineNetworks machine;
     if (options_.mode() == RoutingMode::kOff) return machine;
     for (const std::string& text : options_.networks) {
       if (const auto network = Network::parse(text)) machine.allowed.push_back(network->masked());
     }
     machine.connected = connected_networks();
-    ClusterAddresses::Found cluster = cluster_.of(wanted.cluster_hosts);
+    ClusterAddresses::Found cluster = cluster_.of(desired.cluster_hosts);
     machine.cluster = std::move(cluster.addresses);
     machine.has_unresolved_cluster = cluster.has_unresolved;
     if (underlay_ && CheckClock::now() >= statics_until_) {
@@ -169,7 +169,7 @@ Router::Router(RoutingOptions options, std::function<void()> notify)
 
 Router::~Router() = default;
 
-void Router::follow(Wanted wanted) {
+void Router::follow(Wanted desired) {
   threads_->worker().submit([&](Threads::Shared& shared) {
     // A pair without a path keeps its latest one, which the thread may not have seen yet.
     std::map<PairKey, PathInUse> unseen = std::exchange(shared.switches, {});
@@ -177,11 +177,11 @@ void Router::follow(Wanted wanted) {
       DesiredPair& pair = shared.wanted->pairs[i];
       if (pair.path) unseen.try_emplace(std::move(pair.key), std::move(*pair.path));
     }
-    for (DesiredPair& pair : wanted.pairs) {
+    for (DesiredPair& pair : desired.pairs) {
       if (!pair.path && unseen.contains(pair.key)) pair.path = unseen.at(pair.key);
     }
     shared.has_skipped = shared.wanted.has_value();
-    shared.wanted = std::move(wanted);
+    shared.wanted = std::move(desired);
   });
 }
 

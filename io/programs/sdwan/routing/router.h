@@ -25,7 +25,7 @@ class Router {
   Router& operator=(const Router&) = delete;
 
   // Replaces all that is wanted, at a cost proportional to its size. Only routes that differ are changed.
-  void follow(Wanted wanted);
+  void follow(Wanted desired);
   // Changes the path of one pair of the latest follow(), at a cost proportional to that pair's networks.
   void switch_path(const PairKey& pair, PathInUse path);
 

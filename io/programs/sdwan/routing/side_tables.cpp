@@ -55,12 +55,12 @@ bool defaults_to_internet(const MachineRoutes& machine, bool is_v6) {
          });
 }
 
-void add_guard(const RoutingOptions& options, const Wanted& wanted, const RouteLayout& layout,
+void add_guard(const RoutingOptions& options, const Wanted& desired, const RouteLayout& layout,
                const MachineRoutes& machine, SideRoutes& routes) {
   const uint32_t table = guard_table(options);
   std::set<bool> families;
-  for (size_t i = 0; i < wanted.pairs.size(); ++i) {
-    if (!options.wireguard && !(wanted.pairs[i].uses_tunnels && wanted.pairs[i].path)) continue;
+  for (size_t i = 0; i < desired.pairs.size(); ++i) {
+    if (!options.wireguard && !(desired.pairs[i].uses_tunnels && desired.pairs[i].path)) continue;
     for (const Network& network : layout.shares[i].networks) {
       routes[{table, network, kBlockMetric}] = kBlock;
       families.insert(network.is_v6);
@@ -96,13 +96,13 @@ uint32_t probe_table(const RoutingOptions& options, size_t line, size_t peer_lin
   return guard_table(options) + static_cast<uint32_t>(10 * (line + 1) + peer_line + 1);
 }
 
-SideRoutes side_routes(const RoutingOptions& options, const Wanted& wanted, const RouteLayout& layout,
+SideRoutes side_routes(const RoutingOptions& options, const Wanted& desired, const RouteLayout& layout,
                        const MachineRoutes& machine) {
   SideRoutes routes;
-  add_guard(options, wanted, layout, machine, routes);
-  for (size_t line = 0; options.wireguard && line < wanted.uplinks.size(); ++line)
-    add_uplink(uplink_table(options, line), wanted.uplinks[line], machine, routes);
-  for (const ProbeRoute& probe : wanted.probe_routes) {
+  add_guard(options, desired, layout, machine, routes);
+  for (size_t line = 0; options.wireguard && line < desired.uplinks.size(); ++line)
+    add_uplink(uplink_table(options, line), desired.uplinks[line], machine, routes);
+  for (const ProbeRoute& probe : desired.probe_routes) {
     const uint32_t table = probe_table(options, probe.line, probe.peer_line);
     routes[{table, {.is_v6 = probe.address.is_v6}, kBlockMetric}] = kBlock;
     const Result<NextHop> hop = next_hop_of(probe.address, probe.path, machine.interfaces);
@@ -120,22 +120,22 @@ bool SideTables::is_own(int64_t table) const {
   return table >= first && std::cmp_less(table - first, kSideTables);
 }
 
-Result<> SideTables::apply(const SideRoutes& wanted, bool keeps_exceptions) {
+Result<> SideTables::apply(const SideRoutes& desired, bool keeps_exceptions) {
   for (const bool is_v6 : {false, true}) {
     std::set<uint32_t> tables;
-    for (const auto& [route, hop] : wanted) {
+    for (const auto& [route, hop] : desired) {
       if (route.network.is_v6 == is_v6) tables.insert(route.table);
     }
     if (tables.empty() && empty_families_.contains(is_v6)) continue;
     empty_families_.erase(is_v6);
-    TRY(set_routes(wanted, is_v6, keeps_exceptions && !tables.empty()));
+    TRY(set_routes(desired, is_v6, keeps_exceptions && !tables.empty()));
     TRY(set_rules(tables, is_v6));
     if (tables.empty()) empty_families_.insert(is_v6);
   }
   return {};
 }
 
-Result<> SideTables::set_routes(const SideRoutes& wanted, bool is_v6, bool keeps_exceptions) {
+Result<> SideTables::set_routes(const SideRoutes& desired, bool is_v6, bool keeps_exceptions) {
   const ProgramResult listed = ip_.list("route show table all protocol " + std::string(kOwnProtocol), is_v6);
   if (!listed.error.empty()) return Error::failed(failure_of(listed));
   SideRoutes present;
@@ -151,7 +151,7 @@ Result<> SideTables::set_routes(const SideRoutes& wanted, bool is_v6, bool keeps
   // Exceptions are added before the blocks around them. Next hops come last, and may fail.
   for (const int turn : {0, 1, 2}) {
     if (turn == 2) essential = commands.size();
-    for (const auto& [route, hop] : wanted) {
+    for (const auto& [route, hop] : desired) {
       if (route.network.is_v6 != is_v6 || turn != (is_exception(hop) ? 0 : hop.is_block ? 1 : 2)) continue;
       const auto known = present.find(route);
       if (known == present.end() || !is_same_hop(known->second, hop))
@@ -160,7 +160,7 @@ Result<> SideTables::set_routes(const SideRoutes& wanted, bool is_v6, bool keeps
     }
   }
   for (const auto& [route, hop] : present) {
-    if (!wanted.contains(route) && !(keeps_exceptions && is_exception(hop)))
+    if (!desired.contains(route) && !(keeps_exceptions && is_exception(hop)))
       commands.push_back("route delete " + route.network.text() + ending(route));
   }
   std::string error;

@@ -41,7 +41,7 @@ struct MachineRoutes {
   std::vector<Network> name_servers = {};
 };
 
-[[nodiscard]] SideRoutes side_routes(const RoutingOptions& options, const Wanted& wanted,
+[[nodiscard]] SideRoutes side_routes(const RoutingOptions& options, const Wanted& desired,
                                      const RouteLayout& layout, const MachineRoutes& machine);
 
 class SideTables {
@@ -49,11 +49,11 @@ class SideTables {
   SideTables(const RoutingOptions& options, const IpProgram& ip) : options_(options), ip_(ip) {}
 
   // A route over a device that is down is no error.
-  Result<> apply(const SideRoutes& wanted, bool keeps_exceptions);
+  Result<> apply(const SideRoutes& desired, bool keeps_exceptions);
 
  private:
   [[nodiscard]] bool is_own(int64_t table) const;
-  Result<> set_routes(const SideRoutes& wanted, bool is_v6, bool keeps_exceptions);
+  Result<> set_routes(const SideRoutes& desired, bool is_v6, bool keeps_exceptions);
   Result<> set_rules(const std::set<uint32_t>& tables, bool is_v6);
 
   const RoutingOptions& options_;

@@ -95,14 +95,14 @@ Result<> Tunnels::create(const std::string& name) const {
   return started.error.empty() ? Result<>() : Error::failed(failure_of(started));
 }
 
-Result<> Tunnels::set_links(const Wanted& wanted, const std::map<std::string, Device>& present) const {
+Result<> Tunnels::set_links(const Wanted& desired, const std::map<std::string, Device>& present) const {
   std::vector<std::string> commands;
   const std::vector<Interface> here = interfaces_here();
-  for (const auto& [name, tunnel] : wanted.tunnels) {
+  for (const auto& [name, tunnel] : desired.tunnels) {
     if (if_nametoindex(name.c_str()) == 0) continue;
     if (!is_device_up(name))
       commands.push_back("link set " + name + " mtu " + std::to_string(kTunnelMtu) + " up");
-    std::set<Network> missing(wanted.tunnel_addresses.begin(), wanted.tunnel_addresses.end());
+    std::set<Network> missing(desired.tunnel_addresses.begin(), desired.tunnel_addresses.end());
     for (const Interface& interface : here) {
       if (interface.name == name && missing.erase(interface.address) == 0 &&
           interface.address.length == interface.address.full_length())
@@ -113,7 +113,7 @@ Result<> Tunnels::set_links(const Wanted& wanted, const std::map<std::string, De
                          (address.is_v6 ? " nodad" : ""));
   }
   for (const auto& [name, device] : present) {
-    if (!wanted.tunnels.contains(name)) commands.push_back("link delete " + name);
+    if (!desired.tunnels.contains(name)) commands.push_back("link delete " + name);
   }
   std::string error;
   const auto errors = ip_.run_batch(commands, false, error);
@@ -144,8 +144,8 @@ std::vector<std::string> Tunnels::change_of(const std::string& name, const Tunne
   return arguments;
 }
 
-Result<> Tunnels::configure(const std::string& name, const Wanted& wanted, const Device& present) {
-  const DesiredTunnel& tunnel = wanted.tunnels.at(name);
+Result<> Tunnels::configure(const std::string& name, const Wanted& desired, const Device& present) {
+  const DesiredTunnel& tunnel = desired.tunnels.at(name);
   std::vector<std::vector<std::string>> calls(1);
   const auto add = [&](const std::vector<std::string>& arguments) {
     if (calls.back().size() > kArgumentsPerCall) calls.emplace_back();
@@ -153,7 +153,7 @@ Result<> Tunnels::configure(const std::string& name, const Wanted& wanted, const
   };
   const std::string port = std::to_string(tunnel.port);
   const std::string mark = hex_mark(uplink_table(options_, tunnel.uplink));
-  if (!present.has_key || !has_set_key_) add({"private-key", wanted.key_file});
+  if (!present.has_key || !has_set_key_) add({"private-key", desired.key_file});
   if (present.settings != port + " " + mark) add({"listen-port", port, "fwmark", mark});
   std::set<std::string> keys;
   for (const TunnelPeer& peer : tunnel.peers) keys.insert(peer.key);
@@ -173,24 +173,24 @@ Result<> Tunnels::configure(const std::string& name, const Wanted& wanted, const
   return {};
 }
 
-Result<> Tunnels::apply(const Wanted& wanted, std::vector<TunnelState>& states) {
+Result<> Tunnels::apply(const Wanted& desired, std::vector<TunnelState>& states) {
   std::map<std::string, Device> present = TRY(read());
   Result<> first;
   const auto note = [&](const Result<>& done) {
     if (first.ok()) first = done;
   };
-  for (const auto& [name, tunnel] : wanted.tunnels) {
+  for (const auto& [name, tunnel] : desired.tunnels) {
     const Result<> created = present.contains(name) ? Result<>() : create(name);
     const Device& device = present[name];
-    note(created.ok() ? configure(name, wanted, device) : created);
+    note(created.ok() ? configure(name, desired, device) : created);
     for (const TunnelPeer& peer : tunnel.peers) {
       const auto known = device.peers.find(peer.key);
       if (known != device.peers.end() && states.size() < kTunnelStatesMax)
         states.push_back({name, peer.name, known->second.endpoint, known->second.handshake != 0});
     }
   }
-  has_set_key_ = has_set_key_ || (first.ok() && !wanted.tunnels.empty());
-  note(set_links(wanted, present));
+  has_set_key_ = has_set_key_ || (first.ok() && !desired.tunnels.empty());
+  note(set_links(desired, present));
   return first;
 }
 

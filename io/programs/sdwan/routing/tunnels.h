@@ -28,7 +28,7 @@ class Tunnels {
       : options_(options), ip_(ip), run_(std::move(run)) {}
 
   // Removes the devices that aren't wanted. Returns the first error.
-  Result<> apply(const Wanted& wanted, std::vector<TunnelState>& states);
+  Result<> apply(const Wanted& desired, std::vector<TunnelState>& states);
 
  private:
   struct Peer {
@@ -45,8 +45,8 @@ class Tunnels {
 
   Result<std::map<std::string, Device>> read() const;
   Result<> create(const std::string& name) const;
-  Result<> set_links(const Wanted& wanted, const std::map<std::string, Device>& present) const;
-  Result<> configure(const std::string& name, const Wanted& wanted, const Device& present);
+  Result<> set_links(const Wanted& desired, const std::map<std::string, Device>& present) const;
+  Result<> configure(const std::string& name, const Wanted& desired, const Device& present);
   [[nodiscard]] std::vector<std::string> change_of(const std::string& name, const TunnelPeer& peer,
                                                    const Device& present);
 

@@ -53,21 +53,21 @@ std::vector<Network> Underlay::static_routes() const {
   return networks;
 }
 
-UnderlayState Underlay::apply(const Wanted& wanted, const RouteLayout& layout, bool keeps_exceptions) {
+UnderlayState Underlay::apply(const Wanted& desired, const RouteLayout& layout, bool keeps_exceptions) {
   MachineRoutes machine{interfaces_here(), {}, name_servers()};
-  if (!wanted.uplinks.empty()) machine.defaults = default_routes();
+  if (!desired.uplinks.empty()) machine.defaults = default_routes();
   UnderlayState state;
-  for (const DesiredUplink& uplink : wanted.uplinks) {
+  for (const DesiredUplink& uplink : desired.uplinks) {
     const auto route = std::ranges::find_if(machine.defaults, [&](const ListedRoute& listed) {
       return listed.hop.device == uplink.device && !listed.hop.gateway.empty();
     });
     if (route != machine.defaults.end()) state.gateways.emplace(uplink.device, route->hop.gateway);
   }
-  state.problem = tables_.apply(side_routes(options_, wanted, layout, machine), keeps_exceptions).message();
-  for (const ProbeRoute& probe : wanted.probe_routes) {
+  state.problem = tables_.apply(side_routes(options_, desired, layout, machine), keeps_exceptions).message();
+  for (const ProbeRoute& probe : desired.probe_routes) {
     if (state.problem.empty()) state.probe_marks.insert(probe_table(options_, probe.line, probe.peer_line));
   }
-  const std::string error = options_.wireguard ? tunnels_.apply(wanted, state.tunnels).message() : "";
+  const std::string error = options_.wireguard ? tunnels_.apply(desired, state.tunnels).message() : "";
   if (state.problem.empty()) state.problem = error;
   return state;
 }

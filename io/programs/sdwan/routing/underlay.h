@@ -26,7 +26,7 @@ class Underlay {
         tunnels_(options_, ip_, run) {}
 
   // Compares the machine with what is wanted, and changes what differs. With nothing wanted it removes all.
-  [[nodiscard]] UnderlayState apply(const Wanted& wanted, const RouteLayout& layout, bool keeps_exceptions);
+  [[nodiscard]] UnderlayState apply(const Wanted& desired, const RouteLayout& layout, bool keeps_exceptions);
   // For MachineNetworks::statics.
   [[nodiscard]] std::vector<Network> static_routes() const;
 

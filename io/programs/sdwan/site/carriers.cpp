@@ -123,13 +123,13 @@ routing::PathInUse Carriers::in_use(const contract::PlannedPair& pair, const con
   return used;
 }
 
-void Carriers::add_tunnels(const contract::PlannedPair& pair, routing::Wanted& wanted) {
+void Carriers::add_tunnels(const contract::PlannedPair& pair, routing::Wanted& desired) {
   const TunnelPlan::Peer& peer = *tunnel_of(pair);
   for (const contract::PlannedPath& path : pair.paths) {
     const size_t line = line_number(path);
     const size_t far_line = path.peer_line_number;
     if (line >= ways_.size() || far_line >= limits::kSiteEndpointsMax) continue;
-    routing::DesiredTunnel& tunnel = wanted.tunnels[routing::tunnel_device(line, far_line, peer.slot)];
+    routing::DesiredTunnel& tunnel = desired.tunnels[routing::tunnel_device(line, far_line, peer.slot)];
     tunnel.uplink = line;
     tunnel.port = tunnel_port(line, far_line, peer.slot);
     if (!peer.obstacle.empty()) continue;
@@ -145,36 +145,36 @@ void Carriers::add_tunnels(const contract::PlannedPair& pair, routing::Wanted& w
   }
 }
 
-void Carriers::describe(routing::Wanted& wanted) {
+void Carriers::describe(routing::Wanted& desired) {
   named_ips_.clear();
   const contract::PlannedSite& site = plan_.site();
   for (size_t i = 0; measures() && i < std::min(site.lines.size(), ways_.size()); ++i)
-    wanted.uplinks.push_back({ways_[i].has_value(), ways_[i].value_or(Way{}).device, site.lines[i].gateway});
+    desired.uplinks.push_back({ways_[i].has_value(), ways_[i].value_or(Way{}).device, site.lines[i].gateway});
   std::set<std::string> peers;
   std::set<std::string> ips;
   for (const auto& [id, pair] : plan_.pairs()) {
     const bool has_tunnel = tunnel_of(pair) != nullptr;
-    if (has_tunnel && peers.insert(pair.peer).second) add_tunnels(pair, wanted);
+    if (has_tunnel && peers.insert(pair.peer).second) add_tunnels(pair, desired);
     for (const contract::PlannedPath& path : pair.paths) {
       // The agent's tunnels have routes of their own, so what a peer says of itself needs no exception.
       if (!is_automatic(path.peer_line) || (!has_tunnel && !peer_ip(path).empty())) ips.insert(peer_ip(path));
       if (line_number(path) >= site.lines.size() || path.peer_line_number >= limits::kSiteEndpointsMax)
         continue;
       for (const Network& address : inside_of(pair))
-        wanted.probe_routes.push_back(
+        desired.probe_routes.push_back(
             {line_number(path), path.peer_line_number, address, in_use(pair, path)});
     }
   }
-  wanted.has_unresolved_peer = ips.erase("") > 0;
-  wanted.peer_addresses.assign(ips.begin(), ips.end());
+  desired.has_unresolved_peer = ips.erase("") > 0;
+  desired.peer_addresses.assign(ips.begin(), ips.end());
   if (!options_.wireguard) return;
-  wanted.key_file = key_file_;
-  wanted.tunnel_addresses = machine_.inside;
-  wanted.tunnel_addresses.push_back(tunnel_address(site.id));
-  wanted.tunnel_addresses.back().length = 64;
+  desired.key_file = key_file_;
+  desired.tunnel_addresses = machine_.inside;
+  desired.tunnel_addresses.push_back(tunnel_address(site.id));
+  desired.tunnel_addresses.back().length = 64;
   // On a device without an IPv4 address, even the loose reverse path filter is strict.
   if (machine_.inside_of(false) == nullptr)
-    wanted.tunnel_addresses.push_back(*Network::parse("169.254.77.1"));
+    desired.tunnel_addresses.push_back(*Network::parse("169.254.77.1"));
 }
 
 contract::AgentReachView Carriers::reach(bool answers_inside) const {

@@ -44,7 +44,7 @@ class Carriers {
   [[nodiscard]] routing::PathInUse in_use(const contract::PlannedPair& pair,
                                           const contract::PlannedPath& path);
   // Adds all but the pairs.
-  void describe(routing::Wanted& wanted);
+  void describe(routing::Wanted& desired);
   // Whether a name that describe() has used has another address.
   [[nodiscard]] bool has_new_address();
 
@@ -60,7 +60,7 @@ class Carriers {
   [[nodiscard]] std::string ip_of(const std::string& address);
 
  private:
-  void add_tunnels(const contract::PlannedPair& pair, routing::Wanted& wanted);
+  void add_tunnels(const contract::PlannedPair& pair, routing::Wanted& desired);
 
   const routing::RoutingOptions& options_;
   const std::string key_file_;

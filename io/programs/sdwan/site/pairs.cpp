@@ -112,16 +112,16 @@ void Pairs::follow_all() {
 
 void Pairs::route_all() {
   const contract::PlannedSite& site = plan_.site();
-  routing::Wanted wanted{
+  routing::Wanted desired{
       .site = site.id, .site_name = site.name, .own_networks = planned_networks(site.networks)};
-  carriers_.describe(wanted);
+  carriers_.describe(desired);
   for (const std::string& endpoint : self_.endpoints) {
     const Address host{curl::host_of(endpoint), 1};
-    wanted.cluster_hosts.push_back(host.host);
+    desired.cluster_hosts.push_back(host.host);
     if (sdwan::parse_udp_address(host.text())) continue;
     // The agent connects to this address, which the router's own look-up may not return.
     if (std::string ip = carriers_.ip_of(host.text()); !ip.empty())
-      wanted.cluster_hosts.push_back(std::move(ip));
+      desired.cluster_hosts.push_back(std::move(ip));
   }
   const bool uses_tunnels = std::ranges::any_of(site.lines, [](const contract::PlannedLine& line) {
     return line.gateway.empty() && !line.interface.empty();
@@ -129,7 +129,7 @@ void Pairs::route_all() {
   for (size_t index = 0; index < entries_.size(); ++index) {
     const contract::PlannedPair& planned = entries_[index].planned;
     const std::optional<size_t> path = path_in_use(index);
-    wanted.pairs.push_back(
+    desired.pairs.push_back(
         {{planned.policy, planned.peer},
          planned.policy_name,
          planned.peer_name,
@@ -139,7 +139,7 @@ void Pairs::route_all() {
          has_priorities_ ? entries_[index].trouble : routing::Trouble::kNone,
          uses_tunnels || planned.needs_private_uplink});
   }
-  router_.follow(std::move(wanted));
+  router_.follow(std::move(desired));
 }
 
 void Pairs::review() {

@@ -102,9 +102,9 @@ void Server::on_failed_write(std::string why) {
   look_at_own_files();
 }
 
-void Server::quarantine(const Quarantine& wanted) {
-  log_line(LogLevel::kWarn, "rebuild", wanted.reason);
-  quarantines_ = wanted;
+void Server::quarantine(const Quarantine& request) {
+  log_line(LogLevel::kWarn, "rebuild", request.reason);
+  quarantines_ = request;
   begins_again_ = true;
   loop_.stop();
 }

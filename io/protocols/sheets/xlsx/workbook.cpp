@@ -119,8 +119,8 @@ Result<Sheet, Fault> read_workbook(std::string_view bytes, std::string_view shee
 
   SheetTabs chosen = sheet_name.empty() ? fitting_tabs(book, tabs, columns, choices) : tabs;
   if (!sheet_name.empty()) {
-    const std::string wanted = folded(trimmed(sheet_name));
-    std::erase_if(chosen, [&](const SheetTab& tab) { return folded(trimmed(tab.name)) != wanted; });
+    const std::string requested = folded(trimmed(sheet_name));
+    std::erase_if(chosen, [&](const SheetTab& tab) { return folded(trimmed(tab.name)) != requested; });
   }
   if (chosen.empty())
     return Fault{0, "", "sheet " + shown(sheet_name) + " not found; available sheets: " + tab_names(tabs)};

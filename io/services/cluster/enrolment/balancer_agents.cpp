@@ -89,19 +89,19 @@ struct CheckedEnrolment {
 // set up again while its earlier agent still runs.
 std::optional<Problem> refuse_balancer_name(const ClusterService& node, const CheckedEnrolment& enrolment,
                                             const StoredBalancer& present, Now now) {
-  const contract::BalancerEnrolment& wanted = enrolment.wanted;
+  const contract::BalancerEnrolment& request = enrolment.wanted;
   if (present.credential_hash == enrolment.credential_hash ||
-      (!enrolment.invitation && present.address == wanted.address))
+      (!enrolment.invitation && present.address == request.address))
     return std::nullopt;
   const contract::BalancerList known = known_balancers(node, now);
-  const auto view = std::ranges::find(known.items, wanted.name, &contract::BalancerView::name);
+  const auto view = std::ranges::find(known.items, request.name, &contract::BalancerView::name);
   if (view == known.items.end() || view->state == contract::BalancerState::kDown) return std::nullopt;
   const Duration noticed =
       view->state == contract::BalancerState::kUp ? limits::kBalancerSilence : limits::kBalancerGrace;
   return Problem::conflict("balancer_is_up",
-                           "load balancer " + wanted.name + " already exists at " + present.address +
+                           "load balancer " + request.name + " already exists at " + present.address +
                                " and may be up; choose another name, or run patronusctl balancer remove " +
-                               wanted.name)
+                               request.name)
       .with_retry_after(in_ms(noticed) / 1000 + 1);
 }
 
@@ -140,50 +140,50 @@ std::optional<Problem> replace_earlier_balancers(const ClusterService& node,
 // address, so an invitation decides that only for the first load balancer.
 std::optional<Problem> adopt_front_settings(const ClusterService& node, const CheckedEnrolment& enrolment,
                                             FrontSettings& settings) {
-  const contract::BalancerEnrolment& wanted = enrolment.wanted;
+  const contract::BalancerEnrolment& request = enrolment.wanted;
   const bool decides_links = !enrolment.invitation || stored_balancers(node.state).empty();
-  if (settings.host.empty() && decides_links) settings.host = wanted.host;
+  if (settings.host.empty() && decides_links) settings.host = request.host;
   if (settings.virtual_address.empty() && (decides_links || !settings.host.empty()))
-    settings.virtual_address = wanted.virtual_address;
-  if (!wanted.virtual_address.empty() &&
-      FrontSettings{"", {}, wanted.virtual_address}.virtual_ip() != settings.virtual_ip()) {
+    settings.virtual_address = request.virtual_address;
+  if (!request.virtual_address.empty() &&
+      FrontSettings{"", {}, request.virtual_address}.virtual_ip() != settings.virtual_ip()) {
     const std::string present = settings.virtual_address.empty() ? "not set" : settings.virtual_address;
     return Problem::conflict("other_virtual_address",
                              "the cluster's virtual IP address is " + present +
                                  "; omit it here, or change it with patronusctl balancer set");
   }
-  if (wanted.address == settings.virtual_ip()) {
+  if (request.address == settings.virtual_ip()) {
     return Problem::conflict(
         "address_in_use",
-        wanted.address + " can't be both this machine's address and the virtual IP address");
+        request.address + " can't be both this machine's address and the virtual IP address");
   }
   return check_front_settings(node, settings);
 }
 
 Checked<JoinResponder> plan_enrolment(ClusterService& node, const CheckedEnrolment& enrolment,
                                       JoinChange& change, Now now) {
-  const contract::BalancerEnrolment& wanted = enrolment.wanted;
+  const contract::BalancerEnrolment& request = enrolment.wanted;
   if (is_revoked_balancer(node.state, enrolment.credential_hash) ||
       is_revoked_balancer(node.state, enrolment.key_name))
     return balancer_removed();
   if (enrolment.invitation) {
-    std::vector<std::string> names = wanted.names;
-    names.insert(names.end(), {wanted.host, wanted.address});
-    const InvitedMachine machine{*enrolment.invitation, contract::InvitationKind::kBalancer, wanted.name,
-                                 "enrolment\n" + contract::to_json(wanted), std::move(names)};
+    std::vector<std::string> names = request.names;
+    names.insert(names.end(), {request.host, request.address});
+    const InvitedMachine machine{*enrolment.invitation, contract::InvitationKind::kBalancer, request.name,
+                                 "enrolment\n" + contract::to_json(request), std::move(names)};
     if (auto refusal = use_invitation(node, machine, change, now)) return std::move(*refusal);
   }
   if (auto refusal = replace_earlier_balancers(node, enrolment, change, now)) return std::move(*refusal);
   FrontSettings settings = front_settings(node.state);
   if (auto refusal = adopt_front_settings(node, enrolment, settings)) return std::move(*refusal);
-  StoredBalancer stored{wanted.address, wanted.node, wanted.names, enrolment.credential_hash,
+  StoredBalancer stored{request.address, request.node, request.names, enrolment.credential_hash,
                         enrolment.key_name};
-  if (!wanted.host.empty() && wanted.host != settings.host) stored.names.push_back(wanted.host);
+  if (!request.host.empty() && request.host != settings.host) stored.names.push_back(request.host);
   // Before the write, so that a failure doesn't use the invitation up.
   auto issued = TRY(sign_for_machine(
-      node, {{}, {}, wanted.certificate_request, {}, names_for_agent(settings, stored), 0}, now));
+      node, {{}, {}, request.certificate_request, {}, names_for_agent(settings, stored), 0}, now));
   // A repeated request gets no second audit record.
-  const std::string key = std::string(kBalancerPrefix) + wanted.name;
+  const std::string key = std::string(kBalancerPrefix) + request.name;
   const std::optional<KeyView> present = node.state.get(kJoinNamespace, key);
   if (!present || present->value != serialized(stored)) change.put(key, serialized(stored));
   change.depend_on(kFrontSettingsKey);
@@ -211,21 +211,21 @@ Step enrol_balancer(ClusterService& node, Call& call, Now now) {
     if (header == nullptr || !auth::credentials_of(*header, "renewal")) return invalid_join_token();
     return Problem::unauthenticated("invalid_renewal", "the renewal token does not match the cluster secret");
   }
-  contract::BalancerEnrolment& wanted = enrolment.wanted;
+  contract::BalancerEnrolment& request = enrolment.wanted;
   const auto check = [&](json::Fields& in) {
-    if (!in.is_wrong("name") && (!is_node_id(wanted.name) || wanted.name == "." || wanted.name == ".."))
+    if (!in.is_wrong("name") && (!is_node_id(request.name) || request.name == "." || request.name == ".."))
       in.error("name", "must be a valid load balancer name, such as front-1");
-    if (!wanted.node.empty() && !is_node_id(wanted.node))
+    if (!request.node.empty() && !is_node_id(request.node))
       in.error("node", "must be a valid node id, such as node-4");
-    check_front_field(in, "address", wanted.address, normalize_machine_address);
-    check_front_field(in, "host", wanted.host, normalize_front_host);
-    check_front_field(in, "virtual_address", wanted.virtual_address, normalize_virtual_address);
-    check_front_names(in, wanted.names);
+    check_front_field(in, "address", request.address, normalize_machine_address);
+    check_front_field(in, "host", request.host, normalize_front_host);
+    check_front_field(in, "virtual_address", request.virtual_address, normalize_virtual_address);
+    check_front_names(in, request.names);
   };
-  if (auto wrong = read_into(wanted, call, check)) return std::move(*wrong);
+  if (auto wrong = read_into(request, call, check)) return std::move(*wrong);
   if (!node.joins.issuer) return no_node_authority();
-  enrolment.credential_hash = balancer_credential_hash(wanted.credential, node.crypto);
-  enrolment.key_name = node.joins.issuer->key_name(wanted.certificate_request);
+  enrolment.credential_hash = balancer_credential_hash(request.credential, node.crypto);
+  enrolment.key_name = node.joins.issuer->key_name(request.certificate_request);
   return write_planned(
       node.state, std::nullopt,
       [&node, enrolment](JoinChange& change, Now at) { return plan_enrolment(node, enrolment, change, at); },
@@ -263,16 +263,16 @@ Step take_balancer_report(ClusterService& node, Call& call, Now now) {
 // Only for the key of its enrolment, so that a removal revokes all that it has.
 Step renew_agent_certificate(ClusterService& node, Call& call, Now now) {
   const auto agent = TRY(agent_of(node, call));
-  contract::OwnCertificateRequest wanted;
-  if (auto wrong = read_into(wanted, call)) return std::move(*wrong);
+  contract::OwnCertificateRequest request;
+  if (auto wrong = read_into(request, call)) return std::move(*wrong);
   const StoredBalancer& stored = agent.stored;
-  if (!node.joins.issuer || node.joins.issuer->key_name(wanted.certificate_request) != stored.key_name) {
+  if (!node.joins.issuer || node.joins.issuer->key_name(request.certificate_request) != stored.key_name) {
     return Problem::invalid("invalid_certificate_request",
                             "certificate_request is not signed with the enrolled key");
   }
   contract::BalancerConfiguration configuration = configuration_for(node, stored, now);
   const auto made = TRY(sign_for_machine(
-      node, {{}, {}, wanted.certificate_request, {}, configuration.certificate_names, 0}, now));
+      node, {{}, {}, request.certificate_request, {}, configuration.certificate_names, 0}, now));
   return respond_with(contract::OwnCertificate{.certificate = made.certificate,
                                                .not_after = {made.not_after * 1000},
                                                .configuration = std::move(configuration)});

@@ -26,11 +26,11 @@ contract::BalancerList own_balancer_view(const ClusterService& node, Now now) {
 Step list_balancers(ClusterService& node, Call&, Now now) { return respond_with(known_balancers(node, now)); }
 
 Checked<JoinResponder> plan_front_settings(ClusterService& node,
-                                           const contract::BalancerSettingsChange& wanted,
+                                           const contract::BalancerSettingsChange& request,
                                            JoinChange& change) {
   const FrontSettings before = front_settings(node.state);
-  const FrontSettings after{wanted.host.value_or(before.host), wanted.names.value_or(before.names),
-                            wanted.virtual_address.value_or(before.virtual_address)};
+  const FrontSettings after{request.host.value_or(before.host), request.names.value_or(before.names),
+                            request.virtual_address.value_or(before.virtual_address)};
   if (auto refusal = check_front_settings(node, after)) return std::move(*refusal);
   change.depend_on(kFrontSettingsKey);
   change.put(kFrontSettingsKey, serialized(after));
@@ -39,17 +39,17 @@ Checked<JoinResponder> plan_front_settings(ClusterService& node,
 }
 
 Step change_balancer_settings(ClusterService& node, Call& call, Now now) {
-  contract::BalancerSettingsChange wanted;
+  contract::BalancerSettingsChange request;
   const auto check = [&](json::Fields& in) {
-    if (wanted.host) check_front_field(in, "host", *wanted.host, normalize_front_host);
-    if (wanted.names) check_front_names(in, *wanted.names);
-    if (wanted.virtual_address)
-      check_front_field(in, "virtual_address", *wanted.virtual_address, normalize_virtual_address);
+    if (request.host) check_front_field(in, "host", *request.host, normalize_front_host);
+    if (request.names) check_front_names(in, *request.names);
+    if (request.virtual_address)
+      check_front_field(in, "virtual_address", *request.virtual_address, normalize_virtual_address);
   };
-  if (auto wrong = read_into(wanted, call, check)) return std::move(*wrong);
+  if (auto wrong = read_into(request, call, check)) return std::move(*wrong);
   return write_planned(
       node.state, call.caller,
-      [&node, wanted](JoinChange& change, Now) { return plan_front_settings(node, wanted, change); }, now);
+      [&node, request](JoinChange& change, Now) { return plan_front_settings(node, request, change); }, now);
 }
 
 Step remove_balancer(ClusterService& node, Call& call, Now now) {
@@ -183,25 +183,25 @@ std::string balancer_metrics(const ClusterService& node, Now now) {
                    : "");
 }
 
-std::optional<Problem> check_front_settings(const ClusterService& node, const FrontSettings& wanted) {
-  if (wanted.host != front_settings(node.state).host &&
-      node.state.registry().login_host(wanted.host) != nullptr) {
-    return Problem::conflict("host_in_use", wanted.host +
+std::optional<Problem> check_front_settings(const ClusterService& node, const FrontSettings& desired) {
+  if (desired.host != front_settings(node.state).host &&
+      node.state.registry().login_host(desired.host) != nullptr) {
+    return Problem::conflict("host_in_use", desired.host +
                                                 " is used by an application, and the dashboard needs its own "
                                                 "host; add it as an additional name instead");
   }
   const auto taken = [&](const std::string& owner) {
     return Problem::conflict("address_in_use",
-                             wanted.virtual_ip() + " is the address of " + owner +
+                             desired.virtual_ip() + " is the address of " + owner +
                                  "; the virtual IP address must not be assigned to any machine");
   };
   for (const auto& [name, stored] : stored_balancers(node.state)) {
-    if (stored.address == wanted.virtual_ip()) return taken("load balancer " + name);
+    if (stored.address == desired.virtual_ip()) return taken("load balancer " + name);
   }
   for (const Member& member : node.gateway.configuration().members) {
     for (const std::string& text : {member.api_address, member.peer_address}) {
       const std::optional<Address> address = parse_address(text);
-      if (address && !wanted.virtual_address.empty() && address->host == wanted.virtual_ip())
+      if (address && !desired.virtual_address.empty() && address->host == desired.virtual_ip())
         return taken("node " + member.id);
     }
   }

@@ -25,6 +25,6 @@ void note_health_check(ClusterService& node, const Call& call, Now now);
 
 // Why the load balancers can't have these settings instead of the present ones.
 [[nodiscard]] std::optional<Problem> check_front_settings(const ClusterService& node,
-                                                          const FrontSettings& wanted);
+                                                          const FrontSettings& desired);
 
 }  // namespace patronus::api

@@ -31,15 +31,15 @@ Step join_check_response(const ClusterService& node, Now now) {
 Step check_join(ClusterService& node, Call& call, Now now) {
   const std::optional<std::string> secret = invitation_in(node, call.request, now);
   if (!call.remote.secure || !secret) return invalid_join_token();
-  contract::JoinCheck wanted;
+  contract::JoinCheck request;
   std::optional<Address> address;
   const auto check = [&](json::Fields& in) {
-    address = parse_address(wanted.connect_to);
-    if (!wanted.connect_to.empty() &&
-        (!address || wanted.connect_to.find_first_of("/?#@\\") != std::string::npos))
+    address = parse_address(request.connect_to);
+    if (!request.connect_to.empty() &&
+        (!address || request.connect_to.find_first_of("/?#@\\") != std::string::npos))
       in.error("connect_to", "is not a valid host:port");
   };
-  if (auto wrong = read_into(wanted, call, check)) return std::move(*wrong);
+  if (auto wrong = read_into(request, call, check)) return std::move(*wrong);
   JoinChange unused(node.state);
   if (auto refusal =
           use_invitation(node, {*secret, contract::InvitationKind::kNode, "check", "check", {}}, unused, now))

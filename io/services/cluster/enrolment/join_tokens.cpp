@@ -81,21 +81,21 @@ contract::InvitationView view_of_token(std::string id, const StoredToken& token)
 }
 
 Step create_join_token(View& node, Call& call, Now now) {
-  contract::InvitationRequest wanted;
+  contract::InvitationRequest request;
   if (!call.request.body.empty() && call.request.body != "{}") {
-    if (auto wrong = read_into(wanted, call)) return std::move(*wrong);
+    if (auto wrong = read_into(request, call)) return std::move(*wrong);
   }
   const std::optional<StoredAuthority> authority = stored_authority(node.state);
   const Configuration& configuration = node.gateway.configuration();
   if (!authority || configuration.empty()) return no_node_authority();
   auth::JoinToken token{node.crypto.random(auth::kJoinSecretBytes), authority->pin, {}};
   for (const Member& member : configuration.members) token.endpoints.push_back(member.api_address);
-  const int64_t life_ms = wanted.expires_in_seconds
-                              ? static_cast<int64_t>(*wanted.expires_in_seconds) * 1000
+  const int64_t life_ms = request.expires_in_seconds
+                              ? static_cast<int64_t>(*request.expires_in_seconds) * 1000
                               : in_ms(limits::kJoinTokenLife);
   StoredToken stored{.expires_ms = node.cluster_stamp(now).wall_ms + life_ms,
-                     .is_for_balancers = wanted.kind == InvitationKind::kBalancer,
-                     .count = static_cast<uint32_t>(wanted.count.value_or(1)),
+                     .is_for_balancers = request.kind == InvitationKind::kBalancer,
+                     .count = static_cast<uint32_t>(request.count.value_or(1)),
                      .inviter = inviter_for(node.state, *call.caller)};
   std::string id = auth::join_token_id(token.secret, node.crypto);
   stored.code = std::exchange(id, short_token_id(id));

@@ -120,58 +120,58 @@ Step delete_shared_certificate(ClusterService& node, Call& call, Now now) {
 }
 
 // Agents pass the address and the URL to a program, so they have no character that needs quoting.
-void check_acme_fields(json::Fields& in, contract::AcmeRequest& wanted) {
+void check_acme_fields(json::Fields& in, contract::AcmeRequest& request) {
   const auto has_only = [](const std::string& text, const std::string& signs) {
     return std::ranges::all_of(text, [&](char c) {
       return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || signs.contains(c);
     });
   };
-  check_acme_options(in, wanted);
-  std::string& email = wanted.email = std::string(without_stray_spaces(wanted.email));
+  check_acme_options(in, request);
+  std::string& email = request.email = std::string(without_stray_spaces(request.email));
   if (email.starts_with("mailto:")) email.erase(0, email.find(':') + 1);
   if (!email.empty() && (std::ranges::count(email, '@') != 1 || email.find_first_of("@-.") == 0 ||
                          email.ends_with('@') || !has_only(email, "@._+-")))
     in.error("email", "must be a valid email address, such as you@example.org");
-  std::string& url = wanted.directory = std::string(without_stray_spaces(wanted.directory));
+  std::string& url = request.directory = std::string(without_stray_spaces(request.directory));
   if (!url.empty() && (!url.starts_with("https://") || url.ends_with("//") || !has_only(url, ":/._-~%[]")))
     in.error("directory", "must be a valid URL, such as https://acme.example.org/directory");
-  if (!wanted.ca || wanted.ca->empty()) return;
-  const std::string& ca = *wanted.ca = plain_text(*wanted.ca);
+  if (!request.ca || request.ca->empty()) return;
+  const std::string& ca = *request.ca = plain_text(*request.ca);
   if (!ca.contains("-----BEGIN CERTIFICATE-----") || ca.contains("PRIVATE KEY-----") ||
       ca.size() > limits::kSharedChainBytesMax)
     in.error("ca", "must contain PEM certificates and no private key");
 }
 
 // The same request again orders no certificate, since authorities limit their number.
-CertificatePlan plan_acme(ClusterService& node, const contract::AcmeRequest& wanted, JoinChange& change,
+CertificatePlan plan_acme(ClusterService& node, const contract::AcmeRequest& request, JoinChange& change,
                           Now now) {
   if (auto refusal = check_host_is_name(front_settings(node.state))) return std::move(*refusal);
   FrontCertificate shared = front_certificate(node.state);
   if (!shared.acme) {
-    if (wanted.email.empty() || wanted.directory.empty())
+    if (request.email.empty() || request.directory.empty())
       return Problem::conflict("no_acme", "ACME is not configured yet, so email and directory are required");
     shared.acme.emplace();
   }
   StoredAcme& acme = *shared.acme;
-  const bool is_other_authority = !wanted.directory.empty() && wanted.directory != acme.directory;
-  if (is_other_authority && !wanted.agree_terms)
+  const bool is_other_authority = !request.directory.empty() && request.directory != acme.directory;
+  if (is_other_authority && !request.agree_terms)
     return Problem::conflict("terms_not_agreed",
                              "you must accept the CA's terms of service before it can issue certificates");
   if (acme.thumbprint.empty()) {
     if (auto refusal = make_acme_account(node, acme)) return std::move(*refusal);
   }
-  const std::string ca = wanted.ca.value_or(is_other_authority ? "" : acme.ca);
+  const std::string ca = request.ca.value_or(is_other_authority ? "" : acme.ca);
   const std::optional<std::string> options =
-      TRY(changed_acme_options(node.state, wanted, is_other_authority, node.crypto));
+      TRY(changed_acme_options(node.state, request, is_other_authority, node.crypto));
   const bool lacks_names =
       !names_not_covered(front_settings(node.state).host_names(), shared.info.names).empty();
   // Ends a pause after failures, but not an attempt that may still succeed.
-  if (is_other_authority || wanted.renew || options)
+  if (is_other_authority || request.renew || options)
     acme.start_afresh(0);
   else if (!acme.is_locked(node.cluster_stamp(now).wall_ms) || ca != acme.ca || !acme.error.empty())
     acme.start_afresh(lacks_names ? 0 : acme.renew_at_ms);
-  if (!wanted.email.empty()) acme.email = wanted.email;
-  if (is_other_authority) acme.directory = wanted.directory;
+  if (!request.email.empty()) acme.email = request.email;
+  if (is_other_authority) acme.directory = request.directory;
   acme.ca = ca;
   store_front_certificate(shared, change);
   if (options) change.put(kAcmeOptionsKey, *options);
@@ -180,12 +180,12 @@ CertificatePlan plan_acme(ClusterService& node, const contract::AcmeRequest& wan
 }
 
 Step put_acme(ClusterService& node, Call& call, Now now) {
-  contract::AcmeRequest wanted;
-  if (auto wrong = read_into(wanted, call, [&](json::Fields& in) { check_acme_fields(in, wanted); }))
+  contract::AcmeRequest request;
+  if (auto wrong = read_into(request, call, [&](json::Fields& in) { check_acme_fields(in, request); }))
     return std::move(*wrong);
   return write_planned(
       node.state, call.caller,
-      [&node, wanted](JoinChange& change, Now at) { return plan_acme(node, wanted, change, at); }, now);
+      [&node, request](JoinChange& change, Now at) { return plan_acme(node, request, change, at); }, now);
 }
 
 // ---- Agents.
@@ -358,13 +358,13 @@ const Operation kSharedCertificateOperations[] = {
 
 }  // namespace
 
-std::optional<Problem> follow_front_names(const StateView& state, const FrontSettings& wanted,
+std::optional<Problem> follow_front_names(const StateView& state, const FrontSettings& desired,
                                           JoinChange& change) {
   FrontCertificate shared = front_certificate(state);
-  const std::vector<std::string> names = wanted.host_names();
+  const std::vector<std::string> names = desired.host_names();
   change.depend_on(kFrontCertificateKey);
   if (shared.chain.empty() && !shared.acme) return std::nullopt;
-  if (auto refusal = check_host_is_name(wanted)) return refusal;
+  if (auto refusal = check_host_is_name(desired)) return refusal;
   if (!shared.acme || names == front_settings(state).host_names()) return std::nullopt;
   shared.acme->start_afresh(names_not_covered(names, shared.info.names).empty() ? shared.acme->renew_at_ms
                                                                                 : 0);

@@ -13,7 +13,7 @@ struct ClusterService;
 
 // With ACME, adds to `change` that a certificate for the names in `wanted` is obtained. A shared certificate
 // must keep a host name.
-[[nodiscard]] std::optional<Problem> follow_front_names(const StateView& state, const FrontSettings& wanted,
+[[nodiscard]] std::optional<Problem> follow_front_names(const StateView& state, const FrontSettings& desired,
                                                         JoinChange& change);
 // With ACME, adds to `change` that the account gets another key, and the certificate is renewed. The load
 // balancers answer every challenge for the account's key, so a removed one could get certificates with it.

@@ -53,48 +53,48 @@ contract::AuthorityProgress authority_progress(const ClusterService& node, Now n
 
 // Why the step can't follow the present one.
 std::optional<Problem> refuse_authority_step(const contract::AuthorityProgress& progress,
-                                             const contract::AuthorityStepRequest& wanted,
+                                             const contract::AuthorityStepRequest& request,
                                              bool is_same_authority) {
   const AuthorityStep present = progress.change ? progress.change->step : AuthorityStep::kDone;
-  if (wanted.step == AuthorityStep::kTrust &&
+  if (request.step == AuthorityStep::kTrust &&
       (present == AuthorityStep::kDone || present == AuthorityStep::kTrust))
     return std::nullopt;
-  if (!is_same_authority || std::to_underlying(wanted.step) != std::to_underlying(present) + 1)
+  if (!is_same_authority || std::to_underlying(request.step) != std::to_underlying(present) + 1)
     return Problem::conflict("wrong_step",
                              "this is not the next step of the CA replacement that is in progress");
-  if (progress.waiting.empty() || (wanted.force && !progress.waiting.front().required)) return std::nullopt;
+  if (progress.waiting.empty() || (request.force && !progress.waiting.front().required)) return std::nullopt;
   return Problem::conflict("step_incomplete",
                            progress.waiting.front().name + " has not completed the current step");
 }
 
 Checked<JoinResponder> plan_authority_step(const ClusterService& node,
-                                           const contract::AuthorityStepRequest& wanted,
+                                           const contract::AuthorityStepRequest& request,
                                            const NodeAuthority& next, JoinChange& change, Now now) {
   JoinResponder respond = [&node](Now later) -> Step {
     return respond_with(authority_progress(node, later));
   };
   const contract::AuthorityProgress progress = authority_progress(node, now);
   const bool is_same_authority = progress.change && progress.change->authorities == next.roots;
-  if (is_same_authority && progress.change->step == wanted.step) return respond;
-  if (auto refusal = refuse_authority_step(progress, wanted, is_same_authority)) return std::move(*refusal);
+  if (is_same_authority && progress.change->step == request.step) return respond;
+  if (auto refusal = refuse_authority_step(progress, request, is_same_authority)) return std::move(*refusal);
   std::optional<StoredAuthority> stored = stored_authority(node.state);
   contract::AuthorityChange record{
-      wanted.step, {}, node.control.node_status().cluster_id.hex(), next.roots, wanted.revocations};
-  record.retired = wanted.step != AuthorityStep::kTrust ? progress.change->retired
+      request.step, {}, node.control.node_status().cluster_id.hex(), next.roots, request.revocations};
+  record.retired = request.step != AuthorityStep::kTrust ? progress.change->retired
                    : stored                              ? stored->roots
-                                                         : wanted.retired;
+                                                         : request.retired;
   if (record.retired.size() + next.roots.size() + next.certificate.size() > limits::kJoinRecordBytesMax)
     return Problem::invalid("invalid_authority",
                             "the old and new CA certificates together are too large to store");
   const std::string both = record.retired + next.roots;
-  if (wanted.step == AuthorityStep::kReissue)
+  if (request.step == AuthorityStep::kReissue)
     stored = {next.certificate, node.crypto.wrap(next.key, kAuthorityKeyPlace), both, next.pin,
               next.not_after};
   change.depend_on(kAuthorityChangeKey);
   change.depend_on(kAuthorityKey);
   change.put(kAuthorityChangeKey, contract::to_json(record));
   if (!stored) return respond;
-  stored->roots = wanted.step < AuthorityStep::kDrop ? both : next.roots;
+  stored->roots = request.step < AuthorityStep::kDrop ? both : next.roots;
   change.put(kAuthorityKey, encode(*stored));
   return respond;
 }
@@ -104,18 +104,18 @@ Step get_authority_change(ClusterService& node, Call&, Now now) {
 }
 
 Step take_authority_step(ClusterService& node, Call& call, Now now) {
-  contract::AuthorityStepRequest wanted;
-  if (auto wrong = read_into(wanted, call)) return std::move(*wrong);
+  contract::AuthorityStepRequest request;
+  if (auto wrong = read_into(request, call)) return std::move(*wrong);
   if (!node.joins.issuer) return no_node_authority();
-  if (wanted.revocations.empty() && !node.revocations_pem.empty())
+  if (request.revocations.empty() && !node.revocations_pem.empty())
     return Problem::invalid("invalid_authority",
                             "the nodes use revocation lists, so the new CA needs a ca.crl");
   auto next =
-      node.joins.issuer->check_authority({wanted.node_authority, wanted.authorities, wanted.revocations,
+      node.joins.issuer->check_authority({request.node_authority, request.authorities, request.revocations,
                                           node.cluster_stamp(now).wall_ms / 1000});
   if (!next.ok()) return Problem::invalid("invalid_authority", next.message());
-  const auto plan = [&node, wanted, checked = std::move(*next)](JoinChange& change, Now at) {
-    return plan_authority_step(node, wanted, checked, change, at);
+  const auto plan = [&node, request, checked = std::move(*next)](JoinChange& change, Now at) {
+    return plan_authority_step(node, request, checked, change, at);
   };
   return write_planned(node.state, call.caller, plan, now);
 }

@@ -25,7 +25,7 @@ std::optional<BatchOp> missing_capacity(const ClusterService& node, Now now) {
   const StateView& store = node.state;
   if (!node.core.knows_as_leader() || store.version() < protocol::kCountedMemory) return std::nullopt;
   const ReportsById reports = node.reports.valid(now.mono);
-  uint64_t wanted = store.registry().configured_quota();
+  uint64_t quota = store.registry().configured_quota();
   for (const Member& member : node.gateway.configuration().members) {
     if (member.state == MemberState::kLearner) continue;
     const auto report = reports.find(member.id);
@@ -33,12 +33,12 @@ std::optional<BatchOp> missing_capacity(const ClusterService& node, Now now) {
                             : report != reports.end() ? report->second.memory_bytes
                                                       : 0;
     // A voter that is down may be the smallest.
-    wanted = std::min(wanted, memory == 0 ? store.quota() : quota_for_memory(store, memory));
+    quota = std::min(quota, memory == 0 ? store.quota() : quota_for_memory(store, memory));
   }
-  if (wanted == store.quota()) return std::nullopt;
-  const bool is_lower = wanted < store.registry().configured_quota();
+  if (quota == store.quota()) return std::nullopt;
+  const bool is_lower = quota < store.registry().configured_quota();
   return settings_batch(kCapacityNamespace, std::string(kCapacityKey),
-                        is_lower ? std::optional(std::to_string(wanted)) : std::nullopt, std::nullopt);
+                        is_lower ? std::optional(std::to_string(quota)) : std::nullopt, std::nullopt);
 }
 
 }  // namespace patronus::api

@@ -22,12 +22,12 @@ using contract::Speaker;
 
 std::vector<Speaker> speakers_of(const NodeContext& node) {
   std::vector<Speaker> all;
-  for (const auto& [id, wanted] : node.store.members().wanted()) {
+  for (const auto& [id, member] : node.store.members().wanted()) {
     if (id == node.boot.id) {
       all.push_back({id, node.version, node.boot.protocol});
-    } else if (node.reaches(id, wanted.incarnation)) {
+    } else if (node.reaches(id, member.incarnation)) {
       all.push_back({id, node.links.at(id).version, node.links.at(id).protocol});
-    } else if (wanted.incarnation) {
+    } else if (member.incarnation) {
       all.push_back({id, "", 0});
     }
   }

@@ -37,8 +37,8 @@ Step set_weight(ClusterService& node, Call& call, Now) {
   if (auto problem = read_into(body, call, nullptr, {limits::kOperatorBodyBytesMax})) return *problem;
   const uint64_t weight = body.weight;
   const NodeId& id = call.request.path_param("id");
-  const auto& wanted = store.members().wanted();
-  if (!wanted.contains(id)) return Problem::not_found("unknown_node", "unknown voter '" + id + "'");
+  const auto& voters = store.members().wanted();
+  if (!voters.contains(id)) return Problem::not_found("unknown_node", "unknown voter '" + id + "'");
   const bool others_serve = std::ranges::any_of(
       store.members().configuration().members,
       [&](const Member& other) { return other.id != id && weight_of(store, other.id) > 0; });

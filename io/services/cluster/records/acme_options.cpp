@@ -65,18 +65,18 @@ bool is_dns_setting(const std::string& text) {
          !text.contains('\0');
 }
 
-void check_dns_options(json::Fields& in, contract::AcmeRequest& wanted) {
-  if (wanted.dns_provider) wanted.dns_provider = ascii_lower(without_stray_spaces(*wanted.dns_provider));
-  const std::string provider = wanted.dns_provider.value_or("");
+void check_dns_options(json::Fields& in, contract::AcmeRequest& request) {
+  if (request.dns_provider) request.dns_provider = ascii_lower(without_stray_spaces(*request.dns_provider));
+  const std::string provider = request.dns_provider.value_or("");
   if (!is_alphanumeric(provider, "-") || provider.starts_with('-'))
     in.error("dns_provider", "must be a DNS provider code such as route53; see lego dnshelp");
   if (provider == "exec" || provider == "manual")
     in.error("dns_provider", "can't be exec or manual; use httpreq to call your own service");
-  if (provider.empty() && (!wanted.dns_settings.empty() || !wanted.dns_resolvers.empty()))
+  if (provider.empty() && (!request.dns_settings.empty() || !request.dns_resolvers.empty()))
     in.error("dns_provider", "is required with dns_settings and dns_resolvers");
-  if (!std::ranges::all_of(wanted.dns_settings, is_dns_setting))
+  if (!std::ranges::all_of(request.dns_settings, is_dns_setting))
     in.error("dns_settings", "must have the form NAME=VALUE");
-  for (std::string& resolver : wanted.dns_resolvers) {
+  for (std::string& resolver : request.dns_resolvers) {
     resolver = std::string(without_stray_spaces(resolver));
     std::optional<Address> address = parse_address(resolver);
     if (!address) address = parse_address(Address{resolver, 53}.text());
@@ -87,14 +87,14 @@ void check_dns_options(json::Fields& in, contract::AcmeRequest& wanted) {
 }
 
 // Some CAs show the key with padding, or in the standard alphabet.
-void check_binding(json::Fields& in, contract::AcmeRequest& wanted) {
-  wanted.eab_kid = std::string(without_stray_spaces(wanted.eab_kid));
-  std::string& key = wanted.eab_key = std::string(without_stray_spaces(wanted.eab_key));
+void check_binding(json::Fields& in, contract::AcmeRequest& request) {
+  request.eab_kid = std::string(without_stray_spaces(request.eab_kid));
+  std::string& key = request.eab_key = std::string(without_stray_spaces(request.eab_key));
   while (key.ends_with('=')) key.pop_back();
   std::ranges::replace(key, '+', '-');
   std::ranges::replace(key, '/', '_');
   if (!json::base64url_decode(key)) in.error("eab_key", "is not a valid base64url-encoded key");
-  if (wanted.eab_kid.empty() != key.empty())
+  if (request.eab_kid.empty() != key.empty())
     in.error(key.empty() ? "eab_key" : "eab_kid",
              "is required: external account binding needs both a key id and a key");
 }
@@ -103,13 +103,13 @@ void check_binding(json::Fields& in, contract::AcmeRequest& wanted) {
 
 std::string acme_dns_provider(const StateView& state) { return stored_acme_options(state).dns_provider; }
 
-void check_acme_options(json::Fields& in, contract::AcmeRequest& wanted) {
-  check_dns_options(in, wanted);
-  check_binding(in, wanted);
+void check_acme_options(json::Fields& in, contract::AcmeRequest& request) {
+  check_dns_options(in, request);
+  check_binding(in, request);
 }
 
 Checked<std::optional<std::string>> changed_acme_options(const StateView& state,
-                                                         const contract::AcmeRequest& wanted,
+                                                         const contract::AcmeRequest& request,
                                                          bool is_other_authority, auth::Crypto& crypto) {
   const StoredAcmeOptions before = stored_acme_options(state);
   const std::optional<AcmeSecrets> known = secrets_of(before, crypto);
@@ -120,14 +120,14 @@ Checked<std::optional<std::string>> changed_acme_options(const StateView& state,
   }
   StoredAcmeOptions options = before;
   AcmeSecrets secrets = *known;
-  if (wanted.dns_provider) {
-    options.dns_provider = *wanted.dns_provider;
-    options.dns_resolvers = wanted.dns_resolvers;
-    secrets.dns_settings = wanted.dns_settings;
+  if (request.dns_provider) {
+    options.dns_provider = *request.dns_provider;
+    options.dns_resolvers = request.dns_resolvers;
+    secrets.dns_settings = request.dns_settings;
   }
-  if (is_other_authority || !wanted.eab_kid.empty()) {
-    options.eab_kid = wanted.eab_kid;
-    secrets.eab_key = wanted.eab_key;
+  if (is_other_authority || !request.eab_kid.empty()) {
+    options.eab_kid = request.eab_kid;
+    secrets.eab_key = request.eab_key;
   }
   if (options == before && secrets == *known) return std::optional<std::string>();
   const std::string plain = serialized(secrets);

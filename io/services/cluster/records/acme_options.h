@@ -23,11 +23,11 @@ inline constexpr std::string_view kAcmeOptionsKey = "front.acme";
 [[nodiscard]] std::string acme_dns_provider(const StateView& state);
 
 // Normalizes these fields of a request, and reports those that are invalid.
-void check_acme_options(json::Fields& in, contract::AcmeRequest& wanted);
+void check_acme_options(json::Fields& in, contract::AcmeRequest& request);
 // The record with the wanted options; nullopt if it has them already. New options order a certificate at
 // once, so that wrong credentials don't stay unnoticed until the next renewal.
 Checked<std::optional<std::string>> changed_acme_options(const StateView& state,
-                                                         const contract::AcmeRequest& wanted,
+                                                         const contract::AcmeRequest& request,
                                                          bool is_other_authority, auth::Crypto& crypto);
 void erase_acme_options(const StateView& state, JoinChange& change);
 // Returns false if this node can't decrypt them.

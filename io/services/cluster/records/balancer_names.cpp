@@ -111,12 +111,12 @@ void check_front_names(json::Fields& in, std::vector<std::string>& names) {
   names = std::move(checked);
 }
 
-std::vector<std::string> names_not_covered(const std::vector<std::string>& wanted,
+std::vector<std::string> names_not_covered(const std::vector<std::string>& names,
                                            const std::vector<std::string>& present) {
   std::vector<std::string> lower;
   lower.reserve(present.size());
   for (const std::string& name : present) lower.push_back(ascii_lower(name));
-  std::vector<std::string> missing = wanted;
+  std::vector<std::string> missing = names;
   std::erase_if(missing, [&](const std::string& name) {
     const size_t dot = name.find('.');
     return std::ranges::count(lower, name) > 0 ||

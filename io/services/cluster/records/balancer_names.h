@@ -26,7 +26,7 @@ void check_front_field(json::Fields& in, const char* field, std::string& text,
 void check_front_names(json::Fields& in, std::vector<std::string>& names);
 
 // Those of `wanted` for which clients refuse a certificate with the names `present`.
-[[nodiscard]] std::vector<std::string> names_not_covered(const std::vector<std::string>& wanted,
+[[nodiscard]] std::vector<std::string> names_not_covered(const std::vector<std::string>& names,
                                                          const std::vector<std::string>& present);
 
 // The beginning of an agent's text, as one line of printable ASCII that JSON needn't escape.

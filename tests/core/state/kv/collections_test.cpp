@@ -108,7 +108,7 @@ TEST_P(Collections, ACheckpointHasTheElementsOfItsMoment) {
   restarts_after_each_entry = false;
   make_one_of_each();
   run("SADD big" + numbers(0, 300));
-  const RowMap wanted = rows_of(store);
+  const RowMap expected = rows_of(store);
   store.begin_copy(CopyTo::kCheckpoint, true);
   std::vector<Row> rows;
   for (size_t i = 0; store.take_rows(CopyTo::kCheckpoint, {5, 100'000}, rows); ++i) {
@@ -119,7 +119,7 @@ TEST_P(Collections, ACheckpointHasTheElementsOfItsMoment) {
   for (const Row& row : rows) {
     if (row.value) found[row.key] = row.value->text();
   }
-  EXPECT_TRUE(found == wanted);
+  EXPECT_TRUE(found == expected);
 }
 
 TEST_P(Collections, ALargeOneGoesAtOnceAndItsRowsInSteps) {

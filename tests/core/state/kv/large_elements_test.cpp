@@ -94,7 +94,7 @@ TEST(ElementParts, ACheckpointHasTheRowsOfItsMoment) {
   RowMap stored;
   for (int round = 0; round < 60; ++round) {
     change_some(elements, dice);
-    const RowMap wanted = rows_of(elements);
+    const RowMap expected = rows_of(elements);
     if (round % 3 == 0) stored.clear();
     std::vector<Row> rows;
     for (feed.begin(round % 3 == 0); feed.taking();) {
@@ -104,7 +104,7 @@ TEST(ElementParts, ACheckpointHasTheRowsOfItsMoment) {
     }
     for (const Row& row : rows)
       row.value ? void(stored[row.key] = row.value->text()) : void(stored.erase(row.key));
-    ASSERT_TRUE(stored == wanted) << round;
+    ASSERT_TRUE(stored == expected) << round;
   }
 }
 
@@ -187,16 +187,16 @@ INSTANTIATE_TEST_SUITE_P(, ElementsInParts, testing::Bool());
 
 TEST_P(ElementsInParts, ARestoreBringsThemBackOrCopiesThem) {
   make_one_of_each();
-  const std::string wanted = read_each();
+  const std::string expected = read_each();
   const Index unchanged = store.get("r", "s")->mod_revision;
   const std::string snapshot = snapshot_of(store);
   run("HSET h f short; LSET l 0 " + kLong + "; DEL z t");
   ASSERT_EQ(restore(snapshot), Outcome::kOk);
-  EXPECT_EQ(read_each(), wanted);
+  EXPECT_EQ(read_each(), expected);
   EXPECT_EQ(store.get("r", "s")->mod_revision, unchanged);
   ASSERT_EQ(restore(snapshot, {{"r", "r-1"}}), Outcome::kOk);
-  EXPECT_EQ(read_each("1"), wanted);
-  EXPECT_EQ(read_each(), wanted);
+  EXPECT_EQ(read_each("1"), expected);
+  EXPECT_EQ(read_each(), expected);
 }
 
 TEST_P(ElementsInParts, ARestoreNeedsAllParts) {

@@ -79,16 +79,16 @@ void expect_diff(const Both& before, const Both& after) {
   };
   Map all = before.map;
   all.insert(after.map.begin(), after.map.end());
-  Differences wanted;
+  Differences expected;
   for (const auto& [key, unused] : all) {
     if (value_in(before.map, key) != value_in(after.map, key))
-      wanted.emplace_back(key, value_in(before.map, key), value_in(after.map, key));
+      expected.emplace_back(key, value_in(before.map, key), value_in(after.map, key));
   }
   Differences found;
   Tree::diff(before.tree, after.tree, [&](std::string_view key, Tree::Value old, Tree::Value made) {
     found.emplace_back(key, old, made);
   });
-  ASSERT_TRUE(found == wanted) << found.size() << " differences, not " << wanted.size();
+  ASSERT_TRUE(found == expected) << found.size() << " differences, not " << expected.size();
 }
 
 // A few values are larger than a leaf.

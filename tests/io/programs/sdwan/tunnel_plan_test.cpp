@@ -63,12 +63,12 @@ TEST(TunnelPlan, SaysWhyAPeerGetsNoTunnel) {
 TEST(SideRoutes, TheGuardBlocksAllButTheClusterPeersAndNameServers) {
   using namespace routing;
   const RoutingOptions options{.wireguard = true};
-  const Wanted wanted{.peer_addresses = {"192.0.2.5"}, .pairs = {pair_to("p", "hub", "0.0.0.0/0")}};
+  const Wanted desired{.peer_addresses = {"192.0.2.5"}, .pairs = {pair_to("p", "hub", "0.0.0.0/0")}};
   const RouteLayout layout =
-      lay_out(wanted, {.allowed = networks_in("0.0.0.0/0"), .cluster = networks_in("203.0.113.1")});
+      lay_out(desired, {.allowed = networks_in("0.0.0.0/0"), .cluster = networks_in("203.0.113.1")});
   Texts routes;
   for (const auto& [route, hop] :
-       side_routes(options, wanted, layout, {.name_servers = networks_in("9.9.9.9 2620:fe::9")}))
+       side_routes(options, desired, layout, {.name_servers = networks_in("9.9.9.9 2620:fe::9")}))
     routes.push_back(route_arguments(route.network, hop));
   EXPECT_EQ(routes, (Texts{"unreachable 0.0.0.0/0", "throw 9.9.9.9/32", "throw 192.0.2.5/32",
                            "throw 203.0.113.1/32"}));
@@ -76,16 +76,16 @@ TEST(SideRoutes, TheGuardBlocksAllButTheClusterPeersAndNameServers) {
 
 TEST(RouteLayoutWithTrouble, APairThatWorksComesBeforeAHigherPriority) {
   using namespace routing;
-  Wanted wanted{.pairs = {pair_to("p", "first", "10.0.0.0/8", 1), pair_to("q", "second", "10.0.0.0/8", 2)}};
+  Wanted desired{.pairs = {pair_to("p", "first", "10.0.0.0/8", 1), pair_to("q", "second", "10.0.0.0/8", 2)}};
   const auto winner = [&] {
-    return lay_out(wanted, {.allowed = networks_in("10.0.0.0/8")}).shares[0].networks.empty() ? "second"
-                                                                                              : "first";
+    return lay_out(desired, {.allowed = networks_in("10.0.0.0/8")}).shares[0].networks.empty() ? "second"
+                                                                                               : "first";
   };
-  wanted.pairs[0].trouble = Trouble::kBeyondLimits;
+  desired.pairs[0].trouble = Trouble::kBeyondLimits;
   EXPECT_STREQ(winner(), "second");
-  wanted.pairs[1].trouble = Trouble::kNoPath;
+  desired.pairs[1].trouble = Trouble::kNoPath;
   EXPECT_STREQ(winner(), "first");
-  wanted.pairs[0].trouble = Trouble::kNoPath;
+  desired.pairs[0].trouble = Trouble::kNoPath;
   EXPECT_STREQ(winner(), "first");
 }
 

@@ -29,8 +29,8 @@ class ScriptLinkTest : public ::testing::Test {
     for (const int descriptor : {memory_, sockets_[0], sockets_[1]}) ::close(descriptor);
   }
   [[nodiscard]] bool is_rung(size_t end) const {
-    pollfd wanted{sockets_.at(end), POLLIN, 0};
-    return ::poll(&wanted, 1, 0) > 0;
+    pollfd readable{sockets_.at(end), POLLIN, 0};
+    return ::poll(&readable, 1, 0) > 0;
   }
 
   int memory_ = ScriptLink::make_memory();

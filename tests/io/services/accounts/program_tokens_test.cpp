@@ -39,10 +39,10 @@ TEST_F(ProgramTokens, AreShownAsTheyWereCreatedUntilTheyAreRevoked) {
   const ApiAnswer made = create(fields + R"(,"expires_at":null)");
   ASSERT_EQ(made.status, 201) << made.body;
   const picojson::value shown = who_has(made).json().get("token");
-  const std::string wanted = "{" + fields +
-                             R"(,"certificates":0,"hosts":null,"expires_at":null,"created_by":"u","id":")" +
-                             made.text("id") + R"(","created_at":")" + rfc3339(wall_ms()) + "\"}";
-  EXPECT_EQ(shown, (ApiAnswer{0, "", wanted}.json()));
+  const std::string expected = "{" + fields +
+                               R"(,"certificates":0,"hosts":null,"expires_at":null,"created_by":"u","id":")" +
+                               made.text("id") + R"(","created_at":")" + rfc3339(wall_ms()) + "\"}";
+  EXPECT_EQ(shown, (ApiAnswer{0, "", expected}.json()));
   picojson::object without_secret = made.json().get<picojson::object>();
   without_secret.erase("token");
   EXPECT_EQ(picojson::value(without_secret), shown);

@@ -67,12 +67,12 @@ TEST_F(Balancers, AllThatEnrolAtOnceAreEnrolledUpToTheLimit) {
 
 TEST_F(Balancers, ARefusedEnrolmentDoesNotUseTheInvitationUp) {
   const std::string invitation = invite();
-  contract::BalancerEnrolment wanted = enrolment("one", 1);
-  wanted.certificate_request = "bad";
-  EXPECT_EQ(enrol(wanted, invitation).outcome(), "422 invalid_certificate_request");
-  wanted = enrolment("one", 1);
-  wanted.address = "front.example.org";
-  EXPECT_EQ(enrol(wanted, invitation).outcome(), "422 invalid_fields");
+  contract::BalancerEnrolment request = enrolment("one", 1);
+  request.certificate_request = "bad";
+  EXPECT_EQ(enrol(request, invitation).outcome(), "422 invalid_certificate_request");
+  request = enrolment("one", 1);
+  request.address = "front.example.org";
+  EXPECT_EQ(enrol(request, invitation).outcome(), "422 invalid_fields");
   api_.remote.secure = false;
   EXPECT_EQ(enrol(enrolment("one", 1), invitation).outcome(), "403 https_required");
   api_.remote.secure = true;
@@ -82,9 +82,9 @@ TEST_F(Balancers, ARefusedEnrolmentDoesNotUseTheInvitationUp) {
 TEST_F(Balancers, ABalancersInvitationYieldsNoCertificateForANode) {
   const std::string invitation = invite(R"({"kind":"balancer"})");
   for (const std::string name : {"A", "localhost", "0:0::1"}) {
-    contract::BalancerEnrolment wanted = enrolment("one", 1);
-    wanted.names = {name};
-    EXPECT_EQ(enrol(wanted, invitation).outcome(), "403 name_of_node") << name;
+    contract::BalancerEnrolment request = enrolment("one", 1);
+    request.names = {name};
+    EXPECT_EQ(enrol(request, invitation).outcome(), "403 name_of_node") << name;
     const contract::JoinRequest unenrolled{.balancer = name, .certificate_request = "key"};
     EXPECT_EQ(ask("POST /api/v1/cluster/join", contract::to_json(unenrolled), invitation).outcome(),
               "403 name_of_node")
@@ -97,16 +97,16 @@ TEST_F(Balancers, ABalancersInvitationYieldsNoCertificateForANode) {
 }
 
 TEST_F(Balancers, TheFirstEnrolmentSetsWhatAllShareAndLaterOnesCannotChangeIt) {
-  contract::BalancerEnrolment wanted = enrolment("one", 1);
-  wanted.host = "Dashboard.example.org";
-  wanted.virtual_address = "10.0.0.100/24";
-  ASSERT_EQ(enrol(wanted).outcome(), "200");
-  wanted = enrolment("two", 2);
-  wanted.host = "other.example.org";
-  wanted.virtual_address = "10.0.0.101";
-  EXPECT_EQ(enrol(wanted).outcome(), "409 other_virtual_address");
-  wanted.virtual_address = "10.0.0.100";
-  ASSERT_EQ(enrol(wanted).outcome(), "200");
+  contract::BalancerEnrolment request = enrolment("one", 1);
+  request.host = "Dashboard.example.org";
+  request.virtual_address = "10.0.0.100/24";
+  ASSERT_EQ(enrol(request).outcome(), "200");
+  request = enrolment("two", 2);
+  request.host = "other.example.org";
+  request.virtual_address = "10.0.0.101";
+  EXPECT_EQ(enrol(request).outcome(), "409 other_virtual_address");
+  request.virtual_address = "10.0.0.100";
+  ASSERT_EQ(enrol(request).outcome(), "200");
   const contract::BalancerConfiguration told = report("two");
   EXPECT_EQ(told.virtual_address, "10.0.0.100/24");
   EXPECT_EQ(told.certificate_names,
@@ -176,21 +176,21 @@ TEST_F(Balancers, ARemovedOneIsRefusedEverywhere) {
 TEST_F(Balancers, AnotherMachineTakesANameOnlyIfItsOwnerIsDown) {
   enrol_two();
   report("one");
-  contract::BalancerEnrolment wanted = enrolment("successor", 3);
-  wanted.name = "one";
+  contract::BalancerEnrolment request = enrolment("successor", 3);
+  request.name = "one";
   const std::string invitation = invite();
-  EXPECT_EQ(enrol(wanted, invitation).outcome(), "409 balancer_is_up");
+  EXPECT_EQ(enrol(request, invitation).outcome(), "409 balancer_is_up");
   api_.pass(limits::kBalancerSilence + 1s);
-  EXPECT_EQ(enrol(wanted, invitation).outcome(), "200");
+  EXPECT_EQ(enrol(request, invitation).outcome(), "200");
   EXPECT_EQ(as_agent("one", "report").outcome(), "401 balancer_removed");
   EXPECT_EQ(list().items.at(0).state, BalancerState::kUnknown) << "its agent has yet to start";
 }
 
 TEST_F(Balancers, AMachineThatEnrolsUnderAnotherNameLosesTheFirst) {
   enrol_two();
-  contract::BalancerEnrolment wanted = enrolment("one", 1);
-  wanted.name = "uno";
-  ASSERT_EQ(enrol(wanted).outcome(), "200");
+  contract::BalancerEnrolment request = enrolment("one", 1);
+  request.name = "uno";
+  ASSERT_EQ(enrol(request).outcome(), "200");
   const contract::BalancerConfiguration told = report("one");
   ASSERT_EQ(told.balancers.size(), 2U);
   EXPECT_EQ(told.balancers.back().name, "uno");

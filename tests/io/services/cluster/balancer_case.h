@@ -45,8 +45,8 @@ class BalancerCase : public ::testing::Test {
     return {name, "10.0.0." + std::to_string(number), "", credential_of(name), "key of " + name};
   }
   // With the cluster secret, unless there is an invitation's header.
-  ApiAnswer enrol(const contract::BalancerEnrolment& wanted, const std::string& invitation = {}) {
-    const std::string body = contract::to_json(wanted);
+  ApiAnswer enrol(const contract::BalancerEnrolment& request, const std::string& invitation = {}) {
+    const std::string body = contract::to_json(request);
     const std::string proof = "Authorization: Renewal " + auth::renewal_token(body, api_.crypto) + "\r\n";
     return ask("POST /api/v1/balancer/enrolment", body, invitation.empty() ? proof : invitation);
   }

@@ -63,7 +63,7 @@ std::string node_report(const OwnHealth& health) {
 
 // What `self` finds if node b has this health: the code and node of each finding, and a part of its text.
 using Found = std::map<std::string, std::string>;
-void expect_found(const NodeId& self, const OwnHealth& health, const Found& wanted,
+void expect_found(const NodeId& self, const OwnHealth& health, const Found& expected,
                   bool is_b_silent = false) {
   NodeReports reports;
   reports.heard(self, node_report({}), {});
@@ -78,10 +78,10 @@ void expect_found(const NodeId& self, const OwnHealth& health, const Found& want
   const std::string found = contract::to_json(findings::FindingList{findings_in(
       self, contract::from_json<contract::ClusterStatus>(status), reports.valid({}), kNowSeconds * 1'000)});
   const auto body = *json::parse(found);
-  EXPECT_EQ(json::array_of(body, "findings").size(), wanted.size()) << found;
+  EXPECT_EQ(json::array_of(body, "findings").size(), expected.size()) << found;
   for (const picojson::value& finding : json::array_of(body, "findings")) {
-    const auto part = wanted.find(json::text_of(finding, "code") + " " + json::text_of(finding, "node"));
-    EXPECT_TRUE(part != wanted.end() && json::text_of(finding, "severity") == "warning" &&
+    const auto part = expected.find(json::text_of(finding, "code") + " " + json::text_of(finding, "node"));
+    EXPECT_TRUE(part != expected.end() && json::text_of(finding, "severity") == "warning" &&
                 json::text_of(finding, "text").contains(part->second))
         << finding.serialize();
   }
@@ -103,8 +103,8 @@ TEST(NodeReports, EveryNodeFindsTheProblemsOfEveryNode) {
       {{{}, {}, {}, findings::DiskRoom{11 * kGib, 1'000 * kGib}}, {}},
       {{{}, {}, {}, findings::DiskRoom{9 * kGib, 1'000 * kGib}}, {{"disk_fills b", "9216 MiB"}}},
       {{{}, {}, {}, {}, "no bucket"}, {{"backup b", "no bucket"}}}};
-  for (const auto& [health, wanted] : cases) {
-    for (const char* self : {"a", "b"}) expect_found(self, health, wanted);
+  for (const auto& [health, expected] : cases) {
+    for (const char* self : {"a", "b"}) expect_found(self, health, expected);
   }
 }
 

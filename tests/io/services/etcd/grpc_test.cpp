@@ -152,14 +152,14 @@ TEST_F(Grpc, ATransactionReadsEarlierRevisions) {
 TEST_F(Grpc, OneStreamRenewsManyLeases) {
   ASSERT_EQ(api.ask("POST /v3/lease/grant", R"({"ID":1,"TTL":60})").status, 200);
   Call stream = begin(connect(), "/v3/lease/keepalive");
-  std::string wanted;
+  std::string expected;
   for (size_t i = 0; i < limits::kGrpcRequestsOfCallMax; ++i) {
     stream.send(R"({"ID":1})", false);
     stream.send(R"({"ID":2})", false);
-    wanted += R"({"ID":"1","TTL":"60"}{"ID":"2"})";
+    expected += R"({"ID":"1","TTL":"60"}{"ID":"2"})";
   }
   work();
-  EXPECT_EQ(said(stream), wanted);
+  EXPECT_EQ(said(stream), expected);
   EXPECT_FALSE(stream.status());
   stream.send(R"({"ID":2})", true);
   work();

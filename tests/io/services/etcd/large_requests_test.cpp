@@ -75,9 +75,9 @@ TEST_F(LargeRequests, ACursorFindsEveryOrderAtItsRevisionWhileKeysChange) {
     RangeRequest request{
         .key = "k", .end = "l", .limit = limit, .order = RangeRequest::Order::kDescend, .target = target};
     request.min_mod = all[1'000].mod_revision().value;
-    std::vector<KeyView> wanted;
-    for (size_t i = 1'000; i < kKeys; ++i) wanted.push_back(all[i].view());
-    std::ranges::stable_sort(wanted, [&](const KeyView& a, const KeyView& b) {
+    std::vector<KeyView> expected;
+    for (size_t i = 1'000; i < kKeys; ++i) expected.push_back(all[i].view());
+    std::ranges::stable_sort(expected, [&](const KeyView& a, const KeyView& b) {
       if (request.target == kMod) return a.mod_revision > b.mod_revision;
       return request.target == kKey ? a.key > b.key : a.value > b.value;
     });
@@ -86,7 +86,7 @@ TEST_F(LargeRequests, ACursorFindsEveryOrderAtItsRevisionWhileKeysChange) {
     for (Progress progress; !progress.is_done;) {
       const Work before = store().meter().done();
       progress = cursor.advance([&](const Item&, const KeyView& key) {
-        EXPECT_TRUE(key.key == wanted.at(found).key && key.value == wanted.at(found).value) << found;
+        EXPECT_TRUE(key.key == expected.at(found).key && key.value == expected.at(found).value) << found;
         return ++found % 4'000 != 0;
       });
       ASSERT_FALSE(progress.error || HasFailure());
@@ -95,7 +95,7 @@ TEST_F(LargeRequests, ACursorFindsEveryOrderAtItsRevisionWhileKeysChange) {
       put(changed % 2 == 0 ? key : key + "new");
       if (changed % 3 == 0) (void)api.node.write(DeleteOp{"etcd", key, {}});
     }
-    EXPECT_EQ(found, limit == 0 ? wanted.size() : limit);
+    EXPECT_EQ(found, limit == 0 ? expected.size() : limit);
     EXPECT_EQ(cursor.count(), kKeys);
     EXPECT_EQ(cursor.has_more(), limit != 0);
   }

@@ -43,14 +43,14 @@ class CoreResults : public ::testing::Test {
     return api_.ask(line, body);
   }
   void expect_problems(const std::string& line, const std::string& body, const Problems& problems) {
-    for (const auto& [result, wanted] : problems) {
-      SCOPED_TRACE(line + ": " + wanted);
+    for (const auto& [result, expected] : problems) {
+      SCOPED_TRACE(line + ": " + expected);
       const ApiAnswer response = respond(result, line, body);
       std::string seen = response.outcome();
       for (const std::string flag : {"retryable", "maybe_applied"}) {
         if (response.text(flag) == "true") seen += " " + flag;
       }
-      EXPECT_EQ(seen, wanted);
+      EXPECT_EQ(seen, expected);
       EXPECT_EQ(response.text("leader"), "a");
       EXPECT_EQ(response.text("request_id"), response.header("X-Request-Id"));
       EXPECT_EQ(!response.header("Retry-After").empty(), response.status == 429 || response.status == 503);
@@ -137,8 +137,8 @@ TEST_F(CoreResults, FailuresOfReadsAndHandovers) {
 }
 
 TEST_F(CoreResults, ChangesOfMembersAndOfTheLeaderSayWhatWasDone) {
-  const auto change = [](const std::string& wanted) {
-    return parsed_json(R"({"id":"b","see":"/api/v1/cluster/nodes","wanted":)" + wanted + "}");
+  const auto change = [](const std::string& desired) {
+    return parsed_json(R"({"id":"b","see":"/api/v1/cluster/nodes","wanted":)" + desired + "}");
   };
   EXPECT_EQ(respond(WriteResult{}, "POST /api/v1/cluster/nodes", kNewNode).json(), change("true"));
   EXPECT_EQ(respond(WriteResult{}, "DELETE /api/v1/cluster/nodes/b").json(), change("false"));

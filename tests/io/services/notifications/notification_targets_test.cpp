@@ -23,8 +23,8 @@ using NotificationTargets = NotifiedNode;
 constexpr const char* kMarkedUpText =
     "site <!channel> & [link](https://x.example) *Zürich*\r\nBcc: x@example.org\r\n.\r\n";
 
-std::string target_error(const contract::DesiredNotifyTarget& wanted) {
-  const auto made = notify::new_target(wanted);
+std::string target_error(const contract::DesiredNotifyTarget& desired) {
+  const auto made = notify::new_target(desired);
   return !made.ok() ? made.message() : "";
 }
 
@@ -57,7 +57,7 @@ TEST(NewNotificationTarget, TheUrlShowsItsKind) {
 }
 
 TEST(NewNotificationTarget, AnErrorNamesTheCauseAndNoSecret) {
-  for (const auto& [wanted, cause] : std::vector<std::pair<contract::DesiredNotifyTarget, std::string>>{
+  for (const auto& [desired, cause] : std::vector<std::pair<contract::DesiredNotifyTarget, std::string>>{
            {{"a b", "https://example.org/SECRET"}, "the name must"},
            {{"..", "https://example.org/SECRET"}, "the name must"},
            {{"ops", "example.org/SECRET"}, "must start with"},
@@ -77,9 +77,9 @@ TEST(NewNotificationTarget, AnErrorNamesTheCauseAndNoSecret) {
             "not a valid email address"},
            {{.name = "ops", .url = "smtp://example.org", .user = "me", .to = {"a@example.org"}},
             "a password is required"}}) {
-    EXPECT_NE(target_error(wanted).find(cause), std::string::npos)
-        << wanted.url << ": " << target_error(wanted);
-    EXPECT_EQ(target_error(wanted).find("SECRET"), std::string::npos);
+    EXPECT_NE(target_error(desired).find(cause), std::string::npos)
+        << desired.url << ": " << target_error(desired);
+    EXPECT_EQ(target_error(desired).find("SECRET"), std::string::npos);
   }
 }
 

@@ -133,9 +133,9 @@ TEST_F(AlarmsApi, AreFindingsThatLeaveTheClustersHealthAlone) {
     EXPECT_EQ(json::text_of(finding, "severity"), "ok");
     codes.push_back(json::text_of(finding, "code"));
   }
-  Texts wanted(limits::kAlarmFindingsMax, "site_down");
-  wanted.emplace_back("more_alarms");
-  EXPECT_EQ(codes, wanted);
+  Texts expected(limits::kAlarmFindingsMax, "site_down");
+  expected.emplace_back("more_alarms");
+  EXPECT_EQ(codes, expected);
   EXPECT_EQ(api_.ask("GET /api/v1/cluster/status").text("degraded"), status);
 }
 

@@ -34,11 +34,11 @@ std::string as_utf16(const std::u16string& text, bool has_mark) {
 }
 
 TEST(SiteFiles, UsualVariantsGiveTheSameSites) {
-  const ImportSitesOp wanted = read_sites_file(clean_file()).op;
-  ASSERT_EQ(wanted.rows.size(), 1U);
-  EXPECT_EQ(wanted.rows[0].fields.endpoints,
+  const ImportSitesOp expected = read_sites_file(clean_file()).op;
+  ASSERT_EQ(expected.rows.size(), 1U);
+  EXPECT_EQ(expected.rows[0].fields.endpoints,
             (std::vector<SiteEndpoint>{{"z:1", "fiber", 500'000}, {"z:2", "lte", 1'200'000'000}}));
-  EXPECT_EQ(wanted.rows[0].details.applied_to({}),
+  EXPECT_EQ(expected.rows[0].details.applied_to({}),
             (SiteDetails{{"hub", "eu"}, Coordinates{47'377'000, -8'500'000}, {}}));
   const std::u16string tabs =
       u"name\taddress\tinterface_type\tcost_per_gb\ttags\tlat\tlon\r\nZürich\tz:1\tfiber\t.5\thub, "
@@ -56,7 +56,7 @@ TEST(SiteFiles, UsualVariantsGiveTheSameSites) {
            {"address":"z:1","interface_type":"fiber","cost_per_gb":0.5,"reachable":null},
            {"address":"z:2","interface_type":"lte","cost_per_gb":1200}]}])"s}) {
     EXPECT_EQ(errors_in(variant), "") << variant;
-    EXPECT_EQ(read_sites_file(variant).op, wanted) << variant;
+    EXPECT_EQ(read_sites_file(variant).op, expected) << variant;
   }
 }
 

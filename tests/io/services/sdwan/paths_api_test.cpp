@@ -87,12 +87,12 @@ TEST_F(PathsApi, SinceChangesWithTheStatusButNotWithTheFigures) {
 TEST_F(PathsApi, AFilteredListIsReadInFullPages) {
   judge_paths();
   using Pages = std::vector<std::string>;
-  for (const auto& [filter, wanted] :
+  for (const auto& [filter, expected] :
        {std::pair<std::string, Pages>{"limit=4", {"a:1 a:2 a:3 a:4 ", "a:5 b:1 b:1 b:1 ", "b:1 b:1 "}},
         {"limit=2&status=up", {"a:1 a:3 ", "a:4 "}}}) {
     std::string query = filter;
     std::string cursor;
-    for (const std::string& page : wanted) {
+    for (const std::string& page : expected) {
       EXPECT_EQ(sources(query), page) << query;
       cursor = json::text_of(get("paths?" + query), "cursor");
       query.assign(filter).append("&cursor=").append(cursor);

@@ -25,9 +25,9 @@ int add_personal_token(Cluster& cluster, const PersonalTokenOptions& options) {
   if (seconds < 1 || seconds > limits::kPersonalTokenSecondsMax)
     throw Stop{kUsage,
                "invalid --expires '" + options.expires + "': expected a duration of up to 366d, such as 90d"};
-  contract::NewPersonalToken wanted = options.wanted;
-  wanted.ttl_seconds = seconds;
-  const auto made = call(cluster, to(contract::kCreatePersonalToken).with(wanted));
+  contract::NewPersonalToken body = options.wanted;
+  body.ttl_seconds = seconds;
+  const auto made = call(cluster, to(contract::kCreatePersonalToken).with(body));
   // Standard output has the token alone.
   tell(cluster, made, made->token);
   cluster.printer().for_people([&] {

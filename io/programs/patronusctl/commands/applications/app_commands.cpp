@@ -45,16 +45,16 @@ std::vector<std::string> unless_none(const std::vector<std::string>& values) {
 
 // A new host gets the upstreams and rules of the first present one, so that it is no more open than that.
 void take_hosts(const std::vector<std::string>& names, std::vector<contract::LoginHost>& hosts) {
-  std::vector<contract::LoginHost> wanted;
+  std::vector<contract::LoginHost> desired;
   for (std::string name : unless_none(names)) {
     if (const auto reason = api::normalize_host(name)) throw Stop{kUsage, "--host '" + name + "' " + *reason};
     const auto present = std::ranges::find(hosts, name, &contract::LoginHost::host);
-    wanted.push_back(present != hosts.end() ? *present
+    desired.push_back(present != hosts.end() ? *present
                       : hosts.empty()        ? contract::LoginHost()
                                              : hosts.front());
-    wanted.back().host = name;
+    desired.back().host = name;
   }
-  hosts = std::move(wanted);
+  hosts = std::move(desired);
 }
 
 // Of several rules for "/", public ones stay as they are: they have conditions.
@@ -101,18 +101,18 @@ void warn_of_large_quota(Cluster& cluster, std::optional<uint64_t> quota) {
 }
 
 int add_application(Cluster& cluster, const AppOptions& options) {
-  contract::NewApplication wanted;
-  wanted.name = trimmed(options.name);
-  wanted.take_over = options.takes_over;
-  take_options(options, wanted);
-  if (!options.out.empty() && !wanted.etcd)
+  contract::NewApplication body;
+  body.name = trimmed(options.name);
+  body.take_over = options.takes_over;
+  take_options(options, body);
+  if (!options.out.empty() && !body.etcd)
     throw Stop{kUsage, "--out writes a client certificate for the etcd API; add --etcd"};
   std::optional<ClientFiles> files;
-  if (!options.preset.empty() || !options.out.empty()) files = unused_files(options.out, wanted.name);
-  const auto token = call(cluster, to(contract::kAddApplication).with(wanted));
-  const int code = print_credentials(cluster, wanted, *token, files);
-  if (!wanted.hosts.empty()) prepare_login_page(cluster);
-  warn_of_large_quota(cluster, wanted.quota_bytes);
+  if (!options.preset.empty() || !options.out.empty()) files = unused_files(options.out, body.name);
+  const auto token = call(cluster, to(contract::kAddApplication).with(body));
+  const int code = print_credentials(cluster, body, *token, files);
+  if (!body.hosts.empty()) prepare_login_page(cluster);
+  warn_of_large_quota(cluster, body.quota_bytes);
   return code;
 }
 

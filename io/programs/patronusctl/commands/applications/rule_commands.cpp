@@ -57,18 +57,18 @@ std::vector<contract::LoginHost*> chosen_hosts(contract::Application& applicatio
     throw Stop{kError, "application " + options.name + " has no hosts; add one with app set " + options.name +
                            " --host HOST"};
   }
-  std::string wanted = options.host;
-  if (const auto reason = wanted.empty() ? std::nullopt : api::normalize_host(wanted))
-    throw Stop{kUsage, "--host '" + wanted + "' " + *reason};
+  std::string name = options.host;
+  if (const auto reason = name.empty() ? std::nullopt : api::normalize_host(name))
+    throw Stop{kUsage, "--host '" + name + "' " + *reason};
   std::vector<contract::LoginHost*> chosen;
   std::string all;
   for (contract::LoginHost& host : application.hosts) {
     if (!host.rules) host.rules.emplace();
-    if (wanted.empty() || host.host == wanted) chosen.push_back(&host);
+    if (name.empty() || host.host == name) chosen.push_back(&host);
     all += (all.empty() ? "" : ", ") + host.host;
   }
   if (chosen.empty())
-    throw Stop{kError, "application " + options.name + " has no host " + wanted + "; available hosts: " + all};
+    throw Stop{kError, "application " + options.name + " has no host " + name + "; available hosts: " + all};
   return chosen;
 }
 

@@ -176,16 +176,16 @@ void add_balancer_admin_commands(const Verb& top) {
                           "show which one holds the virtual IP address.",
                           list_balancers);
 
-  auto& wanted = top.keep<FrontOptions>();
+  auto& options = top.keep<FrontOptions>();
   balancer.add(
       "set", "Change the settings shared by all enrolled load balancers. Changes take effect within seconds.",
-      {set_front, wanted},
-      {{"--host", wanted.host,
+      {set_front, options},
+      {{"--host", options.host,
         "public host name, such as dashboard.example.org; also determines the public_url setting"},
-       Option("--name", wanted.names, "additional name or address used by clients; may be repeated")
+       Option("--name", options.names, "additional name or address used by clients; may be repeated")
            .repeated()
            .with_commas(),
-       {"--virtual-address", wanted.virtual_address,
+       {"--virtual-address", options.virtual_address,
         "unused IP address that fails over between the load balancers, such as 192.0.2.10 or "
         "192.0.2.10/24"}});
 

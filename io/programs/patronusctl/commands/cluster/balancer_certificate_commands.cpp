@@ -160,13 +160,13 @@ int set_shared_certificate(Cluster& cluster, const ChainOptions& options) {
 }
 
 // --yes is no agreement, since scripts pass it to every command.
-void agree_to_acme_terms(const Cluster& cluster, contract::AcmeRequest& wanted) {
-  if (wanted.agree_terms) return;
-  const std::string terms = wanted.directory == kLetsEncrypt
+void agree_to_acme_terms(const Cluster& cluster, contract::AcmeRequest& request) {
+  if (request.agree_terms) return;
+  const std::string terms = request.directory == kLetsEncrypt
                                 ? "the Let's Encrypt terms of service (https://letsencrypt.org/repository/)"
-                                : "the terms of service of the CA at " + wanted.directory;
+                                : "the terms of service of the CA at " + request.directory;
   if (!may_go_on({false, cluster.printer(), "--agree-terms"}, "accept " + terms)) throw Stop{kError};
-  wanted.agree_terms = true;
+  request.agree_terms = true;
 }
 
 // Lines such as NAME=VALUE, as in a file for a shell or for systemd. No message quotes a line, which may be
@@ -197,23 +197,23 @@ std::vector<std::string> read_dns_settings(const std::string& file) {
 
 int use_acme(Cluster& cluster, const AcmeOptions& options) {
   const Duration patience = certificate_timeout(options.wait);
-  contract::AcmeRequest wanted = options.wanted;
+  contract::AcmeRequest request = options.wanted;
   if (!options.ca_file.empty()) {
-    wanted.ca = or_stop(read_text(options.ca_file));
-    or_stop(tls::parse_certificates(*wanted.ca), "--acme-ca '" + options.ca_file + "' ");
+    request.ca = or_stop(read_text(options.ca_file));
+    or_stop(tls::parse_certificates(*request.ca), "--acme-ca '" + options.ca_file + "' ");
   }
-  if (options.uses_http) wanted.dns_provider = "";
-  if (!options.dns_file.empty()) wanted.dns_settings = read_dns_settings(options.dns_file);
+  if (options.uses_http) request.dns_provider = "";
+  if (!options.dns_file.empty()) request.dns_settings = read_dns_settings(options.dns_file);
   if (!options.eab_key_file.empty())
-    wanted.eab_key =
+    request.eab_key =
         trimmed(plain_text(or_stop(read_input(options.eab_key_file, limits::kAcmeUrlBytesMax), "", kUsage)));
   const auto present = call(cluster, to(contract::kListBalancers));
-  if (!present->acme && wanted.email.empty())
+  if (!present->acme && request.email.empty())
     throw Stop{kUsage, "ACME is not configured yet, so --email ADDRESS is required"};
-  if (!present->acme && wanted.directory.empty()) wanted.directory = kLetsEncrypt;
-  if (!wanted.directory.empty() && (!present->acme || wanted.directory != present->acme->directory))
-    agree_to_acme_terms(cluster, wanted);
-  return await_shared_certificate(cluster, call(cluster, to(contract::kPutAcme).with(wanted).repeatable()),
+  if (!present->acme && request.directory.empty()) request.directory = kLetsEncrypt;
+  if (!request.directory.empty() && (!present->acme || request.directory != present->acme->directory))
+    agree_to_acme_terms(cluster, request);
+  return await_shared_certificate(cluster, call(cluster, to(contract::kPutAcme).with(request).repeatable()),
                                   patience);
 }
 

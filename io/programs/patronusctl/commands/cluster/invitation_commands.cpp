@@ -34,17 +34,17 @@ contract::InvitationRequest invitation_wanted(const InviteOptions& options) {
   if (!life || *life < limits::kJoinTokenLifeMin || *life > limits::kJoinTokenLifeMax)
     throw Stop{kUsage, "invalid --expires '" + options.expires +
                            "': expected a duration from 1s to 7d, such as 30m or 12h"};
-  contract::InvitationRequest wanted;
-  wanted.kind = ascii_lower(options.kind) == "balancer" ? InvitationKind::kBalancer : InvitationKind::kNode;
-  wanted.count = options.count;
-  wanted.expires_in_seconds = std::chrono::ceil<std::chrono::seconds>(*life).count();
-  return wanted;
+  contract::InvitationRequest request;
+  request.kind = ascii_lower(options.kind) == "balancer" ? InvitationKind::kBalancer : InvitationKind::kNode;
+  request.count = options.count;
+  request.expires_in_seconds = std::chrono::ceil<std::chrono::seconds>(*life).count();
+  return request;
 }
 
 int invite_machines(Cluster& cluster, const InviteOptions& options) {
-  const contract::InvitationRequest wanted = invitation_wanted(options);
-  const bool is_for_balancers = wanted.kind == InvitationKind::kBalancer;
-  const auto made = call(cluster, to(contract::kCreateJoinToken).with(wanted));
+  const contract::InvitationRequest request = invitation_wanted(options);
+  const bool is_for_balancers = request.kind == InvitationKind::kBalancer;
+  const auto made = call(cluster, to(contract::kCreateJoinToken).with(request));
   const std::string until = "until " + shown(made->expires_at);
   return tell(cluster, made,
               (options.count == 1 ? "Run this on the new machine. The token is single-use and valid " + until

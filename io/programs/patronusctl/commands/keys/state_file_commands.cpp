@@ -229,14 +229,14 @@ int import_keys(Cluster& cluster, const StateFileOptions& options) {
   const size_t all = keys.size();
   size_t changed = 0;
   read_keys(cluster, options.ns, nullptr, [&](const contract::KeyItem& listed) {
-    const auto wanted = keys.find(listed.key.bytes());
-    if (wanted == keys.end()) return;
+    const auto entry = keys.find(listed.key.bytes());
+    if (entry == keys.end()) return;
     const contract::KeyItem there = with_long_value(cluster, options.ns, listed);
-    const FileKey& key = wanted->second;
+    const FileKey& key = entry->second;
     const bool is_equal = there.type.empty() && key.value == there.value.bytes() &&
                           key.content_type == there.content_type &&
                           (key.ttl_seconds == 0) == (there.seconds_left() == 0) && there.lease_text().empty();
-    if (is_equal) keys.erase(wanted);
+    if (is_equal) keys.erase(entry);
     if (!is_equal) ++changed;
   });
   if (!options.dry_run && changed > 0 &&

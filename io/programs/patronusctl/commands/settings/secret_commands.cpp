@@ -104,8 +104,8 @@ int post_patiently(Cluster& cluster, const Question& question) {
 }
 
 int switch_to_new_secret(Cluster& cluster, const SecretOptions& options) {
-  std::string wanted = options.fingerprint;
-  if (wanted.empty()) {
+  std::string fingerprint = options.fingerprint;
+  if (fingerprint.empty()) {
     const std::set<std::string> names = secrets_in(call(cluster, to(contract::kGetSecrets)).result, "new");
     if (names.size() != 1)
       throw Stop{kConflict, names.empty()
@@ -113,9 +113,9 @@ int switch_to_new_secret(Cluster& cluster, const SecretOptions& options) {
                                   "the cluster-secret file on every node, then reload the nodes"
                                 : "the nodes have different new secrets; see patronusctl secret status. Use "
                                   "the same secret on all nodes, or specify its fingerprint"};
-    wanted = *names.begin();
+    fingerprint = *names.begin();
   }
-  const int code = post_patiently(cluster, to(contract::kSwitchSecret).with({wanted}).repeatable());
+  const int code = post_patiently(cluster, to(contract::kSwitchSecret).with({fingerprint}).repeatable());
   const Answer<contract::KitStatus> kit = attempt(cluster, to(contract::kGetKit));
   if (!kit->targets.empty() && kit->made_at.unix_ms == 0)
     print_warning(

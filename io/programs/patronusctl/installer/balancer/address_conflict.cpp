@@ -79,13 +79,13 @@ std::optional<std::string> by_arp(const Network& address, unsigned interface) {
       ::getsockname(socket.fd(), reinterpret_cast<sockaddr*>(&link), &size) != 0 ||
       link.sll_hatype != ARPHRD_ETHER)
     return std::nullopt;
-  const std::string_view wanted = address.address_bytes();
+  const std::string_view target = address.address_bytes();
   std::string probe(kArpRequest);
   probe.append(reinterpret_cast<const char*>(link.sll_addr), ETH_ALEN);
-  probe.append(wanted.size() + ETH_ALEN, '\0').append(wanted);
+  probe.append(target.size() + ETH_ALEN, '\0').append(target);
   std::memset(link.sll_addr, 0xff, ETH_ALEN);
   return solicit(socket, link, probe, [&](std::string_view packet) -> std::optional<std::string> {
-    if (packet.size() < probe.size() || packet.substr(kArpSenderIp, wanted.size()) != wanted)
+    if (packet.size() < probe.size() || packet.substr(kArpSenderIp, target.size()) != target)
       return std::nullopt;
     return hardware_text(packet.substr(kArpRequest.size(), ETH_ALEN));
   });
@@ -95,19 +95,19 @@ std::optional<std::string> by_solicitation(const Network& address, unsigned inte
   const File socket(::socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6), "a socket for ICMPv6");
   if (::setsockopt(socket.fd(), IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &kNeighbourHopLimit, sizeof(int)) != 0)
     return std::nullopt;
-  const std::string_view wanted = address.address_bytes();
+  const std::string_view target = address.address_bytes();
   // The solicited-node multicast address ends like the wanted one.
-  const std::string group = std::string("\xff\2\0\0\0\0\0\0\0\0\0\1\xff"sv).append(wanted.substr(13));
+  const std::string group = std::string("\xff\2\0\0\0\0\0\0\0\0\0\1\xff"sv).append(target.substr(13));
   sockaddr_in6 to{};
   to.sin6_family = AF_INET6;
   to.sin6_scope_id = interface;
   std::memcpy(&to.sin6_addr, group.data(), group.size());
   std::string probe(kNeighbourTarget, '\0');
   probe.front() = static_cast<char>(ND_NEIGHBOR_SOLICIT);
-  probe.append(wanted);
+  probe.append(target);
   return solicit(socket, to, probe, [&](std::string_view packet) -> std::optional<std::string> {
     if (packet.size() < kNeighbourOptions || packet.front() != static_cast<char>(ND_NEIGHBOR_ADVERT) ||
-        packet.substr(kNeighbourTarget, wanted.size()) != wanted)
+        packet.substr(kNeighbourTarget, target.size()) != target)
       return std::nullopt;
     const std::string_view option = packet.substr(kNeighbourOptions);
     return option.starts_with("\2\1"sv) ? hardware_text(option.substr(2, ETH_ALEN)) : "";

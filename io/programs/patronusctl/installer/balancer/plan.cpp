@@ -171,9 +171,9 @@ HaproxyPlan plan_haproxy(const Wanted& cluster, const Site& site) {
     if (node.id == site.self.node || interface_with(site.interfaces, host) != nullptr)
       around.own_nodes.push_back(node);
   }
-  const contract::JoinAnswer wanted{
+  const contract::JoinAnswer membership{
       .nodes = cluster.nodes, .redis_port = cluster.redis_port, .etcd_port = cluster.etcd_port};
-  BalancerPorts ports = balancer_ports(wanted, site.defaults, site.present, site.is_free, around);
+  BalancerPorts ports = balancer_ports(membership, site.defaults, site.present, site.is_free, around);
   std::string text = haproxy_nodes(nodes) + ports.text;
   if (!is_enrolled) return {std::move(text), ports.redis_port, std::move(ports.warnings)};
   text += "    mworker-max-reloads " + std::to_string(kOldWorkersMax) + "\n";

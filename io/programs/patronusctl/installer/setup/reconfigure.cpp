@@ -274,7 +274,8 @@ Rows move_balancer(OwnNode& node, const ReconfigureOptions& wish, const std::str
   const bool has_address = interface_with(interfaces_here(), self->address) != nullptr;
   const bool has_followed_node =
       self->address == old_host && address_in(node.config().advertised_api).host != old_host;
-  if (has_address && !has_followed_node && wish.names.empty() && !is_there(balancer::kPendingEnrolmentFile))
+  if (has_address && !has_followed_node && wish.names.empty() &&
+      !is_there(balancer::kPendingEnrolmentFile))
     return {};
   balancer::Front front{.names = wish.names, .name = self->name};
   if (wish.names.empty()) {
@@ -301,9 +302,9 @@ std::string with_settings(const std::string& text,
   for (std::string line; std::getline(lines, line);) {
     std::string_view name = trimmed(std::string_view(line).substr(0, line.find('=')));
     if (name.starts_with("export ")) name = trimmed(name.substr(name.find(' ')));
-    if (const auto wanted = lines_by_name.find(std::string(name)); wanted != lines_by_name.end()) {
-      line = wanted->first + "=" + wanted->second;
-      replaced.insert(wanted->first);
+    if (const auto setting = lines_by_name.find(std::string(name)); setting != lines_by_name.end()) {
+      line = setting->first + "=" + setting->second;
+      replaced.insert(setting->first);
     }
     changed += line + "\n";
   }

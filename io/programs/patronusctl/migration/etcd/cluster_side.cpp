@@ -108,18 +108,17 @@ std::optional<std::string> ClusterSide::check_key(const MovedKey& key) const {
 }
 
 void ClusterSide::prepare(uint64_t source_revision) {
-  const contract::EtcdImport wanted{((source_revision + kRevisionMargin) / kRevisionStep + 1) *
-                                    kRevisionStep};
-  call(cluster_, to(contract::kImportEtcdState, ns_).with(wanted).repeatable());
+  const contract::EtcdImport body{((source_revision + kRevisionMargin) / kRevisionStep + 1) * kRevisionStep};
+  call(cluster_, to(contract::kImportEtcdState, ns_).with(body).repeatable());
   has_raised_revisions_ = true;
 }
 
 void ClusterSide::add_leases(std::span<const MovedLease> leases) {
   while (!leases.empty()) {
-    contract::EtcdImport wanted;
-    for (; !leases.empty() && wanted.leases.size() < limits::kImportedLeasesMax; leases = leases.subspan(1))
-      wanted.leases.push_back({to_hex(leases.front().id), granted_seconds(leases.front())});
-    const auto added = call(cluster_, to(contract::kImportEtcdState, ns_).with(wanted).repeatable());
+    contract::EtcdImport body;
+    for (; !leases.empty() && body.leases.size() < limits::kImportedLeasesMax; leases = leases.subspan(1))
+      body.leases.push_back({to_hex(leases.front().id), granted_seconds(leases.front())});
+    const auto added = call(cluster_, to(contract::kImportEtcdState, ns_).with(body).repeatable());
     for (const contract::EtcdLease& lease : added->leases) {
       const uint64_t id = lease_number(lease.etcd_id);
       if (stored_lease(id) != lease.id) displaced_.insert(id);

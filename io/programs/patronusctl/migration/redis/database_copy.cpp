@@ -181,24 +181,24 @@ void DatabaseCopy::verify_all() {
 }
 
 void DatabaseCopy::verify_keys(KeySpan keys, const CountElements& count) {
-  KeyNames wanted;
+  KeyNames names;
   for (const std::string& key : keys) {
-    if (keys_[key].record.state != CopyRecord::State::kFailed) wanted.push_back(key);
+    if (keys_[key].record.state != CopyRecord::State::kFailed) names.push_back(key);
   }
-  const std::vector<Reading> sources = read_whole(context_.from, wanted, [&](size_t elements) {
+  const std::vector<Reading> sources = read_whole(context_.from, names, [&](size_t elements) {
     count(elements);
     check_sides_if_due();
   });
-  const std::vector<Reading> copies = read_whole(context_.to, wanted, [&](size_t) {
+  const std::vector<Reading> copies = read_whole(context_.to, names, [&](size_t) {
     count(0);
     check_sides_if_due();
   });
-  for (size_t i = 0; i < wanted.size(); ++i) {
-    KnownKey& known = keys_[wanted[i]];
+  for (size_t i = 0; i < names.size(); ++i) {
+    KnownKey& known = keys_[names[i]];
     known.is_at_source = sources[i].exists;
-    take_comparison(wanted[i], compare_key(sources[i], copies[i], known.record, destination_limits()));
+    take_comparison(names[i], compare_key(sources[i], copies[i], known.record, destination_limits()));
     if (known.outcome == Comparison::Outcome::kEqual && sources[i].type == ValueType::kStream)
-      streams_[wanted[i]] = {sources[i].group_digest(), copies[i].group_digest()};
+      streams_[names[i]] = {sources[i].group_digest(), copies[i].group_digest()};
   }
 }
 

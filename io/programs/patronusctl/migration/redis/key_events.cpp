@@ -26,23 +26,23 @@ struct KeyEventsPlan {
 
 KeyEventsPlan plan_key_events(Side& from, Side& to, bool replaces) {
   const std::string setting = kKeyEventsSetting;
-  const std::optional<std::string> wanted = key_events_of(from);
-  if (!wanted) {
+  const std::optional<std::string> source = key_events_of(from);
+  if (!source) {
     return {.warning = "cannot read " + setting + " from " + from.name() +
                        "; if the application needs keyspace notifications, set it at the destination"};
   }
-  if (wanted->empty()) return {};
+  if (source->empty()) return {};
   // The classes that Redis 7.0 and Patronus have.
   constexpr std::string_view kCommonLetters = "Ag$lshzxetdnKEm";
   KeyEventsPlan plan;
   std::string dropped;
-  for (const char letter : *wanted) (kCommonLetters.contains(letter) ? plan.letters : dropped) += letter;
+  for (const char letter : *source) (kCommonLetters.contains(letter) ? plan.letters : dropped) += letter;
   if (!dropped.empty()) plan.warning = "cannot copy the " + setting + " classes '" + dropped + "'";
   const std::string present = key_events_of(to).value_or("");
   if (std::set(present.begin(), present.end()) == std::set(plan.letters.begin(), plan.letters.end()))
     return {.warning = plan.warning};
   if (present.empty() || replaces) return plan;
-  return {.warning = setting + " is '" + *wanted + "' at the source but remains '" + present +
+  return {.warning = setting + " is '" + *source + "' at the source but remains '" + present +
                      "' at the destination; use --replace to copy it"};
 }
 

@@ -85,16 +85,16 @@ TEST_F(OverlapSearch, AgreesWithAComparisonOfAllRoutes) {
       if (tables_.plan(op).outcome != Outcome::kOk) continue;
       const bool is_foreseen = first_new_overlap(tables_, tables_.plan(op), meter_).has_value();
       apply(op);
-      const Found wanted = by_definition(tables_);
+      const Found expected = by_definition(tables_);
       const auto is_new = [&](const auto& entry) {
         return std::get<1>(entry) == id && std::get<2>(entry) != id;
       };
-      ASSERT_EQ(is_foreseen, std::ranges::any_of(wanted, is_new)) << round;
+      ASSERT_EQ(is_foreseen, std::ranges::any_of(expected, is_new)) << round;
       refused += is_foreseen ? 1 : 0;
       const std::vector<Overlap> found = find_overlaps(tables_, meter_);
-      ASSERT_EQ(found.empty(), wanted.empty()) << round;
+      ASSERT_EQ(found.empty(), expected.empty()) << round;
       for (const Overlap& overlap : found)
-        ASSERT_TRUE(wanted.contains({overlap.site, overlap.policy, overlap.other_policy})) << overlap.text;
+        ASSERT_TRUE(expected.contains({overlap.site, overlap.policy, overlap.other_policy})) << overlap.text;
     }
   }
   EXPECT_GT(refused, 50);
