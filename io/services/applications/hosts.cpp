@@ -81,16 +81,16 @@ std::vector<std::string> checked_groups(json::Fields& in, const StateView& store
 
 RuleChange checked_options(json::Fields& in, const StateView& store, const contract::LoginRule& input,
                            const std::vector<LoginRule>& present) {
-  RuleChange wish{.path = input.path,
+  RuleChange change{.path = input.path,
                     .is_public = input.is_public,
                     .needs_factor = input.second_factor,
                     .may_widen = input.widen};
-  if (const auto fault = normalize_rule_path(wish.path)) refuse_item(in, "path", input.path, *fault);
-  if (input.role) wish.role = role_of(*input.role);
-  if (input.groups) wish.groups = checked_groups(in, store, *input.groups, present);
-  if (input.methods) wish.methods = checked_methods(in, *input.methods);
-  if (input.networks) wish.networks = checked_networks(in, *input.networks);
-  return wish;
+  if (const auto fault = normalize_rule_path(change.path)) refuse_item(in, "path", input.path, *fault);
+  if (input.role) change.role = role_of(*input.role);
+  if (input.groups) change.groups = checked_groups(in, store, *input.groups, present);
+  if (input.methods) change.methods = checked_methods(in, *input.methods);
+  if (input.networks) change.networks = checked_networks(in, *input.networks);
+  return change;
 }
 
 void check_together(json::Fields& in, const std::vector<LoginRule>& rules) {

@@ -73,13 +73,13 @@ const LoginRule* narrower_so_far(const std::vector<LoginRule>& present, const Lo
   return nullptr;
 }
 
-LoginRule completed(const RuleChange& wish, const LoginRule& audience, const LoginConditions& conditions) {
-  return {wish.path,
-          wish.is_public,
-          wish.role.value_or(wish.is_public ? UserRole::kMember : audience.role),
-          wish.groups.value_or(wish.is_public ? std::vector<std::string>() : audience.groups),
-          {wish.methods.value_or(conditions.methods), wish.networks.value_or(conditions.networks),
-           wish.needs_factor.value_or(conditions.needs_factor && !wish.is_public)}};
+LoginRule completed(const RuleChange& change, const LoginRule& audience, const LoginConditions& conditions) {
+  return {change.path,
+          change.is_public,
+          change.role.value_or(change.is_public ? UserRole::kMember : audience.role),
+          change.groups.value_or(change.is_public ? std::vector<std::string>() : audience.groups),
+          {change.methods.value_or(conditions.methods), change.networks.value_or(conditions.networks),
+           change.needs_factor.value_or(conditions.needs_factor && !change.is_public)}};
 }
 
 // A path below a public one is for those who may open the rest of the application.
@@ -94,16 +94,16 @@ LoginRule audience_of(const LoginRule& model, const std::vector<LoginRule>& rule
 }
 
 // The rules that the wish may mean, the likeliest first. `settled` has the rules for shorter paths.
-std::vector<LoginRule> readings_of(const RuleChange& wish, bool is_alone,
+std::vector<LoginRule> readings_of(const RuleChange& change, bool is_alone,
                                    const std::vector<LoginRule>& present,
                                    const std::vector<LoginRule>& settled) {
-  const Alternatives own = rules_at(present, wish.path);
+  const Alternatives own = rules_at(present, change.path);
   std::vector<LoginRule> readings;
   const auto add = [&](const LoginRule& audience, const LoginConditions& conditions) {
-    readings.push_back(completed(wish, audience_of(audience, settled), conditions));
+    readings.push_back(completed(change, audience_of(audience, settled), conditions));
   };
   for (const LoginRule& rule : own) {
-    LoginRule same = completed(wish, rule, rule.conditions);
+    LoginRule same = completed(change, rule, rule.conditions);
     same.is_widened = rule.is_widened;
     if (same == rule) return {rule};
   }
@@ -112,9 +112,9 @@ std::vector<LoginRule> readings_of(const RuleChange& wish, bool is_alone,
   }
   // A further rule for a path is another way in for the same people.
   const auto sibling = std::ranges::find(own, false, &LoginRule::is_public);
-  for (const LoginRule& rule : wish.is_public ? Alternatives() : rules_around(settled, wish.path))
+  for (const LoginRule& rule : change.is_public ? Alternatives() : rules_around(settled, change.path))
     add(sibling != own.end() ? *sibling : rule, rule.conditions);
-  if (readings.empty()) add(sibling != own.end() ? *sibling : LoginRule{wish.path}, {});
+  if (readings.empty()) add(sibling != own.end() ? *sibling : LoginRule{change.path}, {});
   return readings;
 }
 
@@ -167,23 +167,23 @@ ChangedRules change_rules(const std::vector<LoginRule>& present, std::vector<Rul
   std::ranges::stable_sort(wishes, {}, &RuleChange::path);
   ChangedRules changed;
   std::vector<LoginRule>& rules = changed.rules;
-  for (const RuleChange& wish : wishes) {
-    const Alternatives own = rules_at(present, wish.path);
+  for (const RuleChange& change : wishes) {
+    const Alternatives own = rules_at(present, change.path);
     const auto narrower_than = [&](const LoginRule& rule) -> const LoginRule* {
       if (rule.is_public || std::ranges::count(own, rule) > 0) return nullptr;
       const LoginRule* so_far = narrower_so_far(present, rule);
       const bool has_login = std::ranges::count(own, false, &LoginRule::is_public) > 0;
       return so_far != nullptr || has_login ? so_far : narrower_enclosing(rules, rule);
     };
-    const bool is_alone = std::ranges::count(wishes, wish.path, &RuleChange::path) == 1;
-    const std::vector<LoginRule> readings = readings_of(wish, is_alone, present, rules);
+    const bool is_alone = std::ranges::count(wishes, change.path, &RuleChange::path) == 1;
+    const std::vector<LoginRule> readings = readings_of(change, is_alone, present, rules);
     const auto safe = std::ranges::find(readings, nullptr, narrower_than);
     LoginRule rule = safe != readings.end() ? *safe : readings.front();
-    if (safe == readings.end() && !wish.may_widen && !changed.widening)
+    if (safe == readings.end() && !change.may_widen && !changed.widening)
       changed.widening = {rule, *narrower_than(rule)};
     const bool was_widened = std::ranges::any_of(
         own, [&](const LoginRule& old) { return old.is_widened && admits_all_of(old, rule); });
-    rule.is_widened = (wish.may_widen || was_widened) && narrower_enclosing(rules, rule) != nullptr;
+    rule.is_widened = (change.may_widen || was_widened) && narrower_enclosing(rules, rule) != nullptr;
     rules.push_back(std::move(rule));
   }
   return changed;

@@ -132,7 +132,7 @@ Result<DatabaseMeta> checked_meta(const std::string& path) {
 
 class CopySearch {
  public:
-  CopySearch(const Shipped& what, const CopyWish& wish) : what_(what), wish_(wish) {}
+  CopySearch(const Shipped& what, const CopyWish& criteria) : what_(what), wish_(criteria) {}
 
   BestCopy run() {
     if (const auto failed = check_litestream(what_.program, what_.meanwhile).failure()) {
@@ -254,8 +254,8 @@ class CopySearch {
 
 }  // namespace
 
-BestCopy restore_best(const Shipped& what, const CopyWish& wish) {
-  return CopySearch(what, wish).run();
+BestCopy restore_best(const Shipped& what, const CopyWish& criteria) {
+  return CopySearch(what, criteria).run();
 }
 
 }  // namespace patronus::backup

@@ -25,6 +25,6 @@ struct BestCopy {
   std::vector<std::string> unread;  // it may be readable later
 };
 
-[[nodiscard]] BestCopy restore_best(const Shipped& what, const CopyWish& wish);
+[[nodiscard]] BestCopy restore_best(const Shipped& what, const CopyWish& criteria);
 
 }  // namespace patronus::backup

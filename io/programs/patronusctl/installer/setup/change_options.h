@@ -22,46 +22,47 @@ struct ChangeWish {
   [[nodiscard]] bool is_wanted() const { return reconfigures || removes || is_dry_run || is_forced; }
 };
 
-inline void add_change_options(const Verb& setup, ChangeWish& wish) {
+inline void add_change_options(const Verb& setup, ChangeWish& options) {
   constexpr const char* kHeading = "Change an existing setup";
   setup.with(
-      {Option("--reconfigure", wish.reconfigures,
+      {Option("--reconfigure", options.reconfigures,
               "update the local node and load balancer to use --address (or the machine's new address) and "
               "the names in --name; data is preserved")
            .excludes("--join --restore --node --host --start --balancer --proxy --port --peer-port --data "
                      "--then-run")
            .under(kHeading),
-       Option("--peer", wish.peers, "another node's new address, as NODE=ADDRESS; may be repeated")
+       Option("--peer", options.peers, "another node's new address, as NODE=ADDRESS; may be repeated")
            .repeated()
            .with_commas()
            .needs("--reconfigure")
            .under(kHeading),
-       Option("--kit", wish.kit,
+       Option("--kit", options.kit,
               "recovery kit to use if there is no quorum and the CA is not on this machine")
            .needs("--reconfigure")
            .under(kHeading),
-       Option("--remove", wish.removes,
+       Option("--remove", options.removes,
               "leave the cluster, stop the services, and delete this machine's data, keys and settings")
            .excludes("--reconfigure --join --restore --node --address --host --name --start --balancer "
                      "--proxy --port --peer-port "
                      "--data --then-run")
            .under(kHeading),
-       Option("--dry-run", wish.is_dry_run, "show what would be done without making changes").under(kHeading),
+       Option("--dry-run", options.is_dry_run, "show what would be done without making changes")
+           .under(kHeading),
        Option(
-           "--force", wish.is_forced,
+           "--force", options.is_forced,
            "with --remove: proceed without a quorum, or remove the last node without an up-to-date recovery "
            "kit; with --reconfigure: allow an address behind NAT, or proceed while another node is down")
            .under(kHeading)});
 }
 
 // `typed` has the options that a first setup has too.
-inline int change_setup(const Connection& connection, const ChangeWish& wish, ReconfigureOptions typed) {
-  if (wish.removes) return remove_setup(connection, {typed.place, wish.is_dry_run, wish.is_forced});
-  if (!wish.reconfigures) throw Stop{kUsage, "--dry-run and --force require --reconfigure or --remove"};
-  typed.peers = wish.peers;
-  typed.kit = wish.kit;
-  typed.is_dry_run = wish.is_dry_run;
-  typed.is_forced = wish.is_forced;
+inline int change_setup(const Connection& connection, const ChangeWish& options, ReconfigureOptions typed) {
+  if (options.removes) return remove_setup(connection, {typed.place, options.is_dry_run, options.is_forced});
+  if (!options.reconfigures) throw Stop{kUsage, "--dry-run and --force require --reconfigure or --remove"};
+  typed.peers = options.peers;
+  typed.kit = options.kit;
+  typed.is_dry_run = options.is_dry_run;
+  typed.is_forced = options.is_forced;
   return reconfigure(connection, typed);
 }
 

@@ -65,9 +65,9 @@ struct Majority {
 
 Address address_in(const std::string& text) { return parse_address(text).value_or(Address{}); }
 
-PeerAddresses typed_peers(const ReconfigureOptions& wish, const Config& config) {
+PeerAddresses typed_peers(const ReconfigureOptions& options, const Config& config) {
   PeerAddresses peers;
-  for (const std::string& typed : wish.peers) {
+  for (const std::string& typed : options.peers) {
     const size_t sign = std::min(typed.find('='), typed.size());
     const std::string id(trimmed(typed.substr(0, sign)));
     const std::string place(trimmed(typed.substr(std::min(sign + 1, typed.size()))));
@@ -102,10 +102,10 @@ std::optional<Majority> find_majority(OwnNode& node, const PeerAddresses& typed,
   return std::nullopt;
 }
 
-std::string new_host(OwnNode& node, const ReconfigureOptions& wish, const PeerAddresses& typed,
+std::string new_host(OwnNode& node, const ReconfigureOptions& options, const PeerAddresses& typed,
                      const std::optional<Majority>& majority) {
   const Config& config = node.config();
-  if (!wish.host.empty()) return wish.host;
+  if (!options.host.empty()) return options.host;
   if (const auto own = typed.find(config.node_id); own != typed.end()) return own->second.host;
   if (!node.has_lost_address()) return address_in(config.advertised_api).host;
   std::vector<std::string> others;
@@ -124,15 +124,15 @@ std::string new_host(OwnNode& node, const ReconfigureOptions& wish, const PeerAd
   return own.front();
 }
 
-MovePlan plan_move(const Config& config, const ReconfigureOptions& wish, const std::string& host,
+MovePlan plan_move(const Config& config, const ReconfigureOptions& options, const std::string& host,
                    const PeerAddresses& typed) {
   const Address before = address_in(config.advertised_api);
   MovePlan plan{.api = {host, before.port}, .names = {host}, .configuration = {}};
   const std::string path = config.peer_tls.value_or(TlsPaths{}).certificate.path;
   const std::vector<std::string> present =
       tls::describe(certificate_in(or_stop(read_text(path)), path).get()).names;
-  std::vector<std::string> others = wish.names.empty() ? present : wish.names;
-  if (wish.names.empty()) std::erase(others, before.host);
+  std::vector<std::string> others = options.names.empty() ? present : options.names;
+  if (options.names.empty()) std::erase(others, before.host);
   for (const std::string& name : with_local_names(others)) {
     if (name != config.node_id && std::ranges::count(plan.names, name) == 0) plan.names.push_back(name);
   }
@@ -159,7 +159,7 @@ MovePlan plan_move(const Config& config, const ReconfigureOptions& wish, const s
     if (listener.host == "0.0.0.0" && host.contains(':'))
       settings.emplace_back(variable, Address{"::", listener.port}.text());
   }
-  const std::string text = or_stop(read_text(wish.place.config_file()));
+  const std::string text = or_stop(read_text(options.place.config_file()));
   plan.configuration = with_settings(text, settings);
   plan.needs_settings = plan.configuration != text;
   return plan;
@@ -184,7 +184,7 @@ void await_spare_node(OwnNode& node, Majority& majority) {
 }
 
 // Changes nothing.
-void check_move(OwnNode& node, const ReconfigureOptions& wish, const MovePlan& plan,
+void check_move(OwnNode& node, const ReconfigureOptions& options, const MovePlan& plan,
                 const PeerAddresses& typed, const std::optional<Majority>& majority,
                 const std::optional<contract::ClusterStatus>& status) {
   const NodeId& id = node.config().node_id;
@@ -206,7 +206,7 @@ void check_move(OwnNode& node, const ReconfigureOptions& wish, const MovePlan& p
                    " from another machine, so nothing was changed. Stop it there first. If this machine is a "
                    "copy, turn it into a separate cluster with patronusctl node fork --data-dir DIR"};
   }
-  if (wish.is_forced) return;
+  if (options.is_forced) return;
   if (parse_ip(plan.api.host) && plan.api.text() != node.config().advertised_api &&
       interface_with(interfaces_here(), plan.api.host) == nullptr) {
     throw Stop{kUsage, "this machine doesn't have the address " + plan.api.host +
@@ -218,12 +218,12 @@ void check_move(OwnNode& node, const ReconfigureOptions& wish, const MovePlan& p
                "doctor, or add --force"};
 }
 
-std::string new_certificate(OwnNode& node, const ReconfigureOptions& wish, const MovePlan& plan,
+std::string new_certificate(OwnNode& node, const ReconfigureOptions& options, const MovePlan& plan,
                             const std::optional<Majority>& majority) {
   std::string chain = majority ? certificate_from_cluster(node, majority->address, plan.names) : "";
   if (!chain.empty()) return chain;
-  if (!wish.kit.empty() || is_there(below(wish.authority, kKeyFile)))
-    return certificate_from_authority(node, wish.authority, wish.kit, plan.names);
+  if (!options.kit.empty() || is_there(below(options.authority, kKeyFile)))
+    return certificate_from_authority(node, options.authority, options.kit, plan.names);
   throw Stop{
       majority ? kConflict : kNoQuorum,
       std::string(majority ? "this cluster doesn't sign certificates" : "no reachable node has a leader") +
@@ -267,18 +267,18 @@ void await_arrival(OwnNode& node, bool had_majority) {
 }
 
 // Enrols the load balancer again if its address is no longer the right one. It keeps its own names.
-Rows move_balancer(OwnNode& node, const ReconfigureOptions& wish, const std::string& old_host,
+Rows move_balancer(OwnNode& node, const ReconfigureOptions& options, const std::string& old_host,
                    Duration timeout) {
   const std::optional<balancer::Enrolment> self = balancer::stored_enrolment(balancer::kEnrolmentFile);
   if (!self) return {};
   const bool has_address = interface_with(interfaces_here(), self->address) != nullptr;
   const bool has_followed_node =
       self->address == old_host && address_in(node.config().advertised_api).host != old_host;
-  if (has_address && !has_followed_node && wish.names.empty() &&
+  if (has_address && !has_followed_node && options.names.empty() &&
       !is_there(balancer::kPendingEnrolmentFile))
     return {};
-  balancer::Front front{.names = wish.names, .name = self->name};
-  if (wish.names.empty()) {
+  balancer::Front front{.names = options.names, .name = self->name};
+  if (options.names.empty()) {
     const Answer<contract::BalancerList> shared(
         successful(node.diagnose(OwnNode::kHere, to(contract::kListBalancers))));
     std::ranges::copy_if(balancer::stored_configuration().certificate_names, std::back_inserter(front.names),
@@ -287,7 +287,7 @@ Rows move_balancer(OwnNode& node, const ReconfigureOptions& wish, const std::str
                                   std::ranges::count(shared->names, name) == 0;
                          });
   }
-  return balancer::enrol_beside_node(front, wish.place.config_file(), timeout);
+  return balancer::enrol_beside_node(front, options.place.config_file(), timeout);
 }
 
 }  // namespace
@@ -314,31 +314,31 @@ std::string with_settings(const std::string& text,
   return changed;
 }
 
-int reconfigure(const Connection& connection, const ReconfigureOptions& wish) {
-  const std::string config_file = wish.place.config_file();
+int reconfigure(const Connection& connection, const ReconfigureOptions& options) {
+  const std::string config_file = options.place.config_file();
   if (!is_there(config_file)) {
     throw Stop{kUsage,
                "this machine has no node. To change the address of a standalone load balancer, run "
                "patronusctl balancer setup --join TOKEN again"};
   }
-  if (!wish.host.empty()) check_names("--address", {wish.host});
-  check_names("--name", wish.names);
+  if (!options.host.empty()) check_names("--address", {options.host});
+  check_names("--name", options.names);
   OwnNode node(config_file, connection.request_timeout());
   const Config& config = node.config();
-  const PeerAddresses typed = typed_peers(wish, config);
+  const PeerAddresses typed = typed_peers(options, config);
   const std::optional<contract::ClusterStatus> own = node.status_at(OwnNode::kHere);
   std::optional<Majority> majority = find_majority(node, typed, own);
-  if (majority && !typed.empty() && !wish.is_forced) await_spare_node(node, *majority);
-  const MovePlan plan = plan_move(config, wish, new_host(node, wish, typed, majority), typed);
-  check_move(node, wish, plan, typed, majority, majority ? majority->status : own);
+  if (majority && !typed.empty() && !options.is_forced) await_spare_node(node, *majority);
+  const MovePlan plan = plan_move(config, options, new_host(node, options, typed, majority), typed);
+  check_move(node, options, plan, typed, majority, majority ? majority->status : own);
 
   const std::string step = "reconfigure node " + config.node_id + " with the address " + plan.api.text() +
                            " and the names " + shown(plan.names) +
                            (plan.needs_settings ? ", and restart it" : "");
   const Cluster asker(connection);
-  if (wish.is_dry_run) return print_plan(asker, step);
+  if (options.is_dry_run) return print_plan(asker, step);
   const bool changes_files = plan.needs_certificate || plan.needs_settings;
-  const std::string chain = plan.needs_certificate ? new_certificate(node, wish, plan, majority) : "";
+  const std::string chain = plan.needs_certificate ? new_certificate(node, options, plan, majority) : "";
   if (changes_files && !may_go_on(asker, step)) return kUsage;
   Rows written;
   if (plan.needs_certificate) {
@@ -349,7 +349,7 @@ int reconfigure(const Connection& connection, const ReconfigureOptions& wish) {
   if (plan.needs_settings) replace_node_file(config_file, plan.configuration);
   written.emplace_back(config_file, "settings for node " + config.node_id + " at " + plan.api.text() +
                                         (plan.needs_settings ? "" : ", unchanged"));
-  if (!has_service_for(wish.place)) {
+  if (!has_service_for(options.place)) {
     report(written, connection.printer);
     if (changes_files) print_warning("restart the node, then check its address with patronusctl node list");
     return kOk;
@@ -359,7 +359,7 @@ int reconfigure(const Connection& connection, const ReconfigureOptions& wish) {
     systemctl({"restart", "patronusd"}, "failed to restart the node: ");
   await_arrival(moved, majority.has_value());
   std::ranges::copy(
-      move_balancer(moved, wish, address_in(config.advertised_api).host, connection.request_timeout()),
+      move_balancer(moved, options, address_in(config.advertised_api).host, connection.request_timeout()),
       std::back_inserter(written));
   report(written, connection.printer);
   return kOk;

@@ -26,6 +26,6 @@ struct ReconfigureOptions {
                                         const std::vector<std::pair<std::string, std::string>>& settings);
 
 // It can be repeated, and then goes on where it has stopped. Returns the exit code, or throws Stop.
-[[nodiscard]] int reconfigure(const Connection& connection, const ReconfigureOptions& wish);
+[[nodiscard]] int reconfigure(const Connection& connection, const ReconfigureOptions& options);
 
 }  // namespace patronus::ctl

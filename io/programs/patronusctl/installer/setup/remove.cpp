@@ -52,14 +52,14 @@ void delete_tree(const std::string& path) {
 }
 
 // Whether the cluster can be changed. It must be this machine's, although a login may lead to another one.
-bool can_leave(Cluster& cluster, const RemovalOptions& wish, const std::string& own_cluster,
+bool can_leave(Cluster& cluster, const RemovalOptions& options, const std::string& own_cluster,
                const Answer<contract::ClusterStatus>& status) {
   if (status->healthy && !own_cluster.empty() && status->cluster_id != own_cluster)
     throw Stop{kConflict,
                "your login or --endpoint refers to a different cluster from the one this machine belongs to; "
                "nothing was changed"};
   if (status->healthy && status->is_complete() && !cluster.is_refused()) return true;
-  if (wish.is_forced) return false;
+  if (options.is_forced) return false;
   if (status->healthy && !status->needs_admin)
     throw Stop{kNotAllowed,
                "leaving the cluster requires an administrator; run patronusctl login --email ADDRESS first"};
@@ -70,8 +70,8 @@ bool can_leave(Cluster& cluster, const RemovalOptions& wish, const std::string& 
           ", so this machine cannot leave the cluster. To delete its data and settings anyway, add --force"};
 }
 
-void check_last_node(Cluster& cluster, const RemovalOptions& wish) {
-  if (wish.is_forced) return;
+void check_last_node(Cluster& cluster, const RemovalOptions& options) {
+  if (options.is_forced) return;
   const contract::KitStatus kit = call(cluster, to(contract::kGetKit)).result;
   const contract::BackupStatus backups = call(cluster, to(contract::kGetBackupStatus)).result;
   const std::string lack = kit.made_at.unix_ms == 0 ? "there is no recovery kit"
@@ -130,8 +130,9 @@ void add_file_steps(const NodePlace& place, const Config& config, RemovalSteps& 
     for (const char* name : {kCertificateFile, kListFile, kNodeAuthorityFile, kSecretFile})
       files.push_back(place.tls(name));
   }
-  steps.push_back({"delete the node's settings, key and copy of the cluster secret in " + place.configuration,
-                   [files] { std::ranges::for_each(files, delete_tree); }});
+  steps.push_back(
+      {"delete the node's settings, key and copy of the cluster secret in " + place.configuration,
+       [files] { std::ranges::for_each(files, delete_tree); }});
 }
 
 void stop_node(OwnNode& node, const NodePlace& place) {
@@ -146,7 +147,7 @@ void stop_node(OwnNode& node, const NodePlace& place) {
         "the node is still running, so its files were kept; stop it and run this command again with --force"};
 }
 
-RemovalSteps plan_removal(Cluster& cluster, const RemovalOptions& wish, std::optional<OwnNode>& node,
+RemovalSteps plan_removal(Cluster& cluster, const RemovalOptions& options, std::optional<OwnNode>& node,
                           bool has_balancer) {
   const std::optional<contract::ClusterStatus> own = node ? node->status_at(OwnNode::kHere) : std::nullopt;
   const Answer<contract::ClusterStatus> status = status_of(cluster);
@@ -155,16 +156,16 @@ RemovalSteps plan_removal(Cluster& cluster, const RemovalOptions& wish, std::opt
   // A copy of a machine must not remove the original.
   const bool is_copy =
       node && node->is_elsewhere(listed != nullptr ? listed->address : node->config().advertised_api);
-  if (is_copy && !wish.is_forced)
+  if (is_copy && !options.is_forced)
     throw Stop{kConflict,
                "node " + id + " is running on another machine; to clean up only this machine, add --force"};
   const std::string cluster_id = own            ? own->cluster_id
                                  : has_balancer ? balancer::stored_configuration().cluster_id
                                                 : "";
-  const bool may_leave = !is_copy && can_leave(cluster, wish, cluster_id, status);
+  const bool may_leave = !is_copy && can_leave(cluster, options, cluster_id, status);
   const contract::NodeView* member = may_leave ? listed : nullptr;
   const bool is_last = member != nullptr && member->voter && contract::count_voters(status->nodes) == 1;
-  if (is_last) check_last_node(cluster, wish);
+  if (is_last) check_last_node(cluster, options);
   if (member != nullptr && !is_last && member->state != "leaving")
     call(cluster, to(contract::kRemoveNode, id).query("dry_run", "1"));
 
@@ -180,10 +181,10 @@ RemovalSteps plan_removal(Cluster& cluster, const RemovalOptions& wish, std::opt
   if (!node) return steps;
   steps.push_back(
       {is_last ? "stop node " + id + " (the last node), which shuts down the cluster" : "stop node " + id,
-       [&node, place = wish.place] {
+       [&node, place = options.place] {
          if (node) stop_node(*node, place);
        }});
-  add_file_steps(wish.place, node->config(), steps);
+  add_file_steps(options.place, node->config(), steps);
   if (!may_leave && !is_copy)
     print_warning(
         "the cluster will not be notified. If it remains in use, run this on another node: patronusctl node "
@@ -194,26 +195,26 @@ RemovalSteps plan_removal(Cluster& cluster, const RemovalOptions& wish, std::opt
 
 }  // namespace
 
-int remove_setup(const Connection& connection, const RemovalOptions& wish) {
+int remove_setup(const Connection& connection, const RemovalOptions& options) {
   std::optional<OwnNode> node;
-  if (is_there(wish.place.config_file())) node.emplace(wish.place.config_file(), kOwnNodeTimeout);
+  if (is_there(options.place.config_file())) node.emplace(options.place.config_file(), kOwnNodeTimeout);
   const bool has_balancer =
-      wish.place.configuration == NodePlace().configuration && is_there(balancer::kNodesFile);
+      options.place.configuration == NodePlace().configuration && is_there(balancer::kNodesFile);
   if (!node && !has_balancer) throw Stop{kError, "this machine is not set up, so there is nothing to remove"};
-  if (::access(node ? wish.place.configuration.c_str() : balancer::kHaproxyDirectory, W_OK) != 0)
+  if (::access(node ? options.place.configuration.c_str() : balancer::kHaproxyDirectory, W_OK) != 0)
     throw Stop{kNotAllowed, "this command deletes files owned by other users; run it as root"};
   Cluster cluster(connection);
   or_stop(cluster.usable(), "", kUsage);
-  const RemovalSteps steps = plan_removal(cluster, wish, node, has_balancer);
+  const RemovalSteps steps = plan_removal(cluster, options, node, has_balancer);
   RemovalReport report;
   for (const RemovalStep& step : steps) report.steps.push_back(step.text);
   const bool is_for_people = !connection.printer.is_json();
   if (is_for_people) {
-    print_line(wish.is_dry_run ? "This would:" : "This will:");
+    print_line(options.is_dry_run ? "This would:" : "This will:");
     for (const std::string& text : report.steps) print_line("  " + text);
     print_line("The certificate authority, recovery kits and backups are kept.");
   }
-  if (!wish.is_dry_run) {
+  if (!options.is_dry_run) {
     if (!may_go_on(connection, "remove the Patronus setup from this machine")) return kUsage;
     for (const RemovalStep& step : steps) step.take();
     report.done = true;

@@ -13,6 +13,6 @@ struct RemovalOptions {
 };
 
 // It can be repeated, and then goes on where it has stopped. Returns the exit code, or throws Stop.
-[[nodiscard]] int remove_setup(const Connection& connection, const RemovalOptions& wish);
+[[nodiscard]] int remove_setup(const Connection& connection, const RemovalOptions& options);
 
 }  // namespace patronus::ctl
