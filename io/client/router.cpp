@@ -71,11 +71,11 @@ HttpReply Router::ask_in_turn(const Question& question) {
   if (!outlook_ && endpoints_.size() > 1) outlook_ = look_around();
   const bool repeats = question.method == "GET" || question.is_safe_to_repeat;
   std::vector<std::string> endpoints = outlook_ ? outlook_->endpoints : endpoints_;
-  std::set<std::string> asked;
+  std::set<std::string> tried;
   std::string errors;
   HttpReply last;
   for (auto endpoint = endpoints.begin(); endpoint != endpoints.end();) {
-    if (!asked.insert(*endpoint).second) {
+    if (!tried.insert(*endpoint).second) {
       ++endpoint;
       continue;
     }

@@ -204,10 +204,10 @@ std::optional<archive::Replayed> ArchiveChecker::restore(const Cluster& cluster,
   const archive::ReplayHooks hooks{
       .prepare = [&](Store& store) { store.set_response_limits(profile_.responses); }};
   const auto result = archive::replay(archive, point, hooks, [](std::string_view) { return Result<>(); });
-  const std::string asked = point.revision ? "revision " + std::to_string(point.revision->value)
+  const std::string target = point.revision ? "revision " + std::to_string(point.revision->value)
                                             : "the time " + std::to_string(point.at_ms.value_or(0));
   if (!result.ok()) {
-    if (must_succeed) throw Violation("archive", asked + " can't be restored: " + result.message());
+    if (must_succeed) throw Violation("archive", target + " can't be restored: " + result.message());
     ++counts_["archive replay refused"];
     return std::nullopt;
   }
@@ -215,10 +215,10 @@ std::optional<archive::Replayed> ArchiveChecker::restore(const Cluster& cluster,
   const Index index = replayed.snapshot.index;
   const auto known = cluster.states.find(index);
   if (index != point.revision.value_or(index) || replayed.wall_ms > point.at_ms.value_or(replayed.wall_ms))
-    throw Violation("archive", "a replay to " + asked + " gives revision " + std::to_string(index.value));
+    throw Violation("archive", "a replay to " + target + " gives revision " + std::to_string(index.value));
   if (known == cluster.states.end()) return replayed;
   if (known->second.hash != replayed.state_hash)
-    throw Violation("archive", "a replay to " + asked + " gives a state that the cluster never had");
+    throw Violation("archive", "a replay to " + target + " gives a state that the cluster never had");
   ++counts_["archive replayed"];
   return replayed;
 }

@@ -30,9 +30,9 @@ std::string write_label(const ClientWrite& write) {
 
 // For a request with scripts, the log has what they did.
 bool is_entry_of(const WriteOp& request, const WriteOp& logged) {
-  const auto* asked = std::get_if<RedisOp>(&request);
+  const auto* redis_op = std::get_if<RedisOp>(&request);
   const auto* done = std::get_if<RedisOp>(&logged);
-  return asked != nullptr && asked->has_scripts ? done != nullptr && done->request_hash != 0
+  return redis_op != nullptr && redis_op->has_scripts ? done != nullptr && done->request_hash != 0
                                                       : request == logged;
 }
 

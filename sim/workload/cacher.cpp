@@ -176,9 +176,9 @@ void Cacher::read() {
   const std::string key(item.key);
   // DUMP returns a value of any type, with all its elements. But it has the expiry of fields in wall time.
   const bool is_hash = item.type == ValueType::kHash;
-  const Cached asked{{is_hash ? "HGETALL" : "DUMP", key}};
-  if (!session.cache.emplace(key, asked).second) return;
-  session.asked = asked;
+  const Cached request{{is_hash ? "HGETALL" : "DUMP", key}};
+  if (!session.cache.emplace(key, request).second) return;
+  session.asked = request;
   std::vector<model::Words> commands;
   if (session.mode == "OPTIN") commands.push_back({"CLIENT", "CACHING", "YES"});
   // The model allows scripts of other clients only in the workers' database. A script's entry has the
@@ -186,9 +186,9 @@ void Cacher::read() {
   if (ns == kWorkerSpace && key != kWorkerStream && !is_hash && tape_.chance(500)) {
     commands.push_back({"EVAL", kDumpScript, "1", key});
   } else if (tape_.chance(300)) {
-    commands.insert(commands.end(), {{"MULTI"}, asked.command, {"EXEC"}});
+    commands.insert(commands.end(), {{"MULTI"}, request.command, {"EXEC"}});
   } else {
-    commands.push_back(asked.command);
+    commands.push_back(request.command);
   }
   session.data.replies_left = static_cast<uint32_t>(commands.size());
   session.data.talk->say(encode_redis(commands));

@@ -51,21 +51,21 @@ Result<> read_kill_option(std::string_view name, std::string_view value, ClientF
 }
 
 // Null if the command has its reply, or must wait.
-const activity::Gathered* ask_with_filter(const Asked& asked, activity::Topic topic,
+const activity::Gathered* ask_with_filter(const Asked& request, activity::Topic topic,
                                           const Result<ClientFilter>& filter) {
-  const Words words = asked.words.subspan(2);
+  const Words words = request.words.subspan(2);
   const auto is_long = [](std::string_view word) { return word.size() > activity::Query::kArgumentBytesMax; };
   if (!filter.ok()) {
-    asked.out.error(filter.message());
+    request.out.error(filter.message());
   } else if (words.size() > activity::Query::kArgumentsMax || std::ranges::any_of(words, is_long)) {
-    asked.out.error("ERR a filter can have at most " + std::to_string(activity::Query::kArgumentsMax) +
+    request.out.error("ERR a filter can have at most " + std::to_string(activity::Query::kArgumentsMax) +
                       " arguments of up to " + std::to_string(activity::Query::kArgumentBytesMax) +
                       " bytes each");
   } else {
-    return asked.server.ask_nodes(
+    return request.server.ask_nodes(
         {.topic = topic,
          .arguments = {words.begin(), words.end()},
-         .client = topic == activity::Topic::kRedisKill ? asked.session.id : 0});
+         .client = topic == activity::Topic::kRedisKill ? request.session.id : 0});
   }
   return nullptr;
 }
@@ -148,25 +148,25 @@ std::string describe_client(const Connection& connection, const Address& own, In
          " lib-ver=" + library.substr(std::min(blank + 1, library.size())) + "\n";
 }
 
-void list_clients(const Asked& asked) {
+void list_clients(const Asked& request) {
   const activity::Gathered* all =
-      ask_with_filter(asked, activity::Topic::kRedisList, read_list_filter(asked.words.subspan(2)));
+      ask_with_filter(request, activity::Topic::kRedisList, read_list_filter(request.words.subspan(2)));
   if (all == nullptr) return;
   std::string lines;
   for (const auto& [node, report] : all->reports) lines += report.redis.list;
-  asked.server.gateway.meter().add(work_of_bytes(lines.size()));
-  asked.out.prose(lines);
+  request.server.gateway.meter().add(work_of_bytes(lines.size()));
+  request.out.prose(lines);
 }
 
-void kill_clients(const Asked& asked) {
-  if (refuse_unless_writer(asked, "client|kill")) return;
-  const Result<ClientFilter> filter = read_kill_filter(asked.words.subspan(2));
-  const activity::Gathered* all = ask_with_filter(asked, activity::Topic::kRedisKill, filter);
+void kill_clients(const Asked& request) {
+  if (refuse_unless_writer(request, "client|kill")) return;
+  const Result<ClientFilter> filter = read_kill_filter(request.words.subspan(2));
+  const activity::Gathered* all = ask_with_filter(request, activity::Topic::kRedisKill, filter);
   if (all == nullptr) return;
   const uint64_t killed = all->sum(&activity::RedisReport::killed);
   // The old form has only an address.
-  if (asked.words.size() > 3) return asked.out.number(static_cast<int64_t>(killed));
-  killed > 0 ? asked.out.ok() : asked.out.error("ERR No such client");
+  if (request.words.size() > 3) return request.out.number(static_cast<int64_t>(killed));
+  killed > 0 ? request.out.ok() : request.out.error("ERR No such client");
 }
 
 }  // namespace patronus::redis

@@ -21,8 +21,8 @@
 namespace patronus::redis {
 namespace {
 
-bool may_read(const Asked& asked, std::string_view ns) {
-  return asked.server.gateway.authorize(asked.session.caller, Action::kRead, ns) == Permission::kGiven;
+bool may_read(const Asked& request, std::string_view ns) {
+  return request.server.gateway.authorize(request.session.caller, Action::kRead, ns) == Permission::kGiven;
 }
 
 // Of the quota in which the selected database counts: its own, its application's, or the cluster's.
@@ -32,13 +32,13 @@ struct Memory {
   size_t most = 0;
   std::string policy;
 
-  explicit Memory(const Asked& asked) {
-    const StateView& store = asked.server.gateway.store();
-    const std::string ns = asked.session.ns();
+  explicit Memory(const Asked& request) {
+    const StateView& store = request.server.gateway.store();
+    const std::string ns = request.session.ns();
     const Budget budget = store.registry().budget_of(ns);
-    const std::optional<size_t> quota = may_read(asked, ns) ? budget.quota : std::nullopt;
+    const std::optional<size_t> quota = may_read(request, ns) ? budget.quota : std::nullopt;
     used = quota ? store.kv().used_bytes(budget) : store.bytes();
-    peak = quota ? asked.server.peaks.of_budget(store, budget) : asked.server.peaks.of_cluster(store);
+    peak = quota ? request.server.peaks.of_budget(store, budget) : request.server.peaks.of_cluster(store);
     most = quota.value_or(Room::of(0, store.quota(), protocol::kNewest).edits);
     policy = !quota || budget.eviction == Eviction::kNone ? "noeviction"
              : budget.eviction == Eviction::kExpiring     ? "volatile-ttl"
@@ -47,11 +47,11 @@ struct Memory {
 };
 
 // At one node.
-size_t clients_max(const Asked& asked) {
-  const Gateway& gateway = asked.server.gateway;
+size_t clients_max(const Asked& request) {
+  const Gateway& gateway = request.server.gateway;
   const Application* own =
-      gateway.store().registry().application(gateway.application_of(asked.session.caller.user));
-  return std::min(asked.server.clients_max,
+      gateway.store().registry().application(gateway.application_of(request.session.caller.user));
+  return std::min(request.server.clients_max,
                   own == nullptr ? SIZE_MAX : own->connections_max.value_or(SIZE_MAX));
 }
 
@@ -61,14 +61,14 @@ std::string in_mebibytes(size_t bytes) {
 }
 
 // The mean time to live is that of a sample.
-Fields keyspace_fields(const Asked& asked) {
+Fields keyspace_fields(const Asked& request) {
   constexpr size_t kSamples = 16;
-  const Keys& keys = asked.server.gateway.store().kv();
+  const Keys& keys = request.server.gateway.store().kv();
   Fields fields;
   for (int64_t database = 0; database < limits::kRedisDatabases; ++database) {
-    const std::string ns = redis_database(asked.session.first_namespace, database);
+    const std::string ns = redis_database(request.session.first_namespace, database);
     const Space& space = keys.space(ns);
-    if (space.count() == 0 || !may_read(asked, ns)) continue;
+    if (space.count() == 0 || !may_read(request, ns)) continue;
     const size_t expiring = std::min(space.expiring.size(), space.count());
     const size_t samples = std::min(expiring, kSamples);
     int64_t mean_ms = 0;
@@ -85,23 +85,23 @@ Fields keyspace_fields(const Asked& asked) {
 }
 
 // The sum over the databases that the caller may read.
-uint64_t sum_of_databases(const Asked& asked,
+uint64_t sum_of_databases(const Asked& request,
                           const std::function<uint64_t(std::string_view ns)>& count_of) {
   uint64_t all = 0;
   for (int64_t database = 0; database < limits::kRedisDatabases; ++database) {
-    const std::string ns = redis_database(asked.session.first_namespace, database);
-    if (const uint64_t count = count_of(ns); count > 0 && may_read(asked, ns)) all += count;
+    const std::string ns = redis_database(request.session.first_namespace, database);
+    if (const uint64_t count = count_of(ns); count > 0 && may_read(request, ns)) all += count;
   }
   return all;
 }
 
-Fields stats_fields(const Asked& asked, const activity::Gathered& all,
+Fields stats_fields(const Asked& request, const activity::Gathered& all,
                     const std::vector<activity::CommandCount>& commands) {
-  const StateView& store = asked.server.gateway.store();
+  const StateView& store = request.server.gateway.store();
   const uint64_t expired =
-      sum_of_databases(asked, [&](std::string_view ns) { return store.change_log().feed().expired(ns); });
+      sum_of_databases(request, [&](std::string_view ns) { return store.change_log().feed().expired(ns); });
   const uint64_t evicted =
-      sum_of_databases(asked, [&](std::string_view ns) { return store.kv().evicted(ns); });
+      sum_of_databases(request, [&](std::string_view ns) { return store.kv().evicted(ns); });
   activity::CommandCount sum;
   for (const activity::CommandCount& command : commands) sum.add(command);
   return {{"total_connections_received", std::to_string(all.sum(&activity::RedisReport::accepted))},
@@ -148,15 +148,15 @@ bool wants_section(Words words, std::string_view section) {
 }
 
 // Each confirmed write is on the disks of at least so many other nodes.
-int64_t confirming_nodes(const Asked& asked) {
-  return static_cast<int64_t>(voters_of(asked.server.gateway.store()) / 2);
+int64_t confirming_nodes(const Asked& request) {
+  return static_cast<int64_t>(voters_of(request.server.gateway.store()) / 2);
 }
 
 // Replies with an error and returns true unless the last word is a valid timeout.
-bool refuse_bad_timeout(const Asked& asked) {
-  const std::optional<int64_t> timeout_ms = exact_number(asked.words.back());
+bool refuse_bad_timeout(const Asked& request) {
+  const std::optional<int64_t> timeout_ms = exact_number(request.words.back());
   if (timeout_ms >= 0) return false;
-  asked.out.error(timeout_ms ? "ERR timeout is negative" : "ERR timeout is not an integer or out of range");
+  request.out.error(timeout_ms ? "ERR timeout is negative" : "ERR timeout is not an integer or out of range");
   return true;
 }
 
@@ -170,14 +170,14 @@ void reply_fields(const Fields& fields, ReplyWriter& out) {
   }
 }
 
-void reply_sections(const Asked& asked, std::span<const InfoSection> sections) {
+void reply_sections(const Asked& request, std::span<const InfoSection> sections) {
   std::string text;
   for (const auto& [section, fields] : sections) {
-    if (!wants_section(asked.words, ascii_lower(section))) continue;
+    if (!wants_section(request.words, ascii_lower(section))) continue;
     text.append(text.empty() ? "# " : "\r\n# ").append(section).append("\r\n");
     for (const auto& [name, value] : fields) text.append(name).append(":").append(value).append("\r\n");
   }
-  asked.out.prose(text);
+  request.out.prose(text);
 }
 
 size_t voters_of(const StateView& store) {
@@ -189,16 +189,16 @@ std::string run_id(const Gateway& gateway, const NodeId& node) {
   return (to_hex(hash64(node)) + gateway.cluster_id().hex()).substr(0, 40);
 }
 
-void answer_info(const Asked& asked) {
-  const ServerView& server = asked.server;
+void answer_info(const Asked& request) {
+  const ServerView& server = request.server;
   const activity::Gathered none;
-  const bool needs_nodes = wants_section(asked.words, "clients") || wants_section(asked.words, "stats") ||
-                           wants_section(asked.words, "commandstats");
+  const bool needs_nodes = wants_section(request.words, "clients") || wants_section(request.words, "stats") ||
+                           wants_section(request.words, "commandstats");
   const activity::Gathered* all = needs_nodes ? server.ask_nodes({activity::Topic::kRedisInfo}) : &none;
   if (all == nullptr) return;
   const std::vector<activity::CommandCount> commands = all->commands();
   server.gateway.meter().add((1 + all->reports.size()) * commands.size() * limits::kRedisChangeWork);
-  const Memory memory(asked);
+  const Memory memory(request);
   const int64_t uptime_s = in_ms(server.uptime) / 1'000;
   const InfoSection sections[] = {
       {"Server",
@@ -214,7 +214,7 @@ void answer_info(const Asked& asked) {
         {"patronus_leader", server.gateway.leader()}}},
       {"Clients",
        {{"connected_clients", std::to_string(all->sum(&activity::RedisReport::connected))},
-        {"maxclients", std::to_string(clients_max(asked))},
+        {"maxclients", std::to_string(clients_max(request))},
         {"blocked_clients", std::to_string(all->sum(&activity::RedisReport::blocked))},
         {"tracking_clients", std::to_string(all->sum(&activity::RedisReport::tracking))}}},
       {"Memory",
@@ -230,33 +230,33 @@ void answer_info(const Asked& asked) {
        {{"rdb_bgsave_in_progress", "0"},
         {"aof_rewrite_in_progress", "0"},
         {"loading", server.gateway.vouches(server.now) ? "0" : "1"}}},
-      {"Stats", stats_fields(asked, *all, commands)},
+      {"Stats", stats_fields(request, *all, commands)},
       // Any node accepts any command.
       {"Replication", {{"role", "master"}, {"connected_slaves", "0"}}},
       {"Commandstats", command_fields(commands)},
       {"Cluster", {{"cluster_enabled", "0"}}},
-      {"Keyspace", keyspace_fields(asked)},
+      {"Keyspace", keyspace_fields(request)},
   };
-  reply_sections(asked, sections);
+  reply_sections(request, sections);
 }
 
-void get_settings(const Asked& asked) {
-  const Words words = asked.words;
-  const Memory memory(asked);
+void get_settings(const Asked& request) {
+  const Words words = request.words;
+  const Memory memory(request);
   const std::optional<KeyView> events =
-      asked.server.gateway.store().get(kKeyEventsNamespace, asked.session.first_namespace);
+      request.server.gateway.store().get(kKeyEventsNamespace, request.session.first_namespace);
   const Duration script_time =
-      scripts::time_limit(asked.server.gateway.store().registry(), asked.session.first_namespace);
+      scripts::time_limit(request.server.gateway.store().registry(), request.session.first_namespace);
   Fields fields{{"appendfsync", "always"},
                 {"appendonly", "yes"},
                 {"cluster-enabled", "no"},
                 {"databases", std::to_string(limits::kRedisDatabases)},
                 {"lua-time-limit", std::to_string(in_ms(script_time))},
-                {"maxclients", std::to_string(clients_max(asked))},
+                {"maxclients", std::to_string(clients_max(request))},
                 {"maxmemory", std::to_string(memory.most)},
                 {"maxmemory-policy", memory.policy},
                 {"notify-keyspace-events", std::string(events ? events->value : "")},
-                {"port", std::to_string(asked.server.address.port)},
+                {"port", std::to_string(request.server.address.port)},
                 {"proto-max-bulk-len", std::to_string(limits::kRedisValueBytesMax)},
                 {"save", ""},
                 {"slowlog-log-slower-than", std::to_string(limits::kSlowTime.count())},
@@ -266,41 +266,41 @@ void get_settings(const Asked& asked) {
     return std::ranges::none_of(
         words.subspan(2), [&](auto pattern) { return glob_matches(ascii_lower(pattern), field.first); });
   });
-  reply_fields(fields, asked.out);
+  reply_fields(fields, request.out);
 }
 
 // To set notify-keyspace-events is a write, and doesn't come here.
-void refuse_setting(const Asked& asked) {
-  asked.out.error("ERR Unknown option or number of arguments for CONFIG SET - '" +
-                    std::string(asked.words[2].substr(0, 128)) +
+void refuse_setting(const Asked& request) {
+  request.out.error("ERR Unknown option or number of arguments for CONFIG SET - '" +
+                    std::string(request.words[2].substr(0, 128)) +
                     "'; only notify-keyspace-events can be set. For memory and eviction settings, use "
                     "patronusctl app set or namespace set");
 }
 
-void answer_role(const Asked& asked) {
-  asked.out.array(3);
-  asked.out.text("master");
-  asked.out.number(static_cast<int64_t>(asked.server.gateway.store().applied().value));
-  asked.out.array(0);
+void answer_role(const Asked& request) {
+  request.out.array(3);
+  request.out.text("master");
+  request.out.number(static_cast<int64_t>(request.server.gateway.store().applied().value));
+  request.out.array(0);
 }
 
-void answer_wait(const Asked& asked) {
-  if (!exact_number(asked.words[1])) return asked.out.error(kNoInteger);
-  if (!refuse_bad_timeout(asked)) asked.out.number(confirming_nodes(asked));
+void answer_wait(const Asked& request) {
+  if (!exact_number(request.words[1])) return request.out.error(kNoInteger);
+  if (!refuse_bad_timeout(request)) request.out.number(confirming_nodes(request));
 }
 
 // A node applies a write, and so confirms it, only once the write is on its own disk too.
-void answer_waitaof(const Asked& asked) {
-  const std::optional<int64_t> local = exact_number(asked.words[1]);
-  if (!local) return asked.out.error(kNoInteger);
+void answer_waitaof(const Asked& request) {
+  const std::optional<int64_t> local = exact_number(request.words[1]);
+  if (!local) return request.out.error(kNoInteger);
   if (*local < 0 || *local > 1)
-    return asked.out.error("ERR value is out of range, value must between 0 and 1");
-  if (exact_number(asked.words[2]).value_or(-1) < 0)
-    return asked.out.error("ERR value is out of range, must be positive");
-  if (refuse_bad_timeout(asked)) return;
-  asked.out.array(2);
-  asked.out.number(1);
-  asked.out.number(confirming_nodes(asked));
+    return request.out.error("ERR value is out of range, value must between 0 and 1");
+  if (exact_number(request.words[2]).value_or(-1) < 0)
+    return request.out.error("ERR value is out of range, must be positive");
+  if (refuse_bad_timeout(request)) return;
+  request.out.array(2);
+  request.out.number(1);
+  request.out.number(confirming_nodes(request));
 }
 
 }  // namespace patronus::redis

@@ -19,7 +19,7 @@ using InfoSection = std::pair<std::string_view, Fields>;
 
 void reply_fields(const Fields& fields, ReplyWriter& out);
 // The reply of INFO, with those of the sections that the client has asked for.
-void reply_sections(const Asked& asked, std::span<const InfoSection> sections);
+void reply_sections(const Asked& request, std::span<const InfoSection> sections);
 
 [[nodiscard]] size_t voters_of(const StateView& store);
 [[nodiscard]] std::string run_id(const Gateway& gateway, const NodeId& node);

@@ -128,16 +128,16 @@ void Tracker::poll_targets(Now now) {
                 .application = application,
                 .redirect = {{poll.targets.begin(), poll.targets.end()}}};
     auto done = [this, name = application, listeners = std::move(poll.listeners),
-                 asked = query.redirect.targets](const std::shared_ptr<const activity::Gathered>& all) {
+                 polled = query.redirect.targets](const std::shared_ptr<const activity::Gathered>& all) {
       polling_.erase(name);
-      follow_targets(listeners, asked, *all);
+      follow_targets(listeners, polled, *all);
     };
     if (!gatherer_.ask(std::move(query), std::move(done), now)) polling_.erase(application);
   }
 }
 
 // `asked` is sorted.
-void Tracker::follow_targets(const std::vector<uint64_t>& listeners, const std::vector<uint64_t>& asked,
+void Tracker::follow_targets(const std::vector<uint64_t>& listeners, const std::vector<uint64_t>& polled,
                              const activity::Gathered& all) {
   gateway_.meter().add(listeners.size() * limits::kRedisChangeWork);
   std::set<uint64_t> found;
@@ -148,7 +148,7 @@ void Tracker::follow_targets(const std::vector<uint64_t>& listeners, const std::
     if (listener == listeners_.end() || !listener->second.is_remote()) continue;
     Connection& source = *listener->second.client;
     const uint64_t target = source.session.tracking.mode.redirect;
-    if (found.contains(target) || !std::ranges::binary_search(asked, target)) continue;
+    if (found.contains(target) || !std::ranges::binary_search(polled, target)) continue;
     // Version 2 has no message for this. Its clients know only that a Redis which dies ends both connections.
     source.session.protocol == 2 ? disconnect(listener->second) : break_redirect(source);
   }

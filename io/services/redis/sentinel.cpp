@@ -50,64 +50,64 @@ std::map<NodeId, Address> other_sentinels(const Gateway& gateway, bool at_sentin
 }
 
 // A node that can't serve names no master, so that the client asks the next one.
-std::optional<Master> master_for(const Asked& asked) {
-  const ServerView& server = asked.server;
+std::optional<Master> master_for(const Asked& request) {
+  const ServerView& server = request.server;
   if (server.own.is_at_sentinel_port) return common_master(server.gateway, server.now);
   if (!server.serves) return std::nullopt;
   return Master{server.gateway.self(), server.address};
 }
 
-void describe_master(const Asked& asked, const Master& master, std::string_view name) {
-  const size_t voters = voters_of(asked.server.gateway.store());
+void describe_master(const Asked& request, const Master& master, std::string_view name) {
+  const size_t voters = voters_of(request.server.gateway.store());
   reply_fields({{"name", std::string(name)},
                 {"ip", master.address.host},
                 {"port", std::to_string(master.address.port)},
-                {"runid", run_id(asked.server.gateway, master.id)},
+                {"runid", run_id(request.server.gateway, master.id)},
                 {"flags", "master"},
                 {"role-reported", "master"},
                 {"num-slaves", "0"},
                 {"num-other-sentinels", std::to_string(std::max<size_t>(voters, 1) - 1)},
                 {"quorum", std::to_string(voters / 2 + 1)}},
-               asked.out);
+               request.out);
 }
 
 }  // namespace
 
-void list_masters(const Asked& asked) {
-  const std::optional<Master> master = master_for(asked);
-  if (!master) return asked.out.array(0);
-  asked.out.array(kMasterNames.size());
-  for (const std::string_view name : kMasterNames) describe_master(asked, *master, name);
+void list_masters(const Asked& request) {
+  const std::optional<Master> master = master_for(request);
+  if (!master) return request.out.array(0);
+  request.out.array(kMasterNames.size());
+  for (const std::string_view name : kMasterNames) describe_master(request, *master, name);
 }
 
-void show_master(const Asked& asked) {
-  const std::optional<Master> master = master_for(asked);
-  master ? describe_master(asked, *master, asked.words[2]) : asked.out.error(kNoLeader);
+void show_master(const Asked& request) {
+  const std::optional<Master> master = master_for(request);
+  master ? describe_master(request, *master, request.words[2]) : request.out.error(kNoLeader);
 }
 
-void get_master_address(const Asked& asked) {
-  if (asked.words[2].size() <= limits::kRedisNameBytesMax) asked.session.master = asked.words[2];
-  const std::optional<Master> master = master_for(asked);
-  if (!master) return asked.out.null_array();
-  asked.out.array(2);
-  asked.out.text(master->address.host);
-  asked.out.text(std::to_string(master->address.port));
+void get_master_address(const Asked& request) {
+  if (request.words[2].size() <= limits::kRedisNameBytesMax) request.session.master = request.words[2];
+  const std::optional<Master> master = master_for(request);
+  if (!master) return request.out.null_array();
+  request.out.array(2);
+  request.out.text(master->address.host);
+  request.out.text(std::to_string(master->address.port));
 }
 
-void list_sentinels(const Asked& asked) {
+void list_sentinels(const Asked& request) {
   const std::map<NodeId, Address> others =
-      other_sentinels(asked.server.gateway, asked.server.own.is_at_sentinel_port);
-  asked.out.array(others.size());
+      other_sentinels(request.server.gateway, request.server.own.is_at_sentinel_port);
+  request.out.array(others.size());
   for (const auto& [id, address] : others)
     reply_fields(
         {{"name", id}, {"ip", address.host}, {"port", std::to_string(address.port)}, {"flags", "sentinel"}},
-        asked.out);
+        request.out);
 }
 
-void list_replicas(const Asked& asked) { asked.out.array(0); }
+void list_replicas(const Asked& request) { request.out.array(0); }
 
-void get_run_id(const Asked& asked) {
-  asked.out.text(run_id(asked.server.gateway, asked.server.gateway.self()));
+void get_run_id(const Asked& request) {
+  request.out.text(run_id(request.server.gateway, request.server.gateway.self()));
 }
 
 bool is_sentinel_channel(std::string_view name) {

@@ -19,21 +19,21 @@ bool is_subscriber(const Connection& client) {
   return client.session.protocol == 2 && !client.subscriptions.empty();
 }
 
-void answer_ping(const Asked& asked) {
-  const Words words = asked.words;
-  if (words.size() > 2) return asked.out.error(wrong_word_count("ping"));
-  if (!is_subscriber(asked.server.own))
-    return words.size() == 1 ? asked.out.simple("PONG") : asked.out.text(words[1]);
-  asked.out.array(2);
-  asked.out.text("pong");
-  asked.out.text(words.size() == 2 ? words[1] : "");
+void answer_ping(const Asked& request) {
+  const Words words = request.words;
+  if (words.size() > 2) return request.out.error(wrong_word_count("ping"));
+  if (!is_subscriber(request.server.own))
+    return words.size() == 1 ? request.out.simple("PONG") : request.out.text(words[1]);
+  request.out.array(2);
+  request.out.text("pong");
+  request.out.text(words.size() == 2 ? words[1] : "");
 }
 
 // Anybody may ask, so it tells nothing about applications or about the node's release.
-void answer_sentinel_info(const Asked& asked) {
-  const Gateway& gateway = asked.server.gateway;
+void answer_sentinel_info(const Asked& request) {
+  const Gateway& gateway = request.server.gateway;
   Fields masters{{"sentinel_masters", "0"}};
-  if (const std::optional<Master> master = common_master(gateway, asked.server.now)) {
+  if (const std::optional<Master> master = common_master(gateway, request.server.now)) {
     masters = {{"sentinel_masters", std::to_string(kMasterNames.size())}};
     const size_t sentinels = std::max<size_t>(gateway.store().kv().count(kSentinelAddressNamespace), 1);
     for (size_t number = 0; number < kMasterNames.size(); ++number) {
@@ -46,23 +46,23 @@ void answer_sentinel_info(const Asked& asked) {
                                    {{"redis_version", std::string(kRedisVersion)},
                                     {"redis_mode", "sentinel"},
                                     {"run_id", run_id(gateway, gateway.self())},
-                                    {"tcp_port", std::to_string(asked.server.address.port)}}},
+                                    {"tcp_port", std::to_string(request.server.address.port)}}},
                                   {"Sentinel", std::move(masters)}};
-  reply_sections(asked, sections);
+  reply_sections(request, sections);
 }
 
-void answer_sentinel_role(const Asked& asked) {
-  asked.out.array(2);
-  asked.out.text("sentinel");
-  asked.out.array(kMasterNames.size());
-  for (const std::string_view name : kMasterNames) asked.out.text(name);
+void answer_sentinel_role(const Asked& request) {
+  request.out.array(2);
+  request.out.text("sentinel");
+  request.out.array(kMasterNames.size());
+  for (const std::string_view name : kMasterNames) request.out.text(name);
 }
 
-void answer_sentinel_client(const Asked& asked) {
+void answer_sentinel_client(const Asked& request) {
   constexpr auto kOffered = std::to_array<std::string_view>({"getname", "help", "id", "setinfo", "setname"});
-  if (std::ranges::any_of(kOffered, [&](std::string_view name) { return is_word(asked.words[1], name); }))
-    return answer_subcommand(asked);
-  asked.out.error(
+  if (std::ranges::any_of(kOffered, [&](std::string_view name) { return is_word(request.words[1], name); }))
+    return answer_subcommand(request);
+  request.out.error(
       "ERR unknown subcommand: the Sentinel port supports only CLIENT GETNAME, ID, SETINFO and SETNAME");
 }
 

@@ -27,15 +27,15 @@ std::vector<const activity::SlowEntry*> redis_entries(const activity::Gathered& 
   return entries;
 }
 
-void reply_entry(const activity::SlowEntry& entry, const Asked& asked) {
+void reply_entry(const activity::SlowEntry& entry, const Asked& request) {
   constexpr size_t kFields = 6;
   std::vector<std::string_view> words{entry.command};
   if (const size_t bar = entry.command.find('|'); bar != std::string::npos)
     words = {words[0].substr(0, bar), words[0].substr(bar + 1)};
-  if (asked.server.gateway.authorize(asked.session.caller, Action::kRead, entry.ns) == Permission::kGiven)
+  if (request.server.gateway.authorize(request.session.caller, Action::kRead, entry.ns) == Permission::kGiven)
     words.insert(words.end(), entry.arguments.begin(), entry.arguments.end());
-  asked.server.gateway.meter().add(words.size() * limits::kRedisFindWork);
-  ReplyWriter& out = asked.out;
+  request.server.gateway.meter().add(words.size() * limits::kRedisFindWork);
+  ReplyWriter& out = request.out;
   out.array(kFields);
   out.number(static_cast<int64_t>(entry.id));
   out.number(entry.wall_ms / 1'000);
@@ -48,27 +48,27 @@ void reply_entry(const activity::SlowEntry& entry, const Asked& asked) {
 
 }  // namespace
 
-void get_slow_entries(const Asked& asked) {
-  if (asked.words.size() > 3) return asked.out.error(wrong_word_count("slowlog|get"));
+void get_slow_entries(const Asked& request) {
+  if (request.words.size() > 3) return request.out.error(wrong_word_count("slowlog|get"));
   const std::optional<int64_t> count =
-      asked.words.size() == 2 ? kEntriesByDefault : exact_number(asked.words[2]);
-  if (!count || *count < -1) return asked.out.error("ERR count should be greater than or equal to -1");
-  const activity::Gathered* all = asked.server.ask_nodes({activity::Topic::kSlow});
+      request.words.size() == 2 ? kEntriesByDefault : exact_number(request.words[2]);
+  if (!count || *count < -1) return request.out.error("ERR count should be greater than or equal to -1");
+  const activity::Gathered* all = request.server.ask_nodes({activity::Topic::kSlow});
   if (all == nullptr) return;
   std::vector<const activity::SlowEntry*> entries = redis_entries(*all);
   if (*count >= 0) entries.resize(std::min(entries.size(), static_cast<size_t>(*count)));
-  asked.out.array(entries.size());
-  for (const activity::SlowEntry* entry : entries) reply_entry(*entry, asked);
+  request.out.array(entries.size());
+  for (const activity::SlowEntry* entry : entries) reply_entry(*entry, request);
 }
 
-void count_slow_entries(const Asked& asked) {
-  if (const activity::Gathered* all = asked.server.ask_nodes({activity::Topic::kSlow}))
-    asked.out.number(std::ssize(redis_entries(*all)));
+void count_slow_entries(const Asked& request) {
+  if (const activity::Gathered* all = request.server.ask_nodes({activity::Topic::kSlow}))
+    request.out.number(std::ssize(redis_entries(*all)));
 }
 
-void reset_slow_entries(const Asked& asked) {
-  if (refuse_unless_writer(asked, "slowlog|reset")) return;
-  if (asked.server.ask_nodes({activity::Topic::kResetSlow}) != nullptr) asked.out.ok();
+void reset_slow_entries(const Asked& request) {
+  if (refuse_unless_writer(request, "slowlog|reset")) return;
+  if (request.server.ask_nodes({activity::Topic::kResetSlow}) != nullptr) request.out.ok();
 }
 
 }  // namespace patronus::redis

@@ -151,7 +151,7 @@ class Tracker {
   void leave_remote_target(const Connection& source, Now now);
   void break_redirect(Connection& source);
   void poll_targets(Now now);
-  void follow_targets(const std::vector<uint64_t>& listeners, const std::vector<uint64_t>& asked,
+  void follow_targets(const std::vector<uint64_t>& listeners, const std::vector<uint64_t>& polled,
                       const activity::Gathered& all);
 
   Gateway& gateway_;

@@ -94,24 +94,24 @@ std::string check_prefixes(Words prefixes, const Tracking& present, WorkMeter& m
   return {};
 }
 
-std::string_view check_tracking_client(const Asked& asked) {
-  const ServerView& server = asked.server;
-  if (!asked.session.is_known()) return kNoAuthentication;
+std::string_view check_tracking_client(const Asked& request) {
+  const ServerView& server = request.server;
+  if (!request.session.is_known()) return kNoAuthentication;
   if (!server.gateway.vouches(server.now)) return server.own.no_leader();
   return server.tracker.may_read_any(server.own, server.now) ? "" : kNoRightToKey;
 }
 
-void turn_tracking_on(const Asked& asked, TrackingRequest&& options) {
-  const ServerView& server = asked.server;
-  const Tracking& present = asked.session.tracking;
+void turn_tracking_on(const Asked& request, TrackingRequest&& options) {
+  const ServerView& server = request.server;
+  const Tracking& present = request.session.tracking;
   Tracker& tracker = server.tracker;
-  std::string error(check_tracking_client(asked));
+  std::string error(check_tracking_client(request));
   if (error.empty()) error = check_tracking_mode(options, present);
   if (error.empty()) error = check_prefixes(options.prefixes, present, server.gateway.meter());
   if (options.mode.broadcasts && options.prefixes.empty()) options.prefixes.emplace_back();
   if (error.empty() && !tracker.has_space_for(server.own, options.prefixes))
     error = "ERR the application is tracking too many prefixes on this node";
-  if (!error.empty()) return asked.out.error(error);
+  if (!error.empty()) return request.out.error(error);
   TrackingMode& mode = options.mode;
   mode.is_remote = mode.redirect != 0 && !tracker.has_target(server.own, mode.redirect, server.now);
   if (mode.is_remote) {
@@ -119,43 +119,43 @@ void turn_tracking_on(const Asked& asked, TrackingRequest&& options) {
         server.ask_nodes(tracker.redirect_query(server.own, mode, options.prefixes, server.now));
     if (all == nullptr) return;
     const auto has_target = [](const auto& report) { return !report.second.redis.targets.empty(); };
-    if (std::ranges::none_of(all->reports, has_target)) return asked.out.error(kNoTarget);
+    if (std::ranges::none_of(all->reports, has_target)) return request.out.error(kNoTarget);
   }
-  tracker.turn_on(asked.session.id, mode, options.prefixes, server.now);
-  asked.out.ok();
+  tracker.turn_on(request.session.id, mode, options.prefixes, server.now);
+  request.out.ok();
 }
 
 }  // namespace
 
-void set_tracking(const Asked& asked) {
+void set_tracking(const Asked& request) {
   TrackingRequest options;
-  if (const std::string error = read_tracking_options(asked.words.subspan(3), options); !error.empty())
-    return asked.out.error(error);
-  if (is_word(asked.words[2], "on")) return turn_tracking_on(asked, std::move(options));
-  if (!is_word(asked.words[2], "off")) return asked.out.error(kSyntaxError);
-  asked.server.tracker.turn_off(asked.session.id, asked.server.now);
-  asked.out.ok();
+  if (const std::string error = read_tracking_options(request.words.subspan(3), options); !error.empty())
+    return request.out.error(error);
+  if (is_word(request.words[2], "on")) return turn_tracking_on(request, std::move(options));
+  if (!is_word(request.words[2], "off")) return request.out.error(kSyntaxError);
+  request.server.tracker.turn_off(request.session.id, request.server.now);
+  request.out.ok();
 }
 
-void set_caching(const Asked& asked) {
-  Tracking& tracking = asked.session.tracking;
-  const bool is_yes = is_word(asked.words[2], "yes");
+void set_caching(const Asked& request) {
+  Tracking& tracking = request.session.tracking;
+  const bool is_yes = is_word(request.words[2], "yes");
   if (!tracking.is_on()) {
-    return asked.out.error(
+    return request.out.error(
         "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode "
         "enabled");
   }
-  if (!is_yes && !is_word(asked.words[2], "no")) return asked.out.error(kSyntaxError);
+  if (!is_yes && !is_word(request.words[2], "no")) return request.out.error(kSyntaxError);
   if (is_yes && !tracking.mode.opts_in)
-    return asked.out.error("ERR CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.");
+    return request.out.error("ERR CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.");
   if (!is_yes && !tracking.mode.opts_out)
-    return asked.out.error("ERR CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT mode.");
+    return request.out.error("ERR CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT mode.");
   tracking.has_caching = true;
-  asked.out.ok();
+  request.out.ok();
 }
 
-void describe_tracking(const Asked& asked) {
-  const Tracking& tracking = asked.session.tracking;
+void describe_tracking(const Asked& request) {
+  const Tracking& tracking = request.session.tracking;
   const TrackingMode& mode = tracking.mode;
   const std::pair<std::string_view, bool> flags[] = {{tracking.is_on() ? "on" : "off", true},
                                                      {"bcast", mode.broadcasts},
@@ -165,7 +165,7 @@ void describe_tracking(const Asked& asked) {
                                                      {"caching-no", mode.opts_out && tracking.has_caching},
                                                      {"noloop", mode.skips_own_writes},
                                                      {"broken_redirect", tracking.is_redirect_broken}};
-  ReplyWriter& out = asked.out;
+  ReplyWriter& out = request.out;
   out.map(3);
   out.text("flags");
   out.set(static_cast<size_t>(std::ranges::count_if(flags, [](const auto& flag) { return flag.second; })));
@@ -177,11 +177,11 @@ void describe_tracking(const Asked& asked) {
   out.text("prefixes");
   out.array(tracking.prefixes.size());
   for (const std::string& prefix : tracking.prefixes) {
-    asked.server.gateway.meter().add(1 + work_of_bytes(prefix.size()));
+    request.server.gateway.meter().add(1 + work_of_bytes(prefix.size()));
     out.text(prefix);
   }
 }
 
-void get_redirect(const Asked& asked) { asked.out.number(asked.session.tracking.shown_redirect()); }
+void get_redirect(const Asked& request) { request.out.number(request.session.tracking.shown_redirect()); }
 
 }  // namespace patronus::redis

@@ -254,15 +254,15 @@ void RestorePipeline::refuse_if_answering(const std::set<std::string>& endpoints
   if (request_.is_copy) return;
   Question question = to(contract::kGetStatus);
   question.trusts_anyone = true;
-  const std::vector<std::string> asked(endpoints.begin(), endpoints.end());
+  const std::vector<std::string> urls(endpoints.begin(), endpoints.end());
   const std::vector<HttpReply> replies =
-      HttpClient("", kOriginalTimeout).ask_all(asked, question, [](const HttpReply&) { return false; });
+      HttpClient("", kOriginalTimeout).ask_all(urls, question, [](const HttpReply&) { return false; });
   for (size_t i = 0; i < replies.size(); ++i) {
     const std::string id = Answer<contract::ClusterStatus>(replies[i]).result.cluster_id;
     if (std::ranges::none_of(line_, [&](const Generation& generation) { return generation.id.hex() == id; }))
       continue;
     throw Stop{kConflict,
-               kNotLost + ("a node of " + id) + " is responding at " + asked[i] +
+               kNotLost + ("a node of " + id) + " is responding at " + urls[i] +
                    ". Stop all its nodes first. To add this machine to it, use setup --join; to recover a "
                    "lost quorum, use node recover; to undo changes, use backup restore --into-cluster; for a "
                    "test, use backup restore --copy"};

@@ -27,9 +27,9 @@ Result<> reissue_own(const TlsPaths& paths, Driver& driver, int64_t now_s) {
   if (!authority || !key) return Error::failed("can't decrypt the certificate signing key");
   tls::CertificateInfo info = tls::describe(chain.front().get());
   std::erase(info.names, info.node);
-  auth::NodeIssuer::Asked asked{authority->certificate, std::move(*key), "", info.node, info.names, now_s};
-  const auto issued = issue_for_key(asked, X509_get0_pubkey(chain.front().get()));
-  auth::wipe(asked.key);
+  auth::NodeIssuer::Asked request{authority->certificate, std::move(*key), "", info.node, info.names, now_s};
+  const auto issued = issue_for_key(request, X509_get0_pubkey(chain.front().get()));
+  auth::wipe(request.key);
   if (!issued.ok()) return issued.error();
   std::string content = issued->certificate + authority->certificate;
   if (const auto own_key = tls::parse_private_key_of(chain.front().get(), pem_in(path)); own_key.ok())

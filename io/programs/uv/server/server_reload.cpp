@@ -19,8 +19,8 @@ struct SettingsWatch {
   SettingSources sources;
 
   [[nodiscard]] std::optional<std::shared_ptr<const NodeSettings>> look(int64_t,
-                                                                        tls::AskedBy asked) const {
-    if (asked != tls::AskedBy::kOperator) return std::nullopt;
+                                                                        tls::AskedBy asked_by) const {
+    if (asked_by != tls::AskedBy::kOperator) return std::nullopt;
     return std::make_shared<const NodeSettings>(read_node_settings(sources, WithCertificates::kNo));
   }
 };

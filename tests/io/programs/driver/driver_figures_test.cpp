@@ -78,13 +78,13 @@ TEST_F(DriverFigures, RequestsReachTheBackupWithoutCausingACheckpoint) {
   backup::Report report;
   report.at_ms = 1'700'000'000'000;
   node->set_backup(std::move(report));
-  const backup::Requests& asked = node.asked_of_backup;
-  for (const auto& [task, number] : {std::pair{"verify", &asked.verify}, {"now", &asked.now}}) {
+  const backup::Requests& requests = node.asked_of_backup;
+  for (const auto& [task, number] : {std::pair{"verify", &requests.verify}, {"now", &requests.now}}) {
     const std::string response = ask(std::string("POST /api/v1/backup/") + task);
     EXPECT_TRUE(response.ends_with(R"({"request":)" + std::to_string(*number) + "}")) << response;
     EXPECT_EQ(node.finish_checkpoints(), 0U) << task;
   }
-  EXPECT_EQ(asked.now_revision, node->node().store().applied().value);
+  EXPECT_EQ(requests.now_revision, node->node().store().applied().value);
 }
 
 }  // namespace

@@ -85,9 +85,9 @@ TEST(OneTimeCodes, AreThoseOfTheRfcs) {
 
 TEST_F(SecondFactors, ACodeWorksOnceAndOnlyAroundItsTime) {
   const Json recovery = add_app();
-  const ApiAnswer asked = api_.ask(kLogin, credentials());
-  EXPECT_EQ(asked.outcome(), "401 second_factor_required");
-  EXPECT_EQ(asked.json().get("errors").get(0).get("field").to_str(), "code");
+  const ApiAnswer challenge = api_.ask(kLogin, credentials());
+  EXPECT_EQ(challenge.outcome(), "401 second_factor_required");
+  EXPECT_EQ(challenge.json().get("errors").get(0).get("field").to_str(), "code");
   EXPECT_EQ(api_.ask(kLogin, credentials({{"password", "wrong"}, {"code", code()}})).outcome(),
             "401 login_failed");
   EXPECT_EQ(log_in(code(-1)).text("detail"), "this code has already been used; wait for the next one");

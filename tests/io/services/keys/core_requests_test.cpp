@@ -76,11 +76,11 @@ class CoreRequests : public ::testing::Test {
   const Kind& sent(const Request& request, const std::string& headers = {}) {
     api_.last_request.reset();
     (void)api_.ask(request.line, request.body, headers);
-    const auto& asked = std::get<Kind>(api_.last_request.value());
+    const auto& submitted = std::get<Kind>(api_.last_request.value());
     if (!std::is_same_v<Kind, ClientTransfer>) {
-      EXPECT_EQ(asked.deadline, api_.node.now().mono + std::chrono::seconds(1)) << "the request timeout";
+      EXPECT_EQ(submitted.deadline, api_.node.now().mono + std::chrono::seconds(1)) << "the request timeout";
     }
-    return asked;
+    return submitted;
   }
   IdempotencyKey key_of(const Request& request, const std::string& headers = {}) {
     return sent(request, headers + "Idempotency-Key: a-key\r\n").idempotency.value();

@@ -123,11 +123,12 @@ TEST_P(ServiceObjects, AreWrittenAndReadOverOneConnection) {
   EXPECT_EQ(objects->write("a/x", bytes).message(), "");
   EXPECT_EQ(objects->write("a/empty", {}).message(), "");
   EXPECT_EQ(read_text(*objects, "a/x", 5), "hello");
-  const std::vector<std::string>& asked = service.asked();
-  ASSERT_EQ(asked.size(), 3U);
-  EXPECT_TRUE(asked[0].starts_with("PUT /box/p/a/x ") && asked[0].ends_with("\r\n\r\n" + bytes)) << asked[0];
-  EXPECT_EQ(header_of(asked[1], "Content-Length"), "0");
-  const std::string signature = header_of(asked[0], "Authorization");
+  const std::vector<std::string>& requests = service.asked();
+  ASSERT_EQ(requests.size(), 3U);
+  EXPECT_TRUE(requests[0].starts_with("PUT /box/p/a/x ") && requests[0].ends_with("\r\n\r\n" + bytes))
+      << requests[0];
+  EXPECT_EQ(header_of(requests[1], "Content-Length"), "0");
+  const std::string signature = header_of(requests[0], "Authorization");
   EXPECT_TRUE(has(signature, is_azure() ? "SharedKey acc:" : "Credential=GIVEN/")) << signature;
   EXPECT_EQ(has(signature, "/auto/s3/aws4_request"), GetParam()[0] == 'g') << signature;
 }

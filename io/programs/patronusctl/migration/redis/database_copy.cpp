@@ -128,20 +128,20 @@ void DatabaseCopy::copy_keys(KeySpan keys, const CountElements& count) {
 std::vector<Reading> DatabaseCopy::look_up_wanted(KeySpan keys) {
   std::vector<Reading> all = Reading::look_up(context_.from, keys);
   Commands commands;
-  std::vector<Reading*> asked;
+  std::vector<Reading*> queried;
   for (Reading& source : all) {
     if (!source.has_more()) continue;
     source.fault =
         context_.to.refusal(source.key, source.type == ValueType::kBytes ? source.size : 0).value_or("");
     if (context_.replaces || !source.fault.empty()) continue;
     commands.push_back({"EXISTS", source.key});
-    asked.push_back(&source);
+    queried.push_back(&source);
   }
   const Replies replies = context_.to.read(commands);
-  for (size_t i = 0; i < asked.size(); ++i) {
+  for (size_t i = 0; i < queried.size(); ++i) {
     if (replies[i].number == 0) continue;
-    keys_[asked[i]->key].record.state = CopyRecord::State::kTaken;
-    asked[i]->exists = false;
+    keys_[queried[i]->key].record.state = CopyRecord::State::kTaken;
+    queried[i]->exists = false;
   }
   return all;
 }

@@ -109,19 +109,19 @@ size_t Reading::group_end(std::span<const Reading> all, size_t first) {
 bool Reading::read_pieces(Side& side, std::span<Reading> group,
                           const std::function<void(size_t, std::vector<Element>&&)>& take) {
   Commands commands;
-  std::vector<size_t> asked;
+  std::vector<size_t> positions;
   for (size_t i = 0; i < group.size(); ++i) {
     if (!group[i].has_more()) continue;
     commands.push_back(group[i].next_command());
-    asked.push_back(i);
+    positions.push_back(i);
   }
   Replies replies = side.read(commands);
   std::vector<std::vector<Element>> pieces(group.size());
-  for (size_t i = 0; i < asked.size(); ++i)
-    pieces[asked[i]] = group[asked[i]].take_reply(std::move(replies[i]));
+  for (size_t i = 0; i < positions.size(); ++i)
+    pieces[positions[i]] = group[positions[i]].take_reply(std::move(replies[i]));
   read_field_expiries(side, group, pieces);
-  for (const size_t position : asked) take(position, std::move(pieces[position]));
-  return !asked.empty();
+  for (const size_t position : positions) take(position, std::move(pieces[position]));
+  return !positions.empty();
 }
 
 void Reading::read_to_end(Side& side, std::span<Reading> all,
@@ -138,7 +138,7 @@ void Reading::read_to_end(Side& side, std::span<Reading> all,
 void Reading::read_field_expiries(Side& side, std::span<Reading> group,
                                   std::span<std::vector<Element>> pieces) {
   Commands commands;
-  std::vector<std::pair<Reading*, std::span<Element>>> asked;
+  std::vector<std::pair<Reading*, std::span<Element>>> queried;
   for (size_t i = 0; i < group.size(); ++i) {
     if (group[i].type != ValueType::kHash || pieces[i].empty() || !side.has_field_expiry()) continue;
     for (std::span<Element> rest = pieces[i]; !rest.empty();) {
@@ -152,15 +152,15 @@ void Reading::read_field_expiries(Side& side, std::span<Reading> group,
       }
       command[3] = std::to_string(count);
       commands.push_back(std::move(command));
-      asked.emplace_back(&group[i], rest.first(count));
+      queried.emplace_back(&group[i], rest.first(count));
       rest = rest.subspan(count);
     }
   }
   const int64_t asked_ms = steady_ms();
   const Replies replies = side.read(commands);
   const int64_t answered_ms = steady_ms();
-  for (size_t i = 0; i < asked.size(); ++i) {
-    const auto [hash, fields] = asked[i];
+  for (size_t i = 0; i < queried.size(); ++i) {
+    const auto [hash, fields] = queried[i];
     // No read over HTTP can name a huge field. The hash is still copied.
     if (replies[i].is_error() && fields.front().front().size() > limits::kMoveCommandBytes) {
       hash->has_unknown_field_expiry = true;
