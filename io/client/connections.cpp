@@ -39,23 +39,23 @@ class Client::Connections::TokenRouter final : public client::Router {
                                                 "; the node may run an older release than this library"}});
   }
 
-  client::HttpReply ask(const client::Question& question) override {
+  client::HttpReply ask(const client::Question& request) override {
     // Also with one endpoint, to learn the members while it works.
     if (!outlook_) {
       outlook_ = look_around();
       if (outlook_->status.status == 200) learn_members(outlook_->endpoints.front());
     }
-    client::HttpReply reply = ask_in_turn(question);
+    client::HttpReply reply = ask_in_turn(request);
     if (may_pass(reply) && reply.status != 429) outlook_.reset();
     return reply;
   }
   [[nodiscard]] uint64_t doubtful() const { return doubtful_; }
 
  private:
-  client::Question with_identity(client::Question question) const override {
-    question.headers.emplace_back("User-Agent: libpatronus");
-    if (question.with_token) question.headers.push_back("Authorization: Bearer " + shared_.options_.token);
-    return question;
+  client::Question with_identity(client::Question request) const override {
+    request.headers.emplace_back("User-Agent: libpatronus");
+    if (request.with_token) request.headers.push_back("Authorization: Bearer " + shared_.options_.token);
+    return request;
   }
   client::Question status_request() const override {
     return client::to(contract::kGetStatus).without_token();
@@ -110,7 +110,7 @@ std::unique_ptr<client::Router> Client::Connections::new_router(Duration timeout
   return std::make_unique<TokenRouter>(*this, timeout);
 }
 
-Client::Connections::Response Client::Connections::ask(client::Question question, Deadline deadline) {
+Client::Connections::Response Client::Connections::ask(client::Question request, Deadline deadline) {
   std::unique_ptr<TokenRouter> router;
   if (const std::scoped_lock guard(mutex_); !idle_.empty()) {
     router = std::move(idle_.back());
@@ -119,23 +119,23 @@ Client::Connections::Response Client::Connections::ask(client::Question question
   if (!router) router = std::make_unique<TokenRouter>(*this, client::kFirstAttemptTimeout);
   router->end_by(deadline);
   const uint64_t doubtful = router->doubtful();
-  client::HttpReply reply = router->ask(question);
+  client::HttpReply reply = router->ask(request);
   for (auto pause = kFirstRetryPause; may_pass(reply) && std::chrono::steady_clock::now() + pause < deadline;
        pause = std::min(2 * pause, kRetryPauseMax)) {
     std::this_thread::sleep_for(pause);
     if (reply.failure == curl::Failure::kTimedOut)
-      question.patience = 2 * std::max<Duration>(question.patience, client::kFirstAttemptTimeout);
-    reply = router->ask(question);
+      request.patience = 2 * std::max<Duration>(request.patience, client::kFirstAttemptTimeout);
+    reply = router->ask(request);
   }
-  Response response{std::move(reply), question.method != "GET" && router->doubtful() != doubtful};
+  Response response{std::move(reply), request.method != "GET" && router->doubtful() != doubtful};
   if (const std::scoped_lock guard(mutex_); idle_.size() < kIdleRoutersMax)
     idle_.push_back(std::move(router));
   return response;
 }
 
-client::HttpReply Client::Connections::call(const client::Question& question, Deadline deadline,
+client::HttpReply Client::Connections::call(const client::Question& request, Deadline deadline,
                                             std::string_view expected) {
-  auto [reply, maybe_applied] = ask(question, deadline);
+  auto [reply, maybe_applied] = ask(request, deadline);
   if (client::is_success(reply) || (!expected.empty() && client::problem_of(reply).code == expected))
     return std::move(reply);
   throw error_of(reply, maybe_applied);

@@ -29,9 +29,9 @@ class Client::Connections {
   // It must not outlive this object. `timeout` is for each attempt.
   [[nodiscard]] std::unique_ptr<client::Router> new_router(Duration timeout);
   // Repeats the request, which must be safe to repeat, as long as that may help.
-  [[nodiscard]] Response ask(client::Question question, Deadline deadline);
+  [[nodiscard]] Response ask(client::Question request, Deadline deadline);
   // Throws Error unless the response is a success, or has this problem's code.
-  [[nodiscard]] client::HttpReply call(const client::Question& question, Deadline deadline,
+  [[nodiscard]] client::HttpReply call(const client::Question& request, Deadline deadline,
                                        std::string_view expected = {});
   [[nodiscard]] static Error error_of(const client::HttpReply& reply, bool maybe_applied = false);
 

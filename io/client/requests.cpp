@@ -11,31 +11,31 @@ namespace patronus::client {
 Question question_to(http::Method method, std::string_view path,
                      std::initializer_list<std::string_view> names) {
   static constexpr std::string_view kMethods[] = {"GET", "HEAD", "PUT", "POST", "DELETE", "PATCH"};
-  Question question;
-  question.is_for_node = true;
-  question.method = kMethods[static_cast<size_t>(method)];
+  Question request;
+  request.is_for_node = true;
+  request.method = kMethods[static_cast<size_t>(method)];
   for (const std::string_view name : names) {
     PATRONUS_ASSERT(path.contains('{'), "each name has a parameter");
-    question.path.append(path.substr(0, path.find('{'))).append(percent_encoded(name));
+    request.path.append(path.substr(0, path.find('{'))).append(percent_encoded(name));
     path.remove_prefix(path.find('}') + 1);
   }
   PATRONUS_ASSERT(!path.contains('{'), "each parameter has a name");
-  question.path += path;
-  return question;
+  request.path += path;
+  return request;
 }
 
-void add_parameter(Question& question, std::string_view name, std::string_view value) {
+void add_parameter(Question& request, std::string_view name, std::string_view value) {
   if (value.empty()) return;
-  question.path += question.path.contains('?') ? '&' : '?';
-  question.path.append(name).append("=").append(percent_encoded(value));
+  request.path += request.path.contains('?') ? '&' : '?';
+  request.path.append(name).append("=").append(percent_encoded(value));
 }
 
-void apply_once(Question& question) {
+void apply_once(Question& request) {
   std::string key(16, '\0');
   const int status = RAND_bytes(reinterpret_cast<unsigned char*>(key.data()), static_cast<int>(key.size()));
   PATRONUS_ASSERT(status == 1, "the system has random bytes");
-  question.headers.push_back("Idempotency-Key: " + json::base64url_encode(key));
-  question.is_safe_to_repeat = true;
+  request.headers.push_back("Idempotency-Key: " + json::base64url_encode(key));
+  request.is_safe_to_repeat = true;
 }
 
 contract::Problem problem_of(const HttpReply& reply) {

@@ -17,9 +17,9 @@ namespace patronus::client {
 [[nodiscard]] Question question_to(http::Method method, std::string_view path,
                                    std::initializer_list<std::string_view> names);
 // Adds nothing if the value is empty.
-void add_parameter(Question& question, std::string_view name, std::string_view value);
+void add_parameter(Question& request, std::string_view name, std::string_view value);
 // Lets the write be repeated on another node after a lost response: it is applied once.
-void apply_once(Question& question);
+void apply_once(Question& request);
 
 template <typename Response, typename Body>
 struct Request : Question {

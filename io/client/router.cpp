@@ -60,16 +60,16 @@ Result<> complete_endpoint(std::string& endpoint, std::string_view option) {
   return {};
 }
 
-HttpReply Router::ask_at(const std::string& endpoint, const Question& question) {
-  HttpReply reply = http_->ask(endpoint, with_identity(question));
+HttpReply Router::ask_at(const std::string& endpoint, const Question& request) {
+  HttpReply reply = http_->ask(endpoint, with_identity(request));
   if (reply.status == 0 ? reply.was_sent : reply.status >= 500) ++doubtful_;
   if (reply.status == 0) reply.error = failure_at(endpoint, reply);
   return reply;
 }
 
-HttpReply Router::ask_in_turn(const Question& question) {
+HttpReply Router::ask_in_turn(const Question& request) {
   if (!outlook_ && endpoints_.size() > 1) outlook_ = look_around();
-  const bool repeats = question.method == "GET" || question.is_safe_to_repeat;
+  const bool repeats = request.method == "GET" || request.is_safe_to_repeat;
   std::vector<std::string> endpoints = outlook_ ? outlook_->endpoints : endpoints_;
   std::set<std::string> tried;
   std::string errors;
@@ -79,7 +79,7 @@ HttpReply Router::ask_in_turn(const Question& question) {
       ++endpoint;
       continue;
     }
-    HttpReply reply = ask_at(*endpoint++, question);
+    HttpReply reply = ask_at(*endpoint++, request);
     if (reply.was_streamed) {
       // Only the caller knows where the stream must go on. This node may hang, so look around again.
       outlook_.reset();
@@ -132,11 +132,11 @@ picojson::value json_of(const HttpReply& reply) {
 
 // Asks with the user's token, and again without it where that is refused or can't be checked.
 std::vector<HttpReply> Router::ask_for_status(const std::vector<std::string>& endpoints) {
-  Question question = status_request();
-  const bool has_credentials = !question.headers.empty();
+  Question request = status_request();
+  const bool has_credentials = !request.headers.empty();
   const int enough = kAnswers + kHasLeader + (has_credentials ? kInFull : 0);
   const auto ask = [&](const std::vector<std::string>& some) {
-    return http_->ask_all(some, with_identity(question),
+    return http_->ask_all(some, with_identity(request),
                           [&](const HttpReply& reply) { return worth(reply) >= enough; });
   };
   std::vector<HttpReply> replies = ask(endpoints);
@@ -149,7 +149,7 @@ std::vector<HttpReply> Router::ask_for_status(const std::vector<std::string>& en
     refused.push_back(i);
     again.push_back(endpoints[i]);
   }
-  question.headers.clear();
+  request.headers.clear();
   std::vector<HttpReply> public_replies = ask(again);
   for (size_t i = 0; i < refused.size(); ++i) replies[refused[i]] = std::move(public_replies[i]);
   return replies;

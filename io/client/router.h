@@ -22,7 +22,7 @@ class Router {
   virtual ~Router() = default;
 
   // Tries another endpoint if one can't be reached, or answers 503 and did nothing; each at most once.
-  [[nodiscard]] virtual HttpReply ask(const Question& question) { return ask_in_turn(question); }
+  [[nodiscard]] virtual HttpReply ask(const Question& request) { return ask_in_turn(request); }
   // All requests end by this time, as if no node had answered. Another thread may call it.
   void end_by(std::chrono::steady_clock::time_point time) { http_->end_by(time); }
 
@@ -38,15 +38,15 @@ class Router {
     bool has_leader = false;
   };
 
-  virtual Question with_identity(Question question) const = 0;
+  virtual Question with_identity(Question request) const = 0;
   // With its own credentials, if any, in the only header.
   virtual Question status_request() const = 0;
   // The members that may stand in for the endpoints, as they were last seen.
   virtual std::vector<std::string> fallback_members() const = 0;
   virtual void found_members(const std::vector<std::string>& members) = 0;
 
-  HttpReply ask_at(const std::string& endpoint, const Question& question);
-  HttpReply ask_in_turn(const Question& question);
+  HttpReply ask_at(const std::string& endpoint, const Question& request);
+  HttpReply ask_in_turn(const Question& request);
   // Asks all endpoints for the status at once. If none has a leader, it also asks the members.
   Outlook look_around();
   void note_members(const HttpReply& status);

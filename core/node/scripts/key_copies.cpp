@@ -79,21 +79,21 @@ void copy_declared_keys(const redis::Overlay& keys, const JobUnit& unit, std::se
 }
 
 std::vector<KnownKey> copy_wanted_keys(const redis::Overlay& keys, std::string_view ns,
-                                       const Question& question) {
+                                       const Question& query) {
   std::vector<KnownKey> copies;
-  if (question.wanted == Wanted::kNothing || key_fault(question.key)) return copies;
-  if (question.wanted == Wanted::kKey) {
-    if (std::optional<KnownKey> copy = whole_copy(keys, ns, question.key)) copies.push_back(std::move(*copy));
+  if (query.wanted == Wanted::kNothing || key_fault(query.key)) return copies;
+  if (query.wanted == Wanted::kKey) {
+    if (std::optional<KnownKey> copy = whole_copy(keys, ns, query.key)) copies.push_back(std::move(*copy));
     return copies;
   }
   size_t seen = 0;
   size_t bytes = 0;
-  keys.for_each(ns, question.key, [&](const KeyView& view, bool exists) {
+  keys.for_each(ns, query.key, [&](const KeyView& view, bool exists) {
     keys.state().meter().add(limits::kLookedKeyWork + work_of_bytes(view.key.size()));
     // Only its fields tell whether a hash has expired with them.
     if (exists && !view.lease && first_field_end(view) == 0) {
       std::optional<KnownKey> whole =
-          question.wanted == Wanted::kValues ? whole_copy(keys, ns, view.key) : std::nullopt;
+          query.wanted == Wanted::kValues ? whole_copy(keys, ns, view.key) : std::nullopt;
       copies.push_back(whole ? std::move(*whole) : head_copy(view));
       bytes += view.key.size() + copies.back().dump.size();
     }
@@ -102,9 +102,9 @@ std::vector<KnownKey> copy_wanted_keys(const redis::Overlay& keys, std::string_v
   return copies;
 }
 
-bool copy_unread_reply(const Question& question, size_t position, std::string_view reply, Answer& answer) {
+bool copy_unread_reply(const Question& query, size_t position, std::string_view reply, Answer& answer) {
   const size_t next = answer.unread.size();
-  if (next == question.unread.size() || question.unread[next] != position) return true;
+  if (next == query.unread.size() || query.unread[next] != position) return true;
   if (reply.starts_with('-') || reply.size() > kUnreadReplyBytesMax) return false;
   answer.unread.emplace_back(reply);
   return true;

@@ -15,9 +15,9 @@ namespace patronus::scripts {
 void copy_declared_keys(const redis::Overlay& keys, const JobUnit& unit, std::set<std::string_view>& named,
                         Job& job);
 [[nodiscard]] std::vector<KnownKey> copy_wanted_keys(const redis::Overlay& keys, std::string_view ns,
-                                                     const Question& question);
+                                                     const Question& query);
 // Call it with the reply of each call of the question. False if the unit must be undone.
-[[nodiscard]] bool copy_unread_reply(const Question& question, size_t position, std::string_view reply,
+[[nodiscard]] bool copy_unread_reply(const Question& query, size_t position, std::string_view reply,
                                      Answer& answer);
 
 // Each change of a collection keeps a copy of some of its nodes. If there are many changes after `since`,

@@ -79,7 +79,7 @@ class Lane {
   [[nodiscard]] bool prepare(Now now, Effects& out);
   [[nodiscard]] Job begin_job(Now now);
   // These concern the job's current unit. nullopt: it can't go on, and `why` is its error.
-  [[nodiscard]] std::optional<Answer> answer(const Question& question, std::string& why);
+  [[nodiscard]] std::optional<Answer> answer(const Question& query, std::string& why);
   [[nodiscard]] Next finish(Now now, Done&& done, Effects& out);
   // Ends the job. The current unit does nothing and gets this error; without one it waits for another job,
   // like the others.

@@ -62,7 +62,7 @@ void Lane::run_call(redis::Words words) {
   replies_hash_ = redis::with_reply(replies_hash_, reply_);
 }
 
-std::optional<Answer> Lane::answer(const Question& question, std::string& why) {
+std::optional<Answer> Lane::answer(const Question& query, std::string& why) {
   const Request& request = requests_.front();
   std::optional<redis::Context> context = context_of(request.command);
   if (!context) {
@@ -74,8 +74,8 @@ std::optional<Answer> Lane::answer(const Question& question, std::string& why) {
   call_->context.who = context->who;  // the last one was valid until the next entry
   // This bounds the turn, whatever the process sends.
   call_->context.work_max = std::min(call_->work() + limits::kRedisWorkMax, work_max());
-  const bool has_unread = !question.unread.empty() && call_->work() <= limits::kRedisWorkMax;
-  redis::Unpacker calls(question.calls);
+  const bool has_unread = !query.unread.empty() && call_->work() <= limits::kRedisWorkMax;
+  redis::Unpacker calls(query.calls);
   Answer answer;
   try {
     size_t position = 0;
@@ -86,7 +86,7 @@ std::optional<Answer> Lane::answer(const Question& question, std::string& why) {
                              node_.store.change_log(), looks_);
       run_call(redis::Unpacker(std::string_view(calls_).substr(at)).next());
       if (call_->scanned) commons_.cursors.remember(*std::exchange(call_->scanned, std::nullopt));
-      if (has_unread && !copy_unread_reply(question, position++, reply_, answer)) return restart_unit();
+      if (has_unread && !copy_unread_reply(query, position++, reply_, answer)) return restart_unit();
     }
   } catch (const redis::TooMuchWork&) {
     // The process couldn't count the work of those calls. One at a time, they may fit.
@@ -101,8 +101,8 @@ std::optional<Answer> Lane::answer(const Question& question, std::string& why) {
   drop_replaced(*keys_, tidy_);
   answer.reply = std::move(reply_);
   answer.takes_unread = call_->work() <= limits::kRedisWorkMax;
-  if (question.wanted != Wanted::kNothing && call_->permits(open_space_, Action::kRead))
-    answer.keys = copy_wanted_keys(*keys_, open_space_, question);
+  if (query.wanted != Wanted::kNothing && call_->permits(open_space_, Action::kRead))
+    answer.keys = copy_wanted_keys(*keys_, open_space_, query);
   return answer;
 }
 

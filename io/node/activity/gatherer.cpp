@@ -71,8 +71,8 @@ void Gatherer::begin(Round& round, Now now) {
   for (const NodeId& node : others) {
     const auto late = late_.find(node);
     const bool is_due = late == late_.end() || late->second <= now.mono;
-    const Envelope question{kOwnKind, host_.self(), node, round.query.application, round.ticket, false, body};
-    if (is_due && host_.send(node, serialized(question)) && late == late_.end()) {
+    const Envelope request{kOwnKind, host_.self(), node, round.query.application, round.ticket, false, body};
+    if (is_due && host_.send(node, serialized(request)) && late == late_.end()) {
       round.awaited.insert(node);
       continue;
     }

@@ -102,7 +102,7 @@ void KnownKeys::tidy(redis::Words words) {
   if (bytes_ + keys_.changes() * kKnownChangeBytes > limits::kLuaKnownBytesMax) forget_all();
 }
 
-void KnownKeys::want(redis::Words words, const redis::CommandInfo& command, Question& question) const {
+void KnownKeys::want(redis::Words words, const redis::CommandInfo& command, Question& request) const {
   std::string_view key = first_key_of(words, command);
   // A move from a large collection to a small one, which the script is likely to use again.
   if (command.keys.last == 2 && words.size() > 2 && may_change_keys(command) && !has_whole(key) &&
@@ -112,8 +112,8 @@ void KnownKeys::want(redis::Words words, const redis::CommandInfo& command, Ques
   const bool needs_head = is_among(kHeadCommands, command);
   const bool is_next =
       key >= first_listed_ && key <= last_listed_ && key > last_value_ && (!needs_head || key > last_head_);
-  question.wanted = !is_next ? Wanted::kKey : needs_head ? Wanted::kHeads : Wanted::kValues;
-  question.key = key;
+  request.wanted = !is_next ? Wanted::kKey : needs_head ? Wanted::kHeads : Wanted::kValues;
+  request.key = key;
 }
 
 void KnownKeys::forget_changed(redis::Words words, const redis::CommandInfo& command) {
@@ -128,13 +128,13 @@ void KnownKeys::forget_changed(redis::Words words, const redis::CommandInfo& com
   }
 }
 
-void KnownKeys::learn(const redis::CommandInfo& command, const Question& question, const Answer& answer) {
+void KnownKeys::learn(const redis::CommandInfo& command, const Question& request, const Answer& answer) {
   if (command.name == "scan" || command.name == "keys") note_listed(answer.reply);
   tidy({});
   put(answer.keys);
   if (answer.keys.empty()) return;
-  if (question.wanted == Wanted::kHeads) last_head_ = answer.keys.back().key;
-  if (question.wanted == Wanted::kValues) last_value_ = answer.keys.back().key;
+  if (request.wanted == Wanted::kHeads) last_head_ = answer.keys.back().key;
+  if (request.wanted == Wanted::kValues) last_value_ = answer.keys.back().key;
 }
 
 // The keys are the last array of the reply.

@@ -29,11 +29,11 @@ class KnownKeys {
   void tidy(redis::Words words);
 
   // For a call in the open space that the leader must run: sets what the answer should bring.
-  void want(redis::Words words, const redis::CommandInfo& command, Question& question) const;
+  void want(redis::Words words, const redis::CommandInfo& command, Question& request) const;
   // The leader has run the call.
   void forget_changed(redis::Words words, const redis::CommandInfo& command);
   // The same, in the open space.
-  void learn(const redis::CommandInfo& command, const Question& question, const Answer& answer);
+  void learn(const redis::CommandInfo& command, const Question& request, const Answer& answer);
   void forget_all();
 
  private:

@@ -111,11 +111,11 @@ bool Transcript::run_here(redis::Words words) {
 
 void Transcript::run_at_leader(redis::Words words, const redis::CommandInfo& command) {
   const bool is_open = redis_database(job_.application, database()) == job_.open_space;
-  Question question;
-  if (is_open) known_.want(words, command, question);
-  Answer answer = ask_leader(question);
+  Question request;
+  if (is_open) known_.want(words, command, request);
+  Answer answer = ask_leader(request);
   known_.forget_changed(words, command);
-  if (is_open) known_.learn(command, question, answer);
+  if (is_open) known_.learn(command, request, answer);
   reply_ = std::move(answer.reply);
 }
 
@@ -126,12 +126,12 @@ void Transcript::tell_if_due() {
 
 void Transcript::ask_leader() { reply_ = ask_leader({}).reply; }
 
-Answer Transcript::ask_leader(const Question& question) {
+Answer Transcript::ask_leader(const Question& request) {
   told_work_ = call_.work();
   untold_calls_ = 0;
   const size_t unread = unread_.size();
   channel_.say(serialized(FromProcess{
-      Question{std::exchange(untold_, {}), question.wanted, question.key, std::exchange(unread_, {})}}));
+      Question{std::exchange(untold_, {}), request.wanted, request.key, std::exchange(unread_, {})}}));
   const std::optional<std::string> bytes = channel_.hear();
   std::optional<ToProcess> message = bytes ? deserialized<ToProcess>(*bytes) : std::nullopt;
   Answer* answer = message ? std::get_if<Answer>(&message->body) : nullptr;

@@ -55,7 +55,7 @@ class Transcript {
   // The leader runs the calls of one message in one turn, so it must get them in time.
   void tell_if_due();
   // Sends the calls that the leader doesn't have yet.
-  [[nodiscard]] Answer ask_leader(const Question& question);
+  [[nodiscard]] Answer ask_leader(const Question& request);
   void ask_leader();
   void chain(std::string_view reply);
   // Chains the replies that have waited for these.

@@ -160,19 +160,19 @@ void SettingTrials::bounded_reads_stay_local() {
     network_.slow_down(far, other, 40ms);
     network_.slow_down(other, far, 40ms);
   }
-  const Question question = get(far, "/api/v1/state/exam/k?max_staleness=400ms");
-  expect(ask(question), 200, "the first read with a bound");
+  const Question request = get(far, "/api/v1/state/exam/k?max_staleness=400ms");
+  expect(ask(request), 200, "the first read with a bound");
   calm_down();
   for (uint32_t read = 0; read < 5; ++read) {
     pass(tape_.between(400ms, 800ms));
     const Instant began = events_.now();
-    expect(ask(question), 200, "a read with a bound");
+    expect(ask(request), 200, "a read with a bound");
     if (is_upset()) throw GiveUp{};
     expect_that(events_.now() - began < 80ms, "a read with a bound waits for the leader");
   }
   for (const HostId other : others(far)) network_.cut(other, far);
   pass(500ms);
-  expect_problem(ask(question), 503, "too_stale", "a read with a bound at a node that is cut off");
+  expect_problem(ask(request), 503, "too_stale", "a read with a bound at a node that is cut off");
   network_.heal_all();
   network_.speed_up_all();
 }
@@ -234,9 +234,9 @@ void SettingTrials::give_secrets(Host& node, std::vector<std::string_view> secre
 }
 
 int SettingTrials::refresh(Session& session) {
-  Question question{any(), "POST", "/api/v1/auth/refresh",
+  Question request{any(), "POST", "/api/v1/auth/refresh",
                    "",    "",     "Cookie: patronus_refresh=" + session.cookie + "\r\n"};
-  const HttpAnswer answer = ask(question);
+  const HttpAnswer answer = ask(request);
   if (answer.status == 503) throw GiveUp{};
   if (answer.status == 200) session.cookie = text_between(answer.headers, "patronus_refresh=", ";");
   return answer.status;

@@ -44,7 +44,7 @@ class SiteAgentTrials final : public ApartTrials {
   }
   // A node that doesn't lead gets no entries until ask_lagging().
   HostId let_one_lag();
-  HttpAnswer ask_lagging(const Question& question);
+  HttpAnswer ask_lagging(const Question& request);
 
   std::string site_;
   std::string credential_;
@@ -59,8 +59,8 @@ HostId SiteAgentTrials::let_one_lag() {
   return held;
 }
 
-HttpAnswer SiteAgentTrials::ask_lagging(const Question& question) {
-  begin(1, question);
+HttpAnswer SiteAgentTrials::ask_lagging(const Question& request) {
+  begin(1, request);
   pass(4 * profile_.latency_max + std::chrono::milliseconds(1));
   network_.set_filter({});
   return finish(1);

@@ -23,10 +23,10 @@ constexpr uint64_t kRoundsRemembered = 20'000;  // about a day
 // HAProxy's own errors, such as 503 without a ready node, say nothing about whose it is. The certificate
 // isn't verified: it may be the operator's, and the request has nothing secret.
 bool is_foreign_server(const Address& address, const std::string& cluster_id) {
-  Question question;
-  question.path = contract::kGetStatus.path;
-  question.trusts_anyone = true;
-  const HttpReply reply = HttpClient("", kProbeTimeout).ask("https://" + address.text(), question);
+  Question request;
+  request.path = contract::kGetStatus.path;
+  request.trusts_anyone = true;
+  const HttpReply reply = HttpClient("", kProbeTimeout).ask("https://" + address.text(), request);
   if (reply.status != 200 && reply.status != 404) return false;
   return contract::from_json<contract::PublicStatus>(reply.body).cluster_id != cluster_id;
 }

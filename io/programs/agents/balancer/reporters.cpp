@@ -76,9 +76,9 @@ void Reporters::serve(const std::string& address, Line& line) {
   std::unique_lock lock(mutex_);
   while (!line.has_ended) {
     const auto next = std::chrono::steady_clock::now() + limits::kBalancerReportInterval;
-    const Question question = signed_by(self_, to(contract::kReportBalancer).with(report_));
+    const Question request = signed_by(self_, to(contract::kReportBalancer).with(report_));
     lock.unlock();
-    Answer<contract::BalancerConfiguration> answer(line.client.ask("https://" + address, question));
+    Answer<contract::BalancerConfiguration> answer(line.client.ask("https://" + address, request));
     lock.lock();
     line.latest = std::move(answer);
     ended_.wait_until(lock, next, [&] { return line.has_ended; });

@@ -48,8 +48,8 @@ HttpReply watch_until(Cluster& cluster, const std::set<std::string>& namespaces,
   });
   // An exception must not pass through libcurl.
   std::exception_ptr thrown;
-  Question question = watch_request(namespaces, seen, marker);
-  question.on_part = [&](std::string_view part) {
+  Question request = watch_request(namespaces, seen, marker);
+  request.on_part = [&](std::string_view part) {
     try {
       if (!thrown) stream.feed(part);
     } catch (...) {
@@ -58,7 +58,7 @@ HttpReply watch_until(Cluster& cluster, const std::set<std::string>& namespaces,
     if (thrown || seen == marker.revision) cluster.end_by(std::chrono::steady_clock::now());
     return true;
   };
-  HttpReply reply = cluster.ask(question);
+  HttpReply reply = cluster.ask(request);
   cluster.end_by(std::chrono::steady_clock::time_point::max());
   if (thrown) std::rethrow_exception(thrown);
   return reply;

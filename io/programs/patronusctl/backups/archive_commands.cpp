@@ -132,11 +132,11 @@ contract::DesiredTargets desired_targets(Cluster& cluster, const SetArguments& a
 
 int set_targets(Cluster& cluster, const SetArguments& args) {
   const contract::DesiredTargets body = desired_targets(cluster, args);
-  Question question =
+  Question request =
       to(args.adds ? contract::kAddBackupTargets : contract::kSetBackupTargets).with(body).repeatable();
-  question.patience = limits::kArchiveQueryTimeout * static_cast<int64_t>(body.targets.size()) +
+  request.patience = limits::kArchiveQueryTimeout * static_cast<int64_t>(body.targets.size()) +
                      limits::kRequestTimeoutDefault;
-  const Answer<contract::StoredTargets> stored(successful(cluster.ask(question)));
+  const Answer<contract::StoredTargets> stored(successful(cluster.ask(request)));
   std::ranges::for_each(stored->warnings, print_warning);
   std::vector<contract::StoredTargetView> named = stored->targets;
   std::erase_if(named, [&](const contract::StoredTargetView& view) {

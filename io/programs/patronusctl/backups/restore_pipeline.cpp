@@ -252,11 +252,11 @@ std::optional<recovery::AccessRows> RestorePipeline::later_access(const FetchedS
 // The certificates aren't verified: they may have expired, and the response can only prevent a restore.
 void RestorePipeline::refuse_if_answering(const std::set<std::string>& endpoints) const {
   if (request_.is_copy) return;
-  Question question = to(contract::kGetStatus);
-  question.trusts_anyone = true;
+  Question request = to(contract::kGetStatus);
+  request.trusts_anyone = true;
   const std::vector<std::string> urls(endpoints.begin(), endpoints.end());
   const std::vector<HttpReply> replies =
-      HttpClient("", kOriginalTimeout).ask_all(urls, question, [](const HttpReply&) { return false; });
+      HttpClient("", kOriginalTimeout).ask_all(urls, request, [](const HttpReply&) { return false; });
   for (size_t i = 0; i < replies.size(); ++i) {
     const std::string id = Answer<contract::ClusterStatus>(replies[i]).result.cluster_id;
     if (std::ranges::none_of(line_, [&](const Generation& generation) { return generation.id.hex() == id; }))

@@ -93,17 +93,17 @@ HttpReply update_json(Cluster& cluster, const Question& put, const ChangeJson& c
     if (!is_new && before == after) return read;
     picojson::object merged = parsed_members(present);
     picojson::object known = parsed_members(before);
-    Question question = put;
-    question.headers.push_back(is_new ? "If-None-Match: *"
+    Question request = put;
+    request.headers.push_back(is_new ? "If-None-Match: *"
                                      : "If-Match: \"" + merged["mod_revision"].to_str() + "\"");
     for (const auto& [name, value] : parsed_members(after)) {
       if (is_new || known[name] != value) merged[name] = value;
       known.erase(name);
     }
     for (const auto& [left_out, value] : known) merged.erase(left_out);
-    question.body = picojson::value(merged).serialize();
-    apply_once(question);
-    HttpReply written = cluster.ask(question);
+    request.body = picojson::value(merged).serialize();
+    apply_once(request);
+    HttpReply written = cluster.ask(request);
     if (written.status != 412 || attempts == kChangeAttempts) return successful(std::move(written));
     std::this_thread::sleep_for(
         std::chrono::milliseconds(std::random_device()() % (attempts * kChangePauseMs)));

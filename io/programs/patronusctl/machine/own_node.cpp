@@ -42,23 +42,23 @@ OwnNode::OwnNode(const std::string& config_file, Duration timeout)
   pin_ = key_pin_of(certificate_in(or_stop(read_text(path)), path).get());
 }
 
-HttpReply OwnNode::ask(const std::string& address, Question question) {
-  if (!address.empty()) return client_.ask("https://" + address, question);
+HttpReply OwnNode::ask(const std::string& address, Question request) {
+  if (!address.empty()) return client_.ask("https://" + address, request);
   Address own = config_.listen_https.value_or(Address{});
   if (own.host.empty() || own.host == "0.0.0.0") own.host = "127.0.0.1";
   if (own.host == "::") own.host = "::1";
-  question.trusts_anyone = true;
-  question.pinned_key = pin_;
-  return client_.ask("https://" + own.text(), question);
+  request.trusts_anyone = true;
+  request.pinned_key = pin_;
+  return client_.ask("https://" + own.text(), request);
 }
 
-HttpReply OwnNode::diagnose(const std::string& address, Question question) {
+HttpReply OwnNode::diagnose(const std::string& address, Question request) {
   HttpReply reply = ask(address, to(contract::kGetStatus));
   if (reply.status != 200) return reply;
   const Answer<contract::ClusterStatus> open(std::move(reply));
   auth::OpensslCrypto crypto(config_.cluster_secrets.back());
-  question.headers.push_back("Authorization: Recovery " + auth::recovery_token(open->cluster_id, crypto));
-  return ask(address, std::move(question));
+  request.headers.push_back("Authorization: Recovery " + auth::recovery_token(open->cluster_id, crypto));
+  return ask(address, std::move(request));
 }
 
 std::optional<contract::ClusterStatus> OwnNode::status_at(const std::string& address) {

@@ -23,9 +23,9 @@ class OwnNode {
   OwnNode(const std::string& config_file, Duration timeout);
 
   const Config& config() const { return config_; }
-  [[nodiscard]] HttpReply ask(const std::string& address, Question question);
+  [[nodiscard]] HttpReply ask(const std::string& address, Question request);
   // A diagnostic request, with the cluster secret as its proof.
-  [[nodiscard]] HttpReply diagnose(const std::string& address, Question question);
+  [[nodiscard]] HttpReply diagnose(const std::string& address, Question request);
   // nullopt unless a node of this cluster answers there.
   [[nodiscard]] std::optional<contract::ClusterStatus> status_at(const std::string& address);
   // Whether a node with this node's id answers there, and isn't the process on this machine.

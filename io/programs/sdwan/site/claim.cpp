@@ -51,8 +51,8 @@ Enrolment pending_claim(const Directory& directory, const auth::SiteInvitationTe
 
 HttpReply send_claim(const auth::SiteInvitationText& invitation, const contract::SiteClaim& claim,
                      Duration timeout) {
-  Question question = to(contract::kClaimSite).with(claim).repeatable();
-  question.headers = {"Authorization: Join " + json::base64url_encode(invitation.secret)};
+  Question request = to(contract::kClaimSite).with(claim).repeatable();
+  request.headers = {"Authorization: Join " + json::base64url_encode(invitation.secret)};
   const Scratch scratch;
   const std::string authorities = scratch.path() + "/ca.crt";
   if (!invitation.authorities.empty())
@@ -62,7 +62,7 @@ HttpReply send_claim(const auth::SiteInvitationText& invitation, const contract:
     std::string failures;
     bool may_have_answered = false;
     for (const std::string& endpoint : invitation.endpoints) {
-      HttpReply reply = client->ask(endpoint, question);
+      HttpReply reply = client->ask(endpoint, request);
       if (reply.status != 0 && reply.status < 500) return reply;
       may_have_answered = may_have_answered || reply.status != 0 || reply.was_sent;
       failures += "\n  " + failure_at(endpoint, reply);

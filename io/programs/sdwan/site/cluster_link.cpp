@@ -160,10 +160,10 @@ std::optional<contract::PlanChanges> ClusterLink::poll_until_answered(contract::
     const bool is_new = !client_;
     if (is_new) client_ = client_of_cluster(authorities_file_, kLinkTimeout);
     request.wait_seconds = is_new ? 0 : static_cast<uint32_t>(limits::kPlanWaitSecondsMax);
-    Question question = to(contract::kPollPlan).with(request);
-    if (is_in_transfer_) question.patience = kTransferTimeout;
+    Question http_request = to(contract::kPollPlan).with(request);
+    if (is_in_transfer_) http_request.patience = kTransferTimeout;
     const LinkClock::time_point began = LinkClock::now();
-    Answer<contract::PlanChanges> answer(ask(*client_, target, std::move(question)));
+    Answer<contract::PlanChanges> answer(ask(*client_, target, std::move(http_request)));
     if (answer.status == 200 && !answer->site_digest.empty()) {
       if (is_new) note_success(target, LinkClock::now() - began);
       return std::move(answer.result);
@@ -250,10 +250,10 @@ void ClusterLink::run_reports() {
     changed_.wait(lock, [this] { return is_ending_ || report_; });
     if (is_ending_) return;
     if (const std::optional<Target> target = working_) {
-      Question question = to(contract::kReportRoutes).with(*report_);
+      Question request = to(contract::kReportRoutes).with(*report_);
       lock.unlock();
       const HttpReply reply =
-          ask(*client_of_cluster(authorities_file_, kLinkTimeout), *target, std::move(question));
+          ask(*client_of_cluster(authorities_file_, kLinkTimeout), *target, std::move(request));
       const std::string refusal =
           reply.status / 100 == 4 && reply.status != 401 ? problem_of(reply).detail : "";
       if (std::exchange(logged, refusal) != refusal && !refusal.empty())
@@ -264,17 +264,17 @@ void ClusterLink::run_reports() {
   }
 }
 
-HttpReply ClusterLink::ask(HttpClient& client, const Target& target, Question question) {
-  question.headers.push_back("Authorization: " + contract::agent_authorization(self_.site, self_.credential));
-  question.is_safe_to_repeat = true;
-  question.set_up_socket = [&target](int socket) { return set_up_link_socket(socket, target.attempt.way); };
-  question.server_address = target.ip;
-  question.connect_timeout = target.connect_timeout;
+HttpReply ClusterLink::ask(HttpClient& client, const Target& target, Question request) {
+  request.headers.push_back("Authorization: " + contract::agent_authorization(self_.site, self_.credential));
+  request.is_safe_to_repeat = true;
+  request.set_up_socket = [&target](int socket) { return set_up_link_socket(socket, target.attempt.way); };
+  request.server_address = target.ip;
+  request.connect_timeout = target.connect_timeout;
   std::unique_lock lock(mutex_);
   if (is_ending_) return {};
   asking_.insert(&client);
   lock.unlock();
-  HttpReply reply = client.ask(self_.endpoints[target.attempt.endpoint], question);
+  HttpReply reply = client.ask(self_.endpoints[target.attempt.endpoint], request);
   lock.lock();
   asking_.erase(&client);
   return reply;

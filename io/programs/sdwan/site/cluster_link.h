@@ -79,7 +79,7 @@ class ClusterLink {
   // Returns false if the agent is revoked.
   bool note_failure(const Target& target, const HttpReply& reply);
   void run_reports();
-  HttpReply ask(HttpClient& client, const Target& target, Question question);
+  HttpReply ask(HttpClient& client, const Target& target, Question request);
   // Returns false if the link ends meanwhile.
   bool pause(Duration time);
 

@@ -81,7 +81,7 @@ class ScriptLeader {
     std::string reply;
     uint64_t hash = 0;
     redis::Call call(keys_, {application, std::nullopt, unit.protocol, job.now, 0, true}, reply);
-    const auto repeat = [&](std::string_view packed, const Question& question = {}) {
+    const auto repeat = [&](std::string_view packed, const Question& request = {}) {
       Answer answer;
       size_t position = 0;
       const uint64_t work_before = call.work();
@@ -94,7 +94,7 @@ class ScriptLeader {
         call.execute(redis::Unpacker(placed).next());
         if (call.scanned) cursors_.remember(*std::exchange(call.scanned, std::nullopt));
         hash = redis::with_reply(hash, reply);
-        if (!copy_unread_reply(question, position++, reply, answer)) answer.is_undone = true;
+        if (!copy_unread_reply(request, position++, reply, answer)) answer.is_undone = true;
       }
       most_work = std::max(most_work, call.work() - work_before);
       return answer;
@@ -102,9 +102,9 @@ class ScriptLeader {
     while (true) {
       const FromProcess message = said_.at(0);
       said_.erase(said_.begin());
-      if (const auto* question = std::get_if<Question>(&message.body)) {
+      if (const auto* request = std::get_if<Question>(&message.body)) {
         ++questions;
-        Answer answer = repeat(question->calls, *question);
+        Answer answer = repeat(request->calls, *request);
         if (answer.is_undone) {
           ++restarts;
           keys_.roll_back(mark);
@@ -112,7 +112,7 @@ class ScriptLeader {
           return follow(job, unit);
         }
         answer.reply = reply;
-        answer.keys = copy_wanted_keys(keys_, application, *question);
+        answer.keys = copy_wanted_keys(keys_, application, *request);
         for (const KnownKey& key : answer.keys) ++(key.is_head ? heads : values);
         tell(ToProcess{std::move(answer)});
         continue;

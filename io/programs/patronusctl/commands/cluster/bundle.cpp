@@ -39,8 +39,8 @@ void add_bundled_node(json::Writer& out, Cluster& cluster, const findings::Exami
     out.field("error", node.error).end();
     return;
   }
-  const auto ask = [&](const Question& question) {
-    return cluster.ask_node(Url(node.place).authority, cluster.diagnostic(question));
+  const auto ask = [&](const Question& request) {
+    return cluster.ask_node(Url(node.place).authority, cluster.diagnostic(request));
   };
   add_bundle_part(out, "status", ask(to(contract::kGetStatus)));
   add_bundle_part(out, "readiness", ask(to(contract::kGetReady).query("verbose", "1")));

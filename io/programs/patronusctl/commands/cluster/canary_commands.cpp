@@ -43,10 +43,10 @@ struct CanaryOptions {
   bool dry_run = false;
 };
 
-HttpReply ask_past_canary(Cluster& cluster, const Question& question) {
-  HttpReply reply = cluster.ask(question);
+HttpReply ask_past_canary(Cluster& cluster, const Question& request) {
+  HttpReply reply = cluster.ask(request);
   for (int attempt = 1; attempt < kAttemptsPastCanary && reply.status >= 500; ++attempt)
-    reply = cluster.ask(question);
+    reply = cluster.ask(request);
   return reply;
 }
 

@@ -105,10 +105,10 @@ int get_settings(Cluster& cluster, const SettingsOptions& options) {
 }
 
 // Repeats it while the cluster refuses it for a reason that passes.
-Answer<ClusterConfig> send_change(Cluster& cluster, const Question& question) {
+Answer<ClusterConfig> send_change(Cluster& cluster, const Question& request) {
   const auto until = std::chrono::steady_clock::now() + kReportTimeout;
   while (true) {
-    Question attempt = question;
+    Question attempt = request;
     apply_once(attempt);
     HttpReply reply = cluster.ask(attempt);
     const std::string code = problem_of(reply).code;

@@ -93,12 +93,12 @@ int show_secrets(Cluster& cluster) {
   return print_secrets(cluster, call(cluster, to(contract::kGetSecrets)));
 }
 
-int post_patiently(Cluster& cluster, const Question& question) {
+int post_patiently(Cluster& cluster, const Question& request) {
   const auto until = std::chrono::steady_clock::now() + kSecretTimeout;
-  HttpReply reply = cluster.ask(question);
+  HttpReply reply = cluster.ask(request);
   while (reply.status == 409 && problem_of(reply).retryable && std::chrono::steady_clock::now() < until) {
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
-    reply = cluster.ask(question);
+    reply = cluster.ask(request);
   }
   return print_secrets(cluster, Answer<SecretStatus>(successful(reply)));
 }

@@ -26,10 +26,10 @@ contract::BalancerConfiguration stored_configuration() {
       std::string_view(read_text(kClusterFile).value_or("")));
 }
 
-Question signed_by(const Enrolment& self, Question question) {
-  question.headers.push_back("Authorization: Balancer " + self.credential);
-  question.is_safe_to_repeat = true;
-  return question;
+Question signed_by(const Enrolment& self, Question request) {
+  request.headers.push_back("Authorization: Balancer " + self.credential);
+  request.is_safe_to_repeat = true;
+  return request;
 }
 
 std::vector<std::string> node_addresses(const contract::BalancerConfiguration& cluster) {
@@ -55,12 +55,12 @@ HttpClient client_of_nodes(Duration timeout) {
   return {kAuthoritiesFile, timeout, revoked.ok() ? *revoked : nullptr};
 }
 
-HttpReply Nodes::ask(const Question& question) const {
+HttpReply Nodes::ask(const Question& request) const {
   HttpReply last;
   last.error = std::string(kNodesFile) + " does not list any nodes; run patronusctl balancer setup";
   HttpClient client = client_of_nodes(timeout);
   for (const std::string& address : addresses) {
-    last = client.ask("https://" + address, question);
+    last = client.ask("https://" + address, request);
     if (last.status == 0) last.error = address + " is unreachable: " + last.error;
     if (last.status != 0 && last.status < 500 && problem_of(last).code != "unknown_balancer") break;
   }

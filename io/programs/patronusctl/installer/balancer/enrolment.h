@@ -28,7 +28,7 @@ struct Enrolment {
 // The configuration that the files follow; without nodes if there is none.
 [[nodiscard]] contract::BalancerConfiguration stored_configuration();
 
-[[nodiscard]] Question signed_by(const Enrolment& self, Question question);
+[[nodiscard]] Question signed_by(const Enrolment& self, Question request);
 [[nodiscard]] std::vector<std::string> node_addresses(const contract::BalancerConfiguration& cluster);
 // Whether a node says so for certain. One that lags may only not know this load balancer.
 [[nodiscard]] bool says_removed(const HttpReply& reply);
@@ -43,7 +43,7 @@ struct Nodes {
   std::vector<std::string> addresses;
   Duration timeout;
 
-  [[nodiscard]] HttpReply ask(const Question& question) const;
+  [[nodiscard]] HttpReply ask(const Question& request) const;
 };
 
 }  // namespace patronus::ctl::balancer

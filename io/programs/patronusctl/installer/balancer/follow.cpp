@@ -54,8 +54,8 @@ void remember(const Wanted& cluster) {
 }
 
 template <typename Response>
-Response fetched_from(const Nodes& nodes, const Question& question, const std::string& what) {
-  const Answer<Response> answer(nodes.ask(question));
+Response fetched_from(const Nodes& nodes, const Question& request, const std::string& what) {
+  const Answer<Response> answer(nodes.ask(request));
   if (answer.status == 200) return *answer;
   throw Stop{answer.status == 401 ? kNotAllowed : kError,
              "failed to fetch " + what + ": " + failure_of(answer)};

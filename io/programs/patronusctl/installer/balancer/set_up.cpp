@@ -51,10 +51,10 @@ constexpr std::chrono::seconds kServeLookTimeout{2};
 using SendEnrolment = std::function<HttpReply(const contract::BalancerEnrolment&)>;
 
 bool has_authority(const Address& server, const std::string& root) {
-  Question question = to(contract::kGetAuthorities);
-  question.trusts_anyone = true;
+  Question request = to(contract::kGetAuthorities);
+  request.trusts_anyone = true;
   const auto all = tls::parse_certificates(
-      HttpClient("", kServeLookTimeout).ask("https://" + server.text(), question).body);
+      HttpClient("", kServeLookTimeout).ask("https://" + server.text(), request).body);
   return all.ok() && std::ranges::any_of(*all, [&](const tls::Certificate& certificate) {
            return pin_for(certificate.get()) == root;
          });
@@ -119,9 +119,9 @@ void start_services(const Enrolment& self, const Wanted& cluster, Followed& resu
 
 // Nothing is sent that needs to know the server, whose certificate may be the operator's.
 bool leads_to_ready_node(const Address& listener) {
-  Question question = to(contract::kGetReady);
-  question.trusts_anyone = true;
-  return HttpClient("", kServeLookTimeout).ask("https://" + listener.text(), question).status == 200;
+  Question request = to(contract::kGetReady);
+  request.trusts_anyone = true;
+  return HttpClient("", kServeLookTimeout).ask("https://" + listener.text(), request).status == 200;
 }
 
 void wait_for_service(const Wanted& cluster) {
@@ -283,11 +283,11 @@ Rows enrol_beside_node(Front front, const std::string& config_file, Duration tim
   HttpClient client = client_of_own_node(config, timeout);
   auth::OpensslCrypto crypto(config.cluster_secrets.back());
   return enrol(front, config.node_id, timeout, [&](const contract::BalancerEnrolment& body) {
-    Question question = to(contract::kEnrolBalancer).with(body);
-    question.headers = {"Authorization: Renewal " + auth::renewal_token(contract::to_json(body), crypto)};
+    Question request = to(contract::kEnrolBalancer).with(body);
+    request.headers = {"Authorization: Renewal " + auth::renewal_token(contract::to_json(body), crypto)};
     const auto end = std::chrono::steady_clock::now() + kYoungClusterTimeout;
     while (true) {
-      HttpReply reply = client.ask("https://" + config.advertised_api, question);
+      HttpReply reply = client.ask("https://" + config.advertised_api, request);
       if (!is_young_cluster(reply) || std::chrono::steady_clock::now() >= end) return reply;
       std::this_thread::sleep_for(kEnrolPause);
     }

@@ -32,16 +32,16 @@ tls::PrivateKey key_of_node(const OwnNode& node) {
 }
 
 // The request is signed with the node's key, and authenticated with the cluster secret.
-HttpReply request_certificate(OwnNode& node, const std::string& address, Question question,
+HttpReply request_certificate(OwnNode& node, const std::string& address, Question request,
                               const std::vector<std::string>& names) {
   const tls::KeyAndRequest own = or_stop(tls::make_signing_request_for(key_of_node(node).get()),
                                          "OpenSSL failed to create a signing request: ");
   const std::string body = contract::to_json(
       contract::JoinRequest{.id = node.config().node_id, .names = names, .certificate_request = own.request});
   auth::OpensslCrypto crypto(node.config().cluster_secrets.back());
-  question.headers = {"Authorization: Renewal " + auth::renewal_token(body, crypto)};
-  question.body = body;
-  return node.ask(address, question);
+  request.headers = {"Authorization: Renewal " + auth::renewal_token(body, crypto)};
+  request.body = body;
+  return node.ask(address, request);
 }
 
 std::string sign_for_node(const OwnNode& node, const recovery::Kit& files,

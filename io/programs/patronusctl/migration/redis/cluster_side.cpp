@@ -144,13 +144,13 @@ class ClusterSide : public Side {
  private:
   // A write is repeated only if it is known to have done nothing.
   HttpReply post(std::string body, bool writes) {
-    auto question = to(writes ? contract::kWriteByCommands : contract::kReadByCommands, ns_);
-    if (body.size() > limits::kRedisCommandBytesMax) question.patience = limits::kMoveTimeout;
-    question.body = std::move(body);
-    question.content_type = "application/x-resp";
-    question.is_safe_to_repeat = !writes;
+    auto request = to(writes ? contract::kWriteByCommands : contract::kReadByCommands, ns_);
+    if (body.size() > limits::kRedisCommandBytesMax) request.patience = limits::kMoveTimeout;
+    request.body = std::move(body);
+    request.content_type = "application/x-resp";
+    request.is_safe_to_repeat = !writes;
     for (int attempt = 1;; ++attempt) {
-      HttpReply reply = cluster_.ask(question);
+      HttpReply reply = cluster_.ask(request);
       if (reply.status == 200) has_answered_ = true;
       const bool passes =
           reply.status == 0 || reply.status == 429 || (reply.status >= 502 && reply.status <= 504);
