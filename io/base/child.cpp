@@ -122,11 +122,11 @@ std::optional<int> Child::poll(int wait_ms) {
   return code_;
 }
 
-void Child::end(std::chrono::milliseconds patience) {
+void Child::end(std::chrono::milliseconds timeout) {
   if (pid_ >= 0 && !poll()) {
     if (is_isolated_) ::kill(-pid_, SIGKILL);
     ::kill(pid_, is_isolated_ ? SIGKILL : SIGTERM);
-    const auto until = std::chrono::steady_clock::now() + patience;
+    const auto until = std::chrono::steady_clock::now() + timeout;
     while (!poll(5)) {
       if (std::chrono::steady_clock::now() >= until) ::kill(pid_, SIGKILL);
     }
@@ -136,17 +136,17 @@ void Child::end(std::chrono::milliseconds patience) {
   pid_ = -1;
 }
 
-Result<Ended> run_child(const ChildCommand& command, std::chrono::nanoseconds patience,
+Result<Ended> run_child(const ChildCommand& command, std::chrono::nanoseconds timeout,
                         const std::function<void()>& meanwhile, const ChildOptions& options) {
   Child child = TRY(Child::start(command, options));
-  const auto until = std::chrono::steady_clock::now() + patience;
+  const auto until = std::chrono::steady_clock::now() + timeout;
   while (true) {
     if (const std::optional<int> code = child.poll(10)) return Ended{*code, child.signal(), child.output()};
     if (options.is_stopping != nullptr && *options.is_stopping)
       return Error::cancelled(command.front() + " was stopped");
     if (std::chrono::steady_clock::now() >= until)
       return Error::temporary(command.front() + " timed out after " +
-                              std::to_string(patience / std::chrono::seconds(1)) + " s");
+                              std::to_string(timeout / std::chrono::seconds(1)) + " s");
     if (meanwhile) meanwhile();
   }
 }

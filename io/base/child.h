@@ -45,7 +45,7 @@ class Child {
   // (128 plus the signal's number if a signal ended it).
   [[nodiscard]] std::optional<int> poll(int wait_ms = 0);
   // Sends SIGTERM, and SIGKILL if the child still runs after `patience`. Returns when it has ended.
-  void end(std::chrono::milliseconds patience = std::chrono::seconds(5));
+  void end(std::chrono::milliseconds timeout = std::chrono::seconds(5));
   const std::string& output() const { return output_; }
   pid_t pid() const { return pid_; }
   int signal() const { return signal_; }  // that has ended it, or 0
@@ -70,7 +70,7 @@ struct Ended {
 };
 // Runs a program until it ends and calls `meanwhile` every few milliseconds. Ends it after `patience` and
 // returns an error.
-Result<Ended> run_child(const ChildCommand& command, std::chrono::nanoseconds patience,
+Result<Ended> run_child(const ChildCommand& command, std::chrono::nanoseconds timeout,
                         const std::function<void()>& meanwhile = {}, const ChildOptions& options = {});
 
 }  // namespace patronus

@@ -104,11 +104,11 @@ void ArchiveChecker::after_job(const archive::Job& job,
 
 // Nothing is written while nothing changes, once the nodes have had the time to see what the target has.
 void ArchiveChecker::check_need(const archive::Job& job, bool is_new) {
-  const Duration patience = limits::kArchiveRetryMax + 4 * profile_.archive.pace.list_delay_max;
+  const Duration timeout = limits::kArchiveRetryMax + 4 * profile_.archive.pace.list_delay_max;
   const Host* first = leader();
   if (is_new || !target_.is_healed() || first == nullptr) {
     busy_at_ = events_.now();
-  } else if (events_.now() - busy_at_ > patience) {
+  } else if (events_.now() - busy_at_ > timeout) {
     throw Violation("archive", job.node + " stores again what the archive has, although nothing has changed");
   }
 }

@@ -220,12 +220,12 @@ void Generator::send(Client& client, const model::Request& request, const model:
         events_.now(), client.name,
         "asks n" + std::to_string(node + 1) + ": " + describe(request) + " with " + describe(credential));
   // Most clients give up soon, so that a node that hangs doesn't hold them for the rest of the faults.
-  const Duration patience =
+  const Duration timeout =
       is_finishing_ || client.tape.chance(150) ? kGeneratorTimeout : client.tape.pause(100ms, 600ms);
-  if (request.is_etcd() && client.tape.chance(500)) return ask_by_grpc(client, node, patience, call, label);
+  if (request.is_etcd() && client.tape.chance(500)) return ask_by_grpc(client, node, timeout, call, label);
   const std::string bytes = encode_request(request, credential, label);
   if (!request.is_redis()) {
-    return client.exchange.ask(node, bytes, patience,
+    return client.exchange.ask(node, bytes, timeout,
                                [this, &client, call](const std::optional<HttpAnswer>& response) {
                                  take_http(client, *call, response);
                                });
@@ -238,10 +238,10 @@ void Generator::send(Client& client, const model::Request& request, const model:
   const auto on_end = [this, &client, call](const std::optional<HttpAnswer>&) {
     take(client, *call, decode_redis(call->request, call->credential, client.input).value_or(WireResult()));
   };
-  client.exchange.follow(node, bytes, patience, on_bytes, on_end, ListenPort::kRedis);
+  client.exchange.follow(node, bytes, timeout, on_bytes, on_end, ListenPort::kRedis);
 }
 
-void Generator::ask_by_grpc(Client& client, HostId node, Duration patience,
+void Generator::ask_by_grpc(Client& client, HostId node, Duration timeout,
                             const std::shared_ptr<model::Call>& call, const std::string& label) {
   const auto rpc = std::make_shared<GrpcExchange>(call->request, call->credential, label,
                                                   client.tape.chance(200) ? 1'000 : INT32_MAX);
@@ -256,7 +256,7 @@ void Generator::ask_by_grpc(Client& client, HostId node, Duration patience,
       response->body = R"({"result":)" + response->body + "}";
     take_http(client, *call, response);
   };
-  client.exchange.follow(node, rpc->client.take_output(), patience, on_bytes, on_end, ListenPort::kEtcd);
+  client.exchange.follow(node, rpc->client.take_output(), timeout, on_bytes, on_end, ListenPort::kEtcd);
 }
 
 void Generator::take_http(Client& client, model::Call& call, const std::optional<HttpAnswer>& response) {

@@ -71,7 +71,7 @@ class Generator {
   model::Credential draw_caller(const Draw& draw, const model::Request& request) const;
   std::optional<model::Request> closing_request() const;
   void send(Client& client, const model::Request& request, const model::Credential& credential);
-  void ask_by_grpc(Client& client, HostId node, Duration patience, const std::shared_ptr<model::Call>& call,
+  void ask_by_grpc(Client& client, HostId node, Duration timeout, const std::shared_ptr<model::Call>& call,
                    const std::string& label);
   void take_http(Client& client, model::Call& call, const std::optional<HttpAnswer>& response);
   void take(Client& client, model::Call& call, const WireResult& result);

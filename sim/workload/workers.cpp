@@ -88,13 +88,13 @@ void Worker::connect(Then then) {
   replies_left_ = commands.size();
   then_ = std::move(then);
   // Some leave while their command is under way.
-  const Duration patience = tape_.chance(200) ? tape_.pause(5ms, 100ms) : tape_.pause(300ms, 1500ms);
+  const Duration timeout = tape_.chance(200) ? tape_.pause(5ms, 100ms) : tape_.pause(300ms, 1500ms);
   const auto on_end = [this](const std::optional<HttpAnswer>&) {
     if (then_) std::exchange(then_, nullptr)(std::nullopt);
     rest();
   };
   exchange_.follow(
-      node, encode_redis(commands), patience, [this](const std::string& bytes) { take(bytes); }, on_end,
+      node, encode_redis(commands), timeout, [this](const std::string& bytes) { take(bytes); }, on_end,
       ListenPort::kRedis);
 }
 

@@ -154,7 +154,7 @@ class Dispatcher final : private Gateway::Codec {
   // can tell.
   bool admit(Waiting& waiting, api::Call& call, Now now);
   void wait_to_catch_up(Waiting&& waiting, api::Call&& call, ClientRead&& read, Now now,
-                        std::optional<Duration> patience = std::nullopt);
+                        std::optional<Duration> timeout = std::nullopt);
   std::optional<api::Step> redirect(const api::Operation& operation, const http::Request& request) const;
   void answer(const Waiting& waiting, http::Response&& response, Now now);
   void answer(const Waiting& waiting, const api::Problem& problem, Now now);

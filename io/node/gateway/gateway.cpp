@@ -88,9 +88,9 @@ bool Gateway::authorize_anywhere(const Caller& caller, Action action) const {
   return who && store().registry().permits_anywhere(*who, action);
 }
 
-void Gateway::submit(Asker asker, CoreRequest&& request, Now now, std::optional<Duration> patience) {
+void Gateway::submit(Asker asker, CoreRequest&& request, Now now, std::optional<Duration> timeout) {
   const RequestId id = asker.codec == nullptr ? RequestId{} : take_place(asker).id;
-  ask(id, std::move(request), now, patience.value_or(request_timeout_));
+  ask(id, std::move(request), now, timeout.value_or(request_timeout_));
 }
 
 void Gateway::submit_counted(Asker asker, ClientWrite&& write, const std::string& user, size_t bytes,
@@ -160,8 +160,8 @@ void Gateway::serve_waiting(Now now) {
     if (pending.claim.taken == 0 || pending.asker.codec->is_abandoned(pending.asker.ticket)) {
       turn_away(pending, now);
     } else {
-      const Duration patience = next->write.deadline - now.mono;
-      ask(pending.id, std::move(next->write), now, patience);
+      const Duration timeout = next->write.deadline - now.mono;
+      ask(pending.id, std::move(next->write), now, timeout);
     }
   }
   serves_waiting_ = false;
@@ -191,11 +191,11 @@ Gateway::Pending& Gateway::take_place(Asker asker) {
   return pending;
 }
 
-void Gateway::ask(RequestId id, CoreRequest&& request, Now now, Duration patience) {
+void Gateway::ask(RequestId id, CoreRequest&& request, Now now, Duration timeout) {
   std::visit(
       [&](auto& concrete) {
         concrete.request = id;
-        concrete.deadline = now.mono + patience;
+        concrete.deadline = now.mono + timeout;
       },
       request);
   core_.on_request(std::move(request));

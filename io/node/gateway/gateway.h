@@ -91,7 +91,7 @@ class Gateway {
 
   // Gives the request its id and deadline, and passes it to the core. The answer may come before this
   // returns. Without `patience`, the core has the request timeout.
-  void submit(Asker asker, CoreRequest&& request, Now now, std::optional<Duration> patience = std::nullopt);
+  void submit(Asker asker, CoreRequest&& request, Now now, std::optional<Duration> timeout = std::nullopt);
   // The same for a write whose `bytes` and work count for the share of the user's application, in all
   // protocols together, until it is answered. It waits if the share has no room.
   void submit_counted(Asker asker, ClientWrite&& write, const std::string& user, size_t bytes, Now now);
@@ -157,7 +157,7 @@ class Gateway {
   Pending& take_place(Asker asker);
   Asker free_place(Pending& pending);
   void turn_away(Pending& pending, Now now);
-  void ask(RequestId id, CoreRequest&& request, Now now, Duration patience);
+  void ask(RequestId id, CoreRequest&& request, Now now, Duration timeout);
 
   const Duration request_timeout_;
   const Node& node_;

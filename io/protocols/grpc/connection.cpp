@@ -353,11 +353,11 @@ size_t Connection::unsent(CallId id) const {
   return at == calls_.end() ? 0 : at->second.output.rest().size();
 }
 
-void Connection::abandon_unread(Instant now, Duration patience) {
+void Connection::abandon_unread(Instant now, Duration timeout) {
   for (auto& [id, call] : calls_) {
     if (!call.status || !call.is_answered) continue;
     if (!call.unread_since) call.unread_since = now;
-    if (now - *call.unread_since <= patience) continue;
+    if (now - *call.unread_since <= timeout) continue;
     call.unread_since = now;
     // With this code, clients resume a watch.
     check(nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, id, NGHTTP2_INTERNAL_ERROR));

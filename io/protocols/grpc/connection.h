@@ -73,7 +73,7 @@ class Connection {
   // The owner keeps so much memory for the call, until it is closed.
   void set_kept(CallId id, size_t bytes);
   // Resets the finished calls of which the client has taken nothing for so long. To be called regularly.
-  void abandon_unread(Instant now, Duration patience);
+  void abandon_unread(Instant now, Duration timeout);
 
   // Asks the client to begin no more calls here. Those on their way are still taken.
   void announce_end();

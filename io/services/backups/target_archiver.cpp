@@ -280,12 +280,12 @@ void TargetArchiver::judge_uploader(Index by_others, bool has_advanced, const Ar
   }
   if (node.leads) return;
   const auto turn = static_cast<int64_t>(node.rank + 1);
-  const Duration patience =
+  const Duration timeout =
       turn * pace_.survey_interval + (head_ < hurried_through_ ? Duration{} : 2 * target_.sync_interval);
   const bool lacks_base = baseless_since_ && node.now - *baseless_since_ > turn * pace_.base_patience;
   if (stands_in_after_) {
     if (by_others > *stands_in_after_ && !lacks_base) stands_in_after_.reset();
-  } else if (lacks_base || (stalled_since_ && *scanned_ - *stalled_since_ > patience)) {
+  } else if (lacks_base || (stalled_since_ && *scanned_ - *stalled_since_ > timeout)) {
     stands_in_after_ = tip();
   }
 }

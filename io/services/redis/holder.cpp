@@ -29,8 +29,8 @@ void Holder::lose(uint64_t id) { is_lost_ = is_lost_ || id == id_; }
 
 bool Holder::take_loss(Now now) {
   // Lease time stands still while a leader is elected.
-  const Duration patience = std::chrono::milliseconds(limits::kRedisHolderMs) + 2 * gateway_.contact_timeout();
-  if (!std::exchange(is_lost_, false) && (id_ == 0 || now.mono - renewed_ < patience)) return false;
+  const Duration timeout = std::chrono::milliseconds(limits::kRedisHolderMs) + 2 * gateway_.contact_timeout();
+  if (!std::exchange(is_lost_, false) && (id_ == 0 || now.mono - renewed_ < timeout)) return false;
   id_ = 0;
   confirmed_ += notes_.size();
   notes_.clear();

@@ -97,10 +97,10 @@ std::string Database::place() const {
 }
 
 SqlResult Database::run(const std::string& sql, const std::vector<std::string>& parameters,
-                        Duration patience) {
+                        Duration timeout) {
   const Libpq& pq = libpq();
   PGconn* connection = connection_.get();
-  const Deadline deadline = std::chrono::steady_clock::now() + std::max(timeout_, patience);
+  const Deadline deadline = std::chrono::steady_clock::now() + std::max(timeout_, timeout);
   std::vector<const char*> values;
   values.reserve(parameters.size());
   for (const std::string& parameter : parameters) values.push_back(parameter.c_str());

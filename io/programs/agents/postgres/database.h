@@ -26,7 +26,7 @@ class Database {
   // Without parameters, `sql` may be several statements: they are one transaction, and the result is that of
   // the last. After a Failure the connection must not be used again.
   SqlResult run(const std::string& sql, const std::vector<std::string>& parameters = {},
-                Duration patience = {});
+                Duration timeout = {});
 
   // "HOST:PORT/DATABASE", for messages.
   std::string place() const;

@@ -32,7 +32,8 @@ std::string find_program(const std::string& name) {
   const char* path = std::getenv("PATH");
   std::istringstream directories(std::string(path == nullptr ? "/usr/bin" : path) + ":/usr/sbin");
   for (std::string place; std::getline(directories, place, ':');) {
-    if (!place.empty() && ::access(place.append("/").append(name).c_str(), X_OK) == 0) return place;
+    if (!place.empty() && ::access(place.append("/").append(name).c_str(), X_OK) == 0)
+      return place;
   }
   return "";
 }
@@ -63,8 +64,8 @@ bool systemctl_agrees(const std::vector<std::string>& arguments) {
   return done.ok() && done->code == 0;
 }
 
-bool happens_within(Duration patience, const std::function<bool()>& has_happened) {
-  const auto end = std::chrono::steady_clock::now() + patience;
+bool happens_within(Duration timeout, const std::function<bool()>& has_happened) {
+  const auto end = std::chrono::steady_clock::now() + timeout;
   while (!has_happened()) {
     if (std::chrono::steady_clock::now() >= end) return false;
     std::this_thread::sleep_for(kLookAgainAfter);
@@ -72,10 +73,10 @@ bool happens_within(Duration patience, const std::function<bool()>& has_happened
   return true;
 }
 
-void wait_until(const std::string& what, const std::string& service, Duration patience,
+void wait_until(const std::string& what, const std::string& service, Duration timeout,
                 const std::function<bool()>& has_happened) {
   flush_output();
-  const auto end = std::chrono::steady_clock::now() + patience;
+  const auto end = std::chrono::steady_clock::now() + timeout;
   print_error("waiting until " + what);
   while (!happens_within(kStillWaitingAfter, has_happened)) {
     if (std::chrono::steady_clock::now() >= end || systemctl_agrees({"is-failed", "--quiet", service}))

@@ -22,10 +22,10 @@ void stop_for_good(const std::string& service);
 [[nodiscard]] bool systemctl_agrees(const std::vector<std::string>& arguments);
 
 // Returns whether it has happened in time.
-[[nodiscard]] bool happens_within(Duration patience, const std::function<bool()>& has_happened);
+[[nodiscard]] bool happens_within(Duration timeout, const std::function<bool()>& has_happened);
 // The same for a person, who reads "waiting until `what`" on standard error, and then `what`. `service` names
 // the log to read if it doesn't happen.
-void wait_until(const std::string& what, const std::string& service, Duration patience,
+void wait_until(const std::string& what, const std::string& service, Duration timeout,
                 const std::function<bool()>& has_happened);
 
 }  // namespace patronus::ctl

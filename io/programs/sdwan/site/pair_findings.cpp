@@ -104,10 +104,10 @@ Proof Pairs::proof_by_probes(size_t index, Instant now) const {
     return {kGiven,
             "only the uplinks are probed; route probing requires an up-to-date agent at both ends, each with "
             "an address in its site's networks"};
-  const Duration patience = kProofTimeout + 2 * liveness_.interval();
+  const Duration timeout = kProofTimeout + 2 * liveness_.interval();
   for (size_t way = 0; way < ways; ++way) {
-    if (entry.confirmed[way] && now - *entry.confirmed[way] < patience) continue;
-    if (now - entry.taken_at < patience) return {kPending};
+    if (entry.confirmed[way] && now - *entry.confirmed[way] < timeout) continue;
+    if (now - entry.taken_at < timeout) return {kPending};
     if (tunnel != nullptr) return {kMissing, "no probe responses through the tunnel"};
     return {kMissing, "no probe responses from " + carriers_.inside_of(pair)[way].address_text() +
                           ", UDP port " + std::to_string(kInsidePort) + ", over this route"};

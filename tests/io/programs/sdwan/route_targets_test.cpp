@@ -158,15 +158,15 @@ TEST(RoutePrograms, AreToldToKeepExceptionsWhileANameIsUnresolved) {
 
 TEST(RoutePrograms, GetLargeInputAndFailWithTheirLastLine) {
   const std::atomic<bool> never = false;
-  const std::chrono::seconds patience(50);
+  const std::chrono::seconds timeout(50);
   const std::string input(1'000'000, 'x');
-  EXPECT_EQ(run_with_input({"/bin/cat"}, input, patience, never).output, input);
-  EXPECT_EQ(run_with_input({"/bin/true"}, input, patience, never).error, "");
+  EXPECT_EQ(run_with_input({"/bin/cat"}, input, timeout, never).output, input);
+  EXPECT_EQ(run_with_input({"/bin/true"}, input, timeout, never).error, "");
   EXPECT_EQ(
       failure_of(run_with_input({"/bin/sh", "-c", R"(echo one; printf 'no \033\377route\n' >&2; exit 3)"}, "",
-                                patience, never)),
+                                timeout, never)),
       "/bin/sh exited with code 3: no ??route");
-  EXPECT_TRUE(run_with_input({"/no/such/program"}, "", patience, never)
+  EXPECT_TRUE(run_with_input({"/no/such/program"}, "", timeout, never)
                   .error.starts_with("can't run /no/such/program"));
   EXPECT_EQ(run_with_input({"/bin/sleep", "1000"}, "", std::chrono::seconds(0), never).error,
             "/bin/sleep timed out after 0 s");

@@ -46,9 +46,9 @@ struct AcmeOptions {
 };
 
 Duration certificate_timeout(const std::string& typed) {
-  const std::optional<Duration> patience = parse_duration(typed);
-  if (!patience) throw Stop{kUsage, "invalid --wait '" + typed + "': expected a duration such as 30s or 5m"};
-  return *patience;
+  const std::optional<Duration> timeout = parse_duration(typed);
+  if (!timeout) throw Stop{kUsage, "invalid --wait '" + typed + "': expected a duration such as 30s or 5m"};
+  return *timeout;
 }
 
 // The names of the enrolled load balancers in one of these states that show the shared certificate, or don't.
@@ -101,15 +101,15 @@ std::string awaited_of_balancers(const BalancerList& list) {
   return late.empty() ? "" : shown(late) + " to serve the certificate";
 }
 
-int await_shared_certificate(Cluster& cluster, Answer<BalancerList> list, Duration patience) {
+int await_shared_certificate(Cluster& cluster, Answer<BalancerList> list, Duration timeout) {
   if (std::ranges::none_of(list->items, &contract::BalancerView::enrolled)) {
     print_warning(
         "no load balancers are enrolled yet; to enrol one, run patronusctl balancer setup on its machine");
-    patience = {};
+    timeout = {};
   }
-  const auto end = std::chrono::steady_clock::now() + patience;
+  const auto end = std::chrono::steady_clock::now() + timeout;
   std::string told;
-  for (std::string awaited = awaited_of_balancers(*list); patience > Duration{} && !awaited.empty();
+  for (std::string awaited = awaited_of_balancers(*list); timeout > Duration{} && !awaited.empty();
        awaited = awaited_of_balancers(*list)) {
     if (list->acme && list->acme->due && !list->acme->error.empty()) {
       throw Stop{kError, "failed to obtain a certificate: " + list->acme->error +
@@ -130,14 +130,14 @@ int await_shared_certificate(Cluster& cluster, Answer<BalancerList> list, Durati
     if (is_success(next) && next->revision >= list->revision) list = std::move(next);
   }
   print_shared_certificate(cluster, list);
-  if (patience == Duration{} || !list->acme || list->acme->error.empty()) return kOk;
+  if (timeout == Duration{} || !list->acme || list->acme->error.empty()) return kOk;
   throw Stop{kDegraded, "the certificate does not cover " + shown(list->uncovered_names) +
                             ". The load balancers will retry automatically. If you don't need a name, remove "
                             "it with patronusctl balancer unset --name NAME"};
 }
 
 int set_shared_certificate(Cluster& cluster, const ChainOptions& options) {
-  const Duration patience = certificate_timeout(options.wait);
+  const Duration timeout = certificate_timeout(options.wait);
   std::string chain = or_stop(read_text(options.chain));
   std::string key = or_stop(read_text(options.key));
   const auto has_key = [](const std::string& pem) { return pem.contains("PRIVATE KEY-----"); };
@@ -156,7 +156,7 @@ int set_shared_certificate(Cluster& cluster, const ChainOptions& options) {
   auto list =
       call(cluster, to(contract::kPutSharedCertificate).with({served.chain, served.key}).repeatable());
   if (before->acme) print_warning("the load balancers no longer use ACME");
-  return await_shared_certificate(cluster, std::move(list), patience);
+  return await_shared_certificate(cluster, std::move(list), timeout);
 }
 
 // --yes is no agreement, since scripts pass it to every command.
@@ -196,7 +196,7 @@ std::vector<std::string> read_dns_settings(const std::string& file) {
 }
 
 int use_acme(Cluster& cluster, const AcmeOptions& options) {
-  const Duration patience = certificate_timeout(options.wait);
+  const Duration timeout = certificate_timeout(options.wait);
   contract::AcmeRequest request = options.wanted;
   if (!options.ca_file.empty()) {
     request.ca = or_stop(read_text(options.ca_file));
@@ -214,7 +214,7 @@ int use_acme(Cluster& cluster, const AcmeOptions& options) {
   if (!request.directory.empty() && (!present->acme || request.directory != present->acme->directory))
     agree_to_acme_terms(cluster, request);
   return await_shared_certificate(cluster, call(cluster, to(contract::kPutAcme).with(request).repeatable()),
-                                  patience);
+                                  timeout);
 }
 
 int show_shared_certificate(Cluster& cluster) {

@@ -32,10 +32,10 @@ constexpr std::array kStepTexts{"step 1 of 3: trusting both CAs",
 
 class Replacement {
  public:
-  Replacement(const Connection& connection, const ReplaceOptions& options, Duration patience)
+  Replacement(const Connection& connection, const ReplaceOptions& options, Duration timeout)
       : connection_(connection),
         options_(options),
-        patience_(patience),
+        patience_(timeout),
         next_(below(options.directory, "next")) {}
 
   int run() {

@@ -90,9 +90,9 @@ File connected_to(const Address& address) {
   if (getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found) != 0) return {};
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> list(found, freeaddrinfo);
   File socket(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0), address.text());
-  const timeval patience{kStateTimeout.count(), 0};
+  const timeval timeout{kStateTimeout.count(), 0};
   for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO})
-    setsockopt(socket.fd(), SOL_SOCKET, option, &patience, sizeof(patience));
+    setsockopt(socket.fd(), SOL_SOCKET, option, &timeout, sizeof(timeout));
   if (::connect(socket.fd(), found->ai_addr, found->ai_addrlen) != 0) socket.close();
   return socket;
 }
@@ -214,8 +214,8 @@ bool is_replaced_soon(const HaproxyState& before) {
 
 std::string streams_of_worker(pid_t worker) {
   const File socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), std::string(kMasterSocket));
-  const timeval patience{kStateTimeout.count(), 0};
-  setsockopt(socket.fd(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
+  const timeval timeout{kStateTimeout.count(), 0};
+  setsockopt(socket.fd(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
   sockaddr_un master{.sun_family = AF_UNIX, .sun_path = {}};
   kMasterSocket.copy(master.sun_path, sizeof(master.sun_path) - 1);
   const std::string command = "@!" + std::to_string(worker) + " show sess\n";
