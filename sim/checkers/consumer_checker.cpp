@@ -62,10 +62,10 @@ void ConsumerChecker::follow_read(const redis::Unit& unit, const std::string& co
   const std::vector<std::string> ids = delivered_ids(reply);
   if (unit.waiter && !ids.empty()) {
     std::erase_if(waiting_, [&](const auto& queued) { return !redis::is_holding(keys, queued.holder); });
-    const auto place =
+    const auto position =
         std::ranges::find(waiting_, redis::Waiter{unit.waiter->holder, unit.waiter->ticket});
-    woken_ += place != waiting_.end() ? 1U : 0U;
-    if (place - waiting_.begin() >= std::ssize(undelivered_) && !unit.waiter->overtakes)
+    woken_ += position != waiting_.end() ? 1U : 0U;
+    if (position - waiting_.begin() >= std::ssize(undelivered_) && !unit.waiter->overtakes)
       throw Violation("group", consumer + " gets " + ids.front() + " although others have waited longer");
   }
   for (const std::string& id : ids) {

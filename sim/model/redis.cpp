@@ -102,13 +102,13 @@ Json redis_exists(const Redis& r) {
 
 Json redis_getrange(const Redis& r) {
   const std::string value = r.value();
-  const auto place = [&](int64_t at) {
+  const auto position = [&](int64_t at) {
     return std::max<int64_t>(at < 0 ? std::ssize(value) + at : at, 0);
   };
   const bool is_reversed = r.number(2) < 0 && r.number(3) < 0 && r.number(2) > r.number(3);
   std::string part = "$";
-  for (int64_t at = place(r.number(2));
-       !is_reversed && at <= place(r.number(3)) && at < std::ssize(value); ++at)
+  for (int64_t at = position(r.number(2));
+       !is_reversed && at <= position(r.number(3)) && at < std::ssize(value); ++at)
     part += value[static_cast<size_t>(at)];
   return Json(part);
 }

@@ -22,10 +22,10 @@ Key collection_of(const Redis& r, const std::string& kind) {
 }
 
 void store_collection(const Redis& r, Key key) {
-  const auto place = [by_name = key.kind() == "set" || key.kind() == "zset"](const Element& element) {
+  const auto sort_key = [by_name = key.kind() == "set" || key.kind() == "zset"](const Element& element) {
     return std::pair(element.number, by_name ? element.name : "");
   };
-  std::ranges::stable_sort(key.elements, {}, place);
+  std::ranges::stable_sort(key.elements, {}, sort_key);
   if (key.elements.empty() && key.kind() != "stream") {
     r.run.erase(r.space, r.words[1]);
   } else {

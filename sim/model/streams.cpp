@@ -64,16 +64,16 @@ void sort_where_unordered(const Request& watch, List& events) {
                           [](const Json& event) { return text_of(event, "type") == "audit"; });
     return;
   }
-  const auto place = [](const Json& event) {
+  const auto position = [](const Json& event) {
     const Json& item = has(event, "kv") ? event.get("kv") : event;
     return std::tuple(number_of(item, "mod_revision"), text_of(item, "namespace"), text_of(item, "key"));
   };
   for (auto first = events.begin(); first != events.end();) {
     const auto is_later = [&](const Json& event) {
-      return std::get<0>(place(event)) != std::get<0>(place(*first));
+      return std::get<0>(position(event)) != std::get<0>(position(*first));
     };
     const auto last = std::find_if(first, events.end(), is_later);
-    std::stable_sort(first, last, [&](const Json& a, const Json& b) { return place(a) < place(b); });
+    std::stable_sort(first, last, [&](const Json& a, const Json& b) { return position(a) < position(b); });
     first = last;
   }
 }

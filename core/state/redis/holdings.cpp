@@ -143,8 +143,8 @@ std::vector<Waiter> first_waiters(const Keys& keys, std::string_view ns, std::st
   std::vector<Waiter> first;
   const std::string queue = queue_of(ns, key);
   const std::string end = end_of_prefix(queue);
-  keys.for_each(kIndexNamespace, {queue, end}, limits::kRedisWaitersSeen, [&](const KeyView& place) {
-    Reader in(place.value);
+  keys.for_each(kIndexNamespace, {queue, end}, limits::kRedisWaitersSeen, [&](const KeyView& entry) {
+    Reader in(entry.value);
     const Waiter waiter{in.u64(), in.u64()};
     if (is_holding(keys, waiter.holder)) first.push_back(waiter);
     return first.size() < count_max;

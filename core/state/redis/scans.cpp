@@ -152,9 +152,9 @@ constexpr CommandInfo kScanCommands[] = {
 
 std::span<const CommandInfo> scan_commands() { return kScanCommands; }
 
-void ScanCursors::remember(ScanPlace place) {
-  if (places_.insert_or_assign(place.cursor, std::move(place.after)).second)
-    oldest_.push_back(place.cursor);
+void ScanCursors::remember(ScanPlace position) {
+  if (places_.insert_or_assign(position.cursor, std::move(position.after)).second)
+    oldest_.push_back(position.cursor);
   if (oldest_.size() > limits::kRedisCursorsMax) {
     places_.erase(oldest_.front());
     oldest_.pop_front();
@@ -216,9 +216,9 @@ bool CursorSearch::step(const Keys& keys, const ChangeLog& log, ScanCursors& cur
 void pack_with_place(std::string& packed, Words words, const ScanCursors& cursors, std::string_view ns,
                      const Keys& keys, const ChangeLog& log, size_t& looks) {
   if (words.size() < 2 || !is_word(words[0], "scan")) return pack(packed, words);
-  const std::string place = cursors.place_of(words[1], ns, keys, log, looks);
+  const std::string position = cursors.place_of(words[1], ns, keys, log, looks);
   std::vector<std::string_view> own(words.begin(), words.end());
-  own[1] = place;
+  own[1] = position;
   pack(packed, own);
 }
 

@@ -52,7 +52,7 @@ class ScanCursors {
                                                      const Keys& keys, const ChangeLog& log) const;
   // ScanPlace::after; null if this node doesn't remember the cursor.
   [[nodiscard]] const std::string* remembered(uint64_t cursor) const;
-  void remember(ScanPlace place);
+  void remember(ScanPlace position);
 
  private:
   std::map<uint64_t, std::string> places_;

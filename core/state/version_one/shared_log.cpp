@@ -28,17 +28,17 @@ size_t SharedLog::cost(const Logged& change) {
          view.content_type.size();
 }
 
-SharedLog::Logged SharedLog::logged(Place place, std::string_view ns, const KeyChange& change) {
+SharedLog::Logged SharedLog::logged(Place position, std::string_view ns, const KeyChange& change) {
   ByteBuffer scratch;
   const uint64_t content_hash = change.after ? hash_of(ns, change.after.view(), scratch) : 0;
   std::string fact;
   Writer out(fact);
-  out.u64(place.revision.value);
-  out.u32(place.number);
+  out.u64(position.revision.value);
+  out.u32(position.number);
   out.boolean(static_cast<bool>(change.after));
   out.bytes(ns);
   out.raw(change.key());
-  return {place, std::string(ns), change.after ? change.after : Item(KeyView{change.key()}),
+  return {position, std::string(ns), change.after ? change.after : Item(KeyView{change.key()}),
           hash64(fact, content_hash)};
 }
 
@@ -46,9 +46,9 @@ void SharedLog::add(std::string_view ns, KeyChange change, Compacted& compacted)
   // The entry's first changes were compacted already, and an entry is here whole or not at all.
   if (change.revision <= compacted.revision()) return;
   const bool continues = !log_.empty() && log_.back().place.revision == change.revision;
-  const Place place{change.revision, continues ? log_.back().place.number + 1 : 0};
-  changes_.touch(row_key_of(place), *this);
-  const Logged& added = log_.emplace_back(logged(place, ns, change));
+  const Place position{change.revision, continues ? log_.back().place.number + 1 : 0};
+  changes_.touch(row_key_of(position), *this);
+  const Logged& added = log_.emplace_back(logged(position, ns, change));
   hash_ += added.hash;
   bytes_ += cost(added);
   keep_logged_only(change, compacted.revision());
@@ -89,15 +89,15 @@ const std::deque<KeyChange>* SharedLog::of(std::string_view ns) const {
   return at == by_namespace_.end() ? nullptr : &at->second;
 }
 
-std::string SharedLog::row_key_of(Place place) {
-  return row_key(RowKind::kChange, place.revision.value) + row_name(place.number).substr(4);
+std::string SharedLog::row_key_of(Place position) {
+  return row_key(RowKind::kChange, position.revision.value) + row_name(position.number).substr(4);
 }
 
 SharedLog::Place SharedLog::place_of(std::string_view row_key) {
-  Place place{Index{row_number(row_key.substr(0, 9)).value_or(0)}, 0};
+  Place position{Index{row_number(row_key.substr(0, 9)).value_or(0)}, 0};
   for (const char digit : row_key.substr(std::min<size_t>(row_key.size(), 9)))
-    place.number = (place.number << 8) | static_cast<unsigned char>(digit);
-  return place;
+    position.number = (position.number << 8) | static_cast<unsigned char>(digit);
+  return position;
 }
 
 std::optional<RowValue> SharedLog::row(std::string_view key) const {
@@ -126,24 +126,24 @@ std::optional<std::string> SharedLog::key_after(std::string_view key) const {
 std::optional<std::string> SharedLog::load_row(std::string_view key, std::string_view value,
                                                const Loading& how, Index compacted) {
   Reader in(value);
-  const Place place = place_of(key);
+  const Place position = place_of(key);
   const std::string_view ns = in.bytes(limits::kNamespaceBytesMax);
   KeyView view{in.bytes(limits::kKeyBytesMax)};
   const bool is_put = in.boolean();
   if (is_put) {
     view.create_revision = Index{in.u64()};
-    view.mod_revision = place.revision;
+    view.mod_revision = position.revision;
     get_version(in, view);
     view.content_type = in.bytes(limits::kContentTypeBytesMax);
     view.value = in.raw(in.remaining());
   }
-  const bool sane = in.done() && key.size() == 13 && place.revision > compacted &&
-                    place.revision <= how.applied && !namespace_fault(ns) && !view.key.empty() &&
+  const bool sane = in.done() && key.size() == 13 && position.revision > compacted &&
+                    position.revision <= how.applied && !namespace_fault(ns) && !view.key.empty() &&
                     is_put == (view.version != 0);
   if (!sane) return "a change of a key makes no sense";
-  KeyChange change{place.revision, view.version == 1 ? Item() : Item(KeyView{view.key}),
+  KeyChange change{position.revision, view.version == 1 ? Item() : Item(KeyView{view.key}),
                    is_put ? Item(view) : Item()};
-  Logged loaded = logged(place, ns, change);
+  Logged loaded = logged(position, ns, change);
   hash_ += loaded.hash;
   if (!how.keeps_rows) return std::nullopt;
   bytes_ += cost(loaded);

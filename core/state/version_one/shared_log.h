@@ -59,8 +59,8 @@ class SharedLog : public CustomComponent {
     uint64_t hash = 0;
   };
   static Place place_of(std::string_view row_key);
-  static std::string row_key_of(Place place);
-  static Logged logged(Place place, std::string_view ns, const KeyChange& change);
+  static std::string row_key_of(Place position);
+  static Logged logged(Place position, std::string_view ns, const KeyChange& change);
   static size_t cost(const Logged& change);
   void remove_oldest();
 

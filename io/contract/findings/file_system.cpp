@@ -38,9 +38,9 @@ std::string_view file_system_name(int64_t type) {
 std::optional<FileSystemRisk> risk_of_file_system(std::string_view name) {
   const auto at = std::ranges::find(kFileSystems, name, &FileSystem::name);
   if (at == kFileSystems.end() || at->kind == Kind::kSupported) return std::nullopt;
-  const std::string place = "is on " + std::string(name);
+  const std::string prefix = "is on " + std::string(name);
   if (at->kind != Kind::kCopiesOnWrite) {
-    return FileSystemRisk{place + ", which is not supported: " +
+    return FileSystemRisk{prefix + ", which is not supported: " +
                               (at->kind == Kind::kRemote ? "file locking and memory mapping are unreliable"
                                                          : "a reboot deletes the data"),
                           "move the directory to a local disk or block device formatted with ext4 or XFS. To "
@@ -49,7 +49,7 @@ std::optional<FileSystemRisk> risk_of_file_system(std::string_view name) {
   }
   // A write to a mapped page needs a new block, and the process gets SIGBUS if there is none.
   return FileSystemRisk{
-      place + ": if the disk fills up, the node may crash and fail to start until space is freed",
+      prefix + ": if the disk fills up, the node may crash and fail to start until space is freed",
       "keep enough free space on the disk, or move the directory to ext4 or XFS"};
 }
 

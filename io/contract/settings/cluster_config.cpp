@@ -100,8 +100,8 @@ std::optional<std::string> SharedValues::value(std::string_view name) const {
 void SharedValues::set(std::string_view name, const std::optional<std::string>& text) {
   if (name == kQuotaSetting) {
     quota_.emplace(exact_number(text.value_or("")));
-  } else if (const size_t place = place_of_setting(name); place < shared_settings().size()) {
-    texts_.at(place).emplace(text);
+  } else if (const size_t index = place_of_setting(name); index < shared_settings().size()) {
+    texts_.at(index).emplace(text);
   }
 }
 

@@ -25,8 +25,8 @@ bool has_no_room(size_t connections, size_t strangers, size_t limit) {
          strangers >= std::clamp<size_t>(limit / limits::kNewcomersShare, 1, limits::kNewcomersMax);
 }
 
-std::string client_of(const ConnectionTable::Place& place) {
-  return place.application.empty() ? "@" + place.address : place.application;
+std::string client_of(const ConnectionTable::Place& slot) {
+  return slot.application.empty() ? "@" + slot.address : slot.application;
 }
 
 }  // namespace
@@ -57,23 +57,23 @@ ConnectionTable::Place& ConnectionTable::add(ConnId conn, Protocol protocol, Cli
     end(loser);
   }
   const std::optional<Network> ip = parse_ip(remote.ip);
-  Place& place = places_[conn] = {conn, protocol, &server, auth::client_of(remote.ip, {}, proxies_).limit_key,
-                                  ip && proxies_.contains(*ip)};
-  place.idle_bytes = (protocol == Protocol::kGrpc ? limits::kGrpcConnectionBytes : limits::kConnectionBytes) +
-                     (remote.secure ? limits::kTlsConnectionBytes : 0);
-  set_kept(place, 0);
-  pool.strangers.add(conn, place.address, place.is_proxys);
+  Place& slot = places_[conn] = {conn, protocol, &server, auth::client_of(remote.ip, {}, proxies_).limit_key,
+                                 ip && proxies_.contains(*ip)};
+  slot.idle_bytes = (protocol == Protocol::kGrpc ? limits::kGrpcConnectionBytes : limits::kConnectionBytes) +
+                    (remote.secure ? limits::kTlsConnectionBytes : 0);
+  set_kept(slot, 0);
+  pool.strangers.add(conn, slot.address, slot.is_proxys);
   ++*pool.count;
-  return place;
+  return slot;
 }
 
-void ConnectionTable::remove(Place& place) {
-  const ConnId conn = place.conn;
-  set_input(place, 0);
-  set_output(place, 0);
-  kept_ -= place.kept;
-  room_of(place).remove(conn);
-  --*pool_of(place.protocol).count;
+void ConnectionTable::remove(Place& slot) {
+  const ConnId conn = slot.conn;
+  set_input(slot, 0);
+  set_output(slot, 0);
+  kept_ -= slot.kept;
+  room_of(slot).remove(conn);
+  --*pool_of(slot.protocol).count;
   places_.erase(conn);
   reconsider(large_inputs_.remove(conn));
 }
@@ -83,12 +83,12 @@ void ConnectionTable::reconsider(const std::vector<ConnId>& conns) {
 }
 
 // A pipeline whose replies aren't read yet has a limit of its own.
-bool ConnectionTable::has_turn(const Place& place, Instant active_at, Instant now) {
+bool ConnectionTable::has_turn(const Place& slot, Instant active_at, Instant now) {
   const bool is_crowded =
       sum_of(&Pool::input) > std::min(bytes_max_ / limits::kCrowdedInputShare, limits::kCrowdedInputBytesMax);
-  if (place.output == 0 && place.input > (is_crowded ? limits::kCrowdedInputBytes : limits::kLargeInputBytes))
-    return large_inputs_.may_read(place.conn, client_of(place), active_at, now);
-  reconsider(large_inputs_.remove(place.conn));
+  if (slot.output == 0 && slot.input > (is_crowded ? limits::kCrowdedInputBytes : limits::kLargeInputBytes))
+    return large_inputs_.may_read(slot.conn, client_of(slot), active_at, now);
+  reconsider(large_inputs_.remove(slot.conn));
   return true;
 }
 
@@ -116,13 +116,12 @@ bool ConnectionTable::is_at_own_limit(std::string_view application) {
   return true;
 }
 
-bool ConnectionTable::admit(Place& place, std::string_view application) {
+bool ConnectionTable::admit(Place& slot, std::string_view application) {
   // A load balancer sends the HTTP requests of all applications over the same connections.
-  if (place.protocol != Protocol::kHttp && is_at_own_limit(application)) return false;
-  Pool& pool = pool_of(place.protocol);
+  if (slot.protocol != Protocol::kHttp && is_at_own_limit(application)) return false;
+  Pool& pool = pool_of(slot.protocol);
   Pool* full = pool.applications.size() >= pool.limits.connections ? &pool : nullptr;
-  if (place.application.empty() &&
-      (full != nullptr || count_of(&Pool::applications) >= limits_.connections)) {
+  if (slot.application.empty() && (full != nullptr || count_of(&Pool::applications) >= limits_.connections)) {
     ClientRoom& room = most_loaded(full, &Pool::applications);
     Place& loser = first_to_go(room);
     note({text_of_limit(full), loser.application});
@@ -135,18 +134,18 @@ bool ConnectionTable::admit(Place& place, std::string_view application) {
     lost_.push_back(loser.conn);
     needs_look_ = true;
   }
-  room_of(place).remove(place.conn);
-  place.application = application;
-  pool.applications.add(place.conn, application, false);
+  room_of(slot).remove(slot.conn);
+  slot.application = application;
+  pool.applications.add(slot.conn, application, false);
   return true;
 }
 
-void ConnectionTable::count_for(Place& place, std::string_view address, bool is_proxy) {
-  if (place.is_lost) return;
-  room_of(place).remove(place.conn);
-  place.application.clear();
-  place.address = address;
-  room_of(place).add(place.conn, address, is_proxy);
+void ConnectionTable::count_for(Place& slot, std::string_view address, bool is_proxy) {
+  if (slot.is_lost) return;
+  room_of(slot).remove(slot.conn);
+  slot.application.clear();
+  slot.address = address;
+  room_of(slot).add(slot.conn, address, is_proxy);
 }
 
 size_t ConnectionTable::count_of(ClientRoom Pool::* room) const {
@@ -164,9 +163,9 @@ ClientRoom& ConnectionTable::most_loaded(Pool* full, ClientRoom Pool::* room) {
 
 ConnectionTable::Place& ConnectionTable::first_to_go(ClientRoom& room) {
   for (int skipped = 0;; ++skipped) {
-    Place& place = places_.at(room.first_to_go().value());
-    if (skipped == kBusySkipped || !place.server->is_busy(place.conn)) return place;
-    room.touch(place.conn);
+    Place& slot = places_.at(room.first_to_go().value());
+    if (skipped == kBusySkipped || !slot.server->is_busy(slot.conn)) return slot;
+    room.touch(slot.conn);
   }
 }
 
@@ -220,33 +219,33 @@ void ConnectionTable::free_memory(const Pool* pool, size_t Place::* held, size_t
   };
   needs_look_ = true;  // this may not be enough
   std::map<std::string, Client> clients;
-  for (const auto& [conn, place] : places_) {
-    if ((pool != nullptr && &pool_of(place.protocol) != pool) || place.*held == 0) continue;
-    Client& client = clients[client_of(place)];
-    client.bytes += place.*held;
-    client.connections.emplace(-static_cast<int64_t>(place.*held), conn);
+  for (const auto& [conn, slot] : places_) {
+    if ((pool != nullptr && &pool_of(slot.protocol) != pool) || slot.*held == 0) continue;
+    Client& client = clients[client_of(slot)];
+    client.bytes += slot.*held;
+    client.connections.emplace(-static_cast<int64_t>(slot.*held), conn);
   }
   std::set<std::pair<size_t, std::string_view>> by_bytes;
   for (const auto& [name, client] : clients) by_bytes.emplace(client.bytes, name);
   for (size_t freed = 0; !by_bytes.empty() && (freed == 0 || freed < bytes);) {
     const auto [own_bytes, name] = by_bytes.extract(std::prev(by_bytes.end())).value();
     auto& connections = clients.at(std::string(name)).connections;
-    Place& place = places_.at(connections.extract(connections.begin()).value().second);
-    if (!connections.empty()) by_bytes.emplace(own_bytes - place.*held, name);
-    freed += place.*held;
-    disconnect(place, what + " have reached their memory limit");
+    Place& slot = places_.at(connections.extract(connections.begin()).value().second);
+    if (!connections.empty()) by_bytes.emplace(own_bytes - slot.*held, name);
+    freed += slot.*held;
+    disconnect(slot, what + " have reached their memory limit");
   }
 }
 
-void ConnectionTable::disconnect(Place& place, std::string limit) {
-  note({std::move(limit), place.application, place.address});
-  end(place);
+void ConnectionTable::disconnect(Place& slot, std::string limit) {
+  note({std::move(limit), slot.application, slot.address});
+  end(slot);
 }
 
-void ConnectionTable::end(const Place& place) {
+void ConnectionTable::end(const Place& slot) {
   ++metrics_.http_disconnected;
-  ports_.reset(place.conn);
-  place.server->ended(place.conn);
+  ports_.reset(slot.conn);
+  slot.server->ended(slot.conn);
 }
 
 void ConnectionTable::note(Shortage&& shortage) {

@@ -75,36 +75,36 @@ class ConnectionTable {
   void limit_applications(OwnLimit own_limit) { own_limit_ = std::move(own_limit); }
   // If there is no room, a stranger is disconnected. The place is valid until remove().
   [[nodiscard]] Place& add(ConnId conn, Protocol protocol, ClientServer& server, const Remote& remote);
-  void remove(Place& place);
+  void remove(Place& slot);
   // Null if it is no client's connection.
   [[nodiscard]] ClientServer* server_of(ConnId conn) const;
   // The connection was used.
-  void touch(const Place& place) { room_of(place).touch(place.conn); }
+  void touch(const Place& slot) { room_of(slot).touch(slot.conn); }
   // Its client has proved to belong to the application. False if that has reached its own limit, or has its
   // share and there is no more room; the server then tells the client and closes the connection.
-  [[nodiscard]] bool claim(Place& place, std::string_view application) {
-    return place.application == application || place.is_lost || admit(place, application);
+  [[nodiscard]] bool claim(Place& slot, std::string_view application) {
+    return slot.application == application || slot.is_lost || admit(slot, application);
   }
   // It is a stranger's again, at this address. A proxy's counts for the client whose request it is passing
   // on.
-  void count_for(Place& place, std::string_view address, bool is_proxy);
+  void count_for(Place& slot, std::string_view address, bool is_proxy);
 
-  void set_input(Place& place, size_t bytes) {
-    needs_look_ = needs_look_ || bytes > place.input;
-    pool_of(place.protocol).input += bytes - place.input;
-    place.input = bytes;
+  void set_input(Place& slot, size_t bytes) {
+    needs_look_ = needs_look_ || bytes > slot.input;
+    pool_of(slot.protocol).input += bytes - slot.input;
+    slot.input = bytes;
   }
-  void set_output(Place& place, size_t bytes) {
-    needs_look_ = needs_look_ || bytes > place.output;
-    pool_of(place.protocol).output += bytes - place.output;
-    place.output = bytes;
+  void set_output(Place& slot, size_t bytes) {
+    needs_look_ = needs_look_ || bytes > slot.output;
+    pool_of(slot.protocol).output += bytes - slot.output;
+    slot.output = bytes;
   }
   // What the server keeps for the connection besides its input and output.
-  void set_kept(Place& place, size_t bytes) {
-    bytes += place.idle_bytes;
-    needs_look_ = needs_look_ || bytes > place.kept;
-    kept_ += bytes - place.kept;
-    place.kept = bytes;
+  void set_kept(Place& slot, size_t bytes) {
+    bytes += slot.idle_bytes;
+    needs_look_ = needs_look_ || bytes > slot.kept;
+    kept_ += bytes - slot.kept;
+    slot.kept = bytes;
   }
   // How much more all connections may keep.
   [[nodiscard]] size_t room_to_keep() const;
@@ -113,9 +113,9 @@ class ConnectionTable {
   void give_way() { needs_look_ = must_give_way_ = true; }
   // False while it must wait for other connections of its client with much input. `active_at` is when it has
   // last sent something or was served. Call it whenever its input has changed.
-  [[nodiscard]] bool may_read(const Place& place, Instant active_at, Instant now) {
-    return (place.input <= limits::kCrowdedInputBytes && large_inputs_.empty()) ||
-           has_turn(place, active_at, now);
+  [[nodiscard]] bool may_read(const Place& slot, Instant active_at, Instant now) {
+    return (slot.input <= limits::kCrowdedInputBytes && large_inputs_.empty()) ||
+           has_turn(slot, active_at, now);
   }
   // Clients may hold `bytes_max`, of which `in_queues` are outside their connections. Call it in each turn.
   void follow_budget(size_t bytes_max, size_t in_queues, Instant now);
@@ -130,7 +130,7 @@ class ConnectionTable {
     if (std::exchange(needs_look_, false)) end_excess();
   }
   // Resets the connection without an answer, which would need the memory that may be lacking.
-  void disconnect(Place& place, std::string limit);
+  void disconnect(Place& slot, std::string limit);
 
   void note(Shortage&& shortage);
   // The latest within limits::kShortageShown; null if there was none.
@@ -155,11 +155,10 @@ class ConnectionTable {
   };
 
   [[nodiscard]] Pool& pool_of(Protocol protocol) { return pools_[static_cast<size_t>(protocol)]; }
-  [[nodiscard]] ClientRoom& room_of(const Place& place) {
-    return place.application.empty() ? pool_of(place.protocol).strangers
-                                     : pool_of(place.protocol).applications;
+  [[nodiscard]] ClientRoom& room_of(const Place& slot) {
+    return slot.application.empty() ? pool_of(slot.protocol).strangers : pool_of(slot.protocol).applications;
   }
-  [[nodiscard]] bool admit(Place& place, std::string_view application);
+  [[nodiscard]] bool admit(Place& slot, std::string_view application);
   [[nodiscard]] bool is_at_own_limit(std::string_view application);
   // In all pools.
   [[nodiscard]] size_t count_of(ClientRoom Pool::* room) const;
@@ -172,9 +171,9 @@ class ConnectionTable {
   // Null stands for all pools.
   void free_memory(const Pool* pool, size_t Place::* held, size_t bytes, const std::string& what);
   [[nodiscard]] size_t sum_of(size_t Pool::* held) const;
-  [[nodiscard]] bool has_turn(const Place& place, Instant active_at, Instant now);
+  [[nodiscard]] bool has_turn(const Place& slot, Instant active_at, Instant now);
   void reconsider(const std::vector<ConnId>& conns);
-  void end(const Place& place);
+  void end(const Place& slot);
 
   ClientLimits limits_;
   Ports& ports_;

@@ -8,8 +8,8 @@
 namespace patronus {
 
 bool LargeInputs::may_read(ConnId conn, std::string_view client, Instant active_at, Instant now) {
-  const auto [place, is_new] = places_.try_emplace(conn);
-  auto& [queue, own] = place->second;
+  const auto [position, is_new] = places_.try_emplace(conn);
+  auto& [queue, own] = position->second;
   if (is_new) {
     queue = queues_.try_emplace(std::string(client)).first;
     own = queue->second.insert(queue->second.end(), {conn, active_at});
@@ -35,9 +35,9 @@ void LargeInputs::add_next(const Queue& queue, std::vector<ConnId>& conns) {
 
 std::vector<ConnId> LargeInputs::remove(ConnId conn) {
   std::vector<ConnId> next;
-  const auto place = places_.extract(conn);
-  if (place.empty()) return next;
-  const auto [queue, own] = place.mapped();
+  const auto position = places_.extract(conn);
+  if (position.empty()) return next;
+  const auto [queue, own] = position.mapped();
   if (own->waits) --waiting_;
   queue->second.erase(own);
   add_next(queue->second, next);

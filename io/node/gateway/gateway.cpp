@@ -183,10 +183,10 @@ Gateway::Pending& Gateway::take_place(Asker asker) {
     unused_.push_back(static_cast<uint32_t>(pending_.size()));
     pending_.emplace_back();
   }
-  const uint32_t place = unused_.back();
+  const uint32_t slot = unused_.back();
   unused_.pop_back();
-  Pending& pending = pending_[place];
-  pending.id = RequestId{uint64_t{++serial_} << kPlaceBits | (place + 1)};
+  Pending& pending = pending_[slot];
+  pending.id = RequestId{uint64_t{++serial_} << kPlaceBits | (slot + 1)};
   pending.asker = asker;
   return pending;
 }

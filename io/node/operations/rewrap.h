@@ -18,13 +18,13 @@ namespace patronus::api {
 inline constexpr const char* kRewrapChange = "encrypted with the new cluster secret";
 
 // Encrypts `wrapped` with the active secret. False if it is already, or if no secret decrypts it.
-[[nodiscard]] inline bool rewrap(std::string& wrapped, std::string_view place,
+[[nodiscard]] inline bool rewrap(std::string& wrapped, std::string_view context,
                                  auth::ClusterSecrets& secrets) {
-  std::optional<std::string> plain = secrets.active().unwrap(wrapped, place);
+  std::optional<std::string> plain = secrets.active().unwrap(wrapped, context);
   const bool is_under_active = plain.has_value();
-  if (!plain) plain = secrets.unwrap(wrapped, place);
+  if (!plain) plain = secrets.unwrap(wrapped, context);
   if (!plain) return false;
-  if (!is_under_active) wrapped = secrets.wrap(*plain, place);
+  if (!is_under_active) wrapped = secrets.wrap(*plain, context);
   auth::wipe(*plain);
   return !is_under_active;
 }

@@ -61,9 +61,9 @@ void Driver::write_log() {
     to_write_.pop_front();
   }
   wal::Write write = encoder_.encode(batch);
-  const wal::Place place{write.segment, write.offset, write.offset + write.bytes.size()};
+  const wal::Place position{write.segment, write.offset, write.offset + write.bytes.size()};
   writing_ =
-      Writing{write.through, place, write.new_segment.has_value(), write.last_entry, std::move(batch)};
+      Writing{write.through, position, write.new_segment.has_value(), write.last_entry, std::move(batch)};
   writing_since_ = now_.mono;
   report(LogWriteBegan{});
   metrics_.wal_bytes += write.bytes.size();

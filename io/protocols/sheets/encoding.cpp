@@ -31,8 +31,8 @@ std::string with_mark(std::string_view bytes) {
 // and DOS's ä, é, ö and ü don't stand within a word.
 bool is_implausible(std::string_view text, size_t at) {
   const auto is_high = [](char c) { return static_cast<unsigned char>(c) >= 0x80; };
-  const auto is_small = [&](size_t place) {
-    return place < text.size() && text[place] >= 'a' && text[place] <= 'z';
+  const auto is_small = [&](size_t position) {
+    return position < text.size() && text[position] >= 'a' && text[position] <= 'z';
   };
   const bool is_in_word = at > 0 && is_small(at - 1);
   return text[at] == '\x9F' || (is_in_word && "\x82\x84\x8A\x8E"sv.contains(text[at])) ||

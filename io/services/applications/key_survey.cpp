@@ -40,8 +40,8 @@ void rank_key(std::vector<contract::SizedKey>& top, auto rank_of, const std::str
   key.ns = ns;
   key.key = printable_key(stored.key);
   key.type = type_name(stored.type);
-  const auto place = std::ranges::upper_bound(top, rank_of(key), std::greater(), rank_of);
-  top.insert(place, std::move(key));
+  const auto position = std::ranges::upper_bound(top, rank_of(key), std::greater(), rank_of);
+  top.insert(position, std::move(key));
   if (top.size() > kScanItems) top.pop_back();
 }
 

@@ -69,8 +69,8 @@ Error too_many_candidates() {
 // A client's request for a lock or for leadership, until it is answered.
 class Candidate : public std::enable_shared_from_this<Candidate> {
  public:
-  Candidate(Client client, Place place, bool is_lock)
-      : client_(std::move(client)), place_(std::move(place)), queue_(place_.name), is_lock_(is_lock) {}
+  Candidate(Client client, Place ticket, bool is_lock)
+      : client_(std::move(client)), place_(std::move(ticket)), queue_(place_.name), is_lock_(is_lock) {}
 
   api::Step begin() {
     if (place_.lease)
@@ -209,31 +209,31 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
 
 template <bool kIsLock>
 api::Step compete(api::View& node, api::Call& call, Now) {
-  Place place = TRY(understand<Place>(call, [](const Message& in) {
+  Place ticket = TRY(understand<Place>(call, [](const Message& in) {
     return Place{.name = in.bytes(kElectionName),
                  .lease = read_lease(in, 2),
                  .value = kIsLock ? "" : in.bytes({3, "value"})};
   }));
-  return std::make_shared<Candidate>(Client(node, call), std::move(place), kIsLock)->begin();
+  return std::make_shared<Candidate>(Client(node, call), std::move(ticket), kIsLock)->begin();
 }
 
 api::Step unlock(api::View& node, api::Call& call, Now) {
-  const Place place =
+  const Place ticket =
       TRY(understand<Place>(call, [](const Message& in) { return Place{{}, in.bytes({1, "key"})}; }));
-  if (const std::optional<Error> fault = put_fault(place.put())) return error_response(*fault);
-  return Client(node, call).run({{}, {}, {place.deletion()}, std::nullopt}, [](Out&, const WriteResult&) {});
+  if (const std::optional<Error> fault = put_fault(ticket.put())) return error_response(*fault);
+  return Client(node, call).run({{}, {}, {ticket.deletion()}, std::nullopt}, [](Out&, const WriteResult&) {});
 }
 
 Result<Place, Error> read_leader(const Message& in) {
   const std::optional<Message> leader = in.message({1, "leader"});
   if (!leader) return Error{Code::kUnknown, "\"leader\" field must be provided"};
-  Place place{{},
+  Place ticket{{},
                leader->bytes({2, "key"}),
                Index{static_cast<uint64_t>(leader->integer({3, "rev"}))},
                read_lease(*leader, 4),
                in.bytes({2, "value"})};
-  if (std::optional<Error> fault = put_fault(place.put())) return std::move(*fault);
-  return place;
+  if (std::optional<Error> fault = put_fault(ticket.put())) return std::move(*fault);
+  return ticket;
 }
 
 api::Step write_as_leader(const Client& client, BatchOp&& batch) {
@@ -245,16 +245,16 @@ api::Step write_as_leader(const Client& client, BatchOp&& batch) {
 }
 
 api::Step proclaim(api::View& node, api::Call& call, Now) {
-  const Place place = TRY(understand<Place>(call, read_leader));
+  const Place ticket = TRY(understand<Place>(call, read_leader));
   return run_translated(Client(node, call),
-                        place.only_if(CompareTarget::kCreateRevision, place.created, {place.put()}),
+                        ticket.only_if(CompareTarget::kCreateRevision, ticket.created, {ticket.put()}),
                         write_as_leader);
 }
 
 api::Step resign(api::View& node, api::Call& call, Now) {
-  const Place place = TRY(understand<Place>(call, read_leader));
+  const Place ticket = TRY(understand<Place>(call, read_leader));
   return run_translated(Client(node, call),
-                        place.only_if(CompareTarget::kCreateRevision, place.created, {place.deletion()}),
+                        ticket.only_if(CompareTarget::kCreateRevision, ticket.created, {ticket.deletion()}),
                         [](const Client& client, BatchOp&& batch) {
                           return client.run(std::move(batch), [](Out&, const WriteResult&) {});
                         });

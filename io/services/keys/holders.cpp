@@ -50,11 +50,11 @@ contract::LockOfCluster lock_of_cluster(const StateView& store, const std::strin
   contract::LockOfCluster body{{lock.substr(ns.size() + 1), token.value}, ns};
   const std::string places = lock + kPlaceSeparator;
   const std::string end = end_of_prefix(places);
-  store.kv().for_each(kLockNamespace, {places, end}, limits::kLockWaitersShown, [&](const KeyView& place) {
-    if (Leases::token_of(place) == token) {
-      body.holder = holder_of(store, place.lease, now);
+  store.kv().for_each(kLockNamespace, {places, end}, limits::kLockWaitersShown, [&](const KeyView& entry) {
+    if (Leases::token_of(entry) == token) {
+      body.holder = holder_of(store, entry.lease, now);
     } else if (body.waiting++ < limits::kHoldingsShown) {
-      body.waiters.push_back(holder_of(store, place.lease, now));
+      body.waiters.push_back(holder_of(store, entry.lease, now));
     }
     return true;
   });

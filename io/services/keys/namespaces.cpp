@@ -108,9 +108,9 @@ bool has_grantee(const NamespaceSettings& settings, const Grant& grant) {
 }
 
 // Adds a grant to `wanted`. A deleted user or token that `present` still names is left out.
-void add_grant(json::Fields& in, const std::string& place, contract::Grant& input, const StateView& store,
+void add_grant(json::Fields& in, const std::string& path, contract::Grant& input, const StateView& store,
                const NamespaceSettings& present, NamespaceSettings& desired) {
-  if (in.is_wrong(place)) return;
+  if (in.is_wrong(path)) return;
   Grant grant;
   int named = 0;
   for (const Grantee kind : {Grantee::kGroup, Grantee::kUser, Grantee::kToken}) {
@@ -119,9 +119,9 @@ void add_grant(json::Fields& in, const std::string& place, contract::Grant& inpu
     grant = {kind, input.name_of(kind), input.access == "write" ? Action::kWrite : Action::kRead};
   }
   if (named != 1)
-    return in.error(place + ".group", "or user or token is required; a grant must specify exactly one");
+    return in.error(path + ".group", "or user or token is required; a grant must specify exactly one");
   const std::string kind(grantee_text(grant.kind));
-  const std::string field = place + "." + kind;
+  const std::string field = path + "." + kind;
   if (const auto fault = grant.kind == Grantee::kGroup ? group_name_fault(grant.name) : std::nullopt)
     return in.error(field, "is not valid: " + *fault);
   const bool is_new_group = grant.kind == Grantee::kGroup && !has_grantee(present, grant);

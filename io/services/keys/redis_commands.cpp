@@ -102,20 +102,19 @@ http::Response resp_response(std::string replies) {
 }
 
 // The client gets the place as its cursor, so it can continue on any node.
-void append_scan(std::string& replies, std::string_view reply, const redis::ScanPlace& place) {
+void append_scan(std::string& replies, std::string_view reply, const redis::ScanPlace& position) {
   (void)resp::take_token(reply);  // the array's head
   (void)resp::take_token(reply);  // the cursor
   redis::ReplyWriter out(replies, 2);
   out.array(2);
-  out.text(">" + place.after);
+  out.text(">" + position.after);
   out.raw(reply);
 }
 
 // A client can't ask for less than one element, so large strings don't count, and neither does a single entry
 // of a stream.
 bool is_too_large_for_http(redis::Words words, std::string_view reply) {
-  if (redis::is_word(words[0], "xinfo") ||
-      (redis::is_word(words[0], "xrange") && reply.starts_with("*1\r\n")))
+  if (redis::is_word(words[0], "xinfo") || (redis::is_word(words[0], "xrange") && reply.starts_with("*1\r\n")))
     return false;
   size_t bytes = reply.size();
   while (bytes > limits::kHttpRedisReplyBytesMax) {

@@ -86,8 +86,8 @@ void Waits::choose_consumers(const KeyName& name, const std::string& group, Cons
     gateway_.meter().add(limits::kRedisFindWork);
     const Connection& client = clients_.at(conn);
     const std::optional<Waiter>& waiter = client.blocked->task.unit.waiter;
-    const auto place = waiter ? std::ranges::find(first, *waiter) : first.end();
-    const size_t ahead = place != first.end() ? static_cast<size_t>(place - first.begin()) : taken++;
+    const auto position = waiter ? std::ranges::find(first, *waiter) : first.end();
+    const size_t ahead = position != first.end() ? static_cast<size_t>(position - first.begin()) : taken++;
     const bool has_turn = ahead < consumers_served(entries, client.blocked->count);
     if (has_turn && !client.is_busy) chosen.emplace_back(conn, false);
     if (has_turn || client.is_busy || !waiter) continue;

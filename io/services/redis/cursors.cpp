@@ -26,9 +26,9 @@ std::string selected_namespace(const Connection& client) {
 std::optional<std::string> last_place_in(const activity::Gathered& all) {
   std::optional<std::string> last;
   for (const auto& [node, report] : all.reports) {
-    const std::string_view place = report.redis.list;
-    if (!place.starts_with(kPlaceMark) || place.size() > 1 + limits::kWideKeyBytesMax) continue;
-    if (!last || *last < place.substr(1)) last = place.substr(1);
+    const std::string_view position = report.redis.list;
+    if (!position.starts_with(kPlaceMark) || position.size() > 1 + limits::kWideKeyBytesMax) continue;
+    if (!last || *last < position.substr(1)) last = position.substr(1);
   }
   return last;
 }
@@ -50,8 +50,8 @@ void Server::begin_lookup(ConnId conn, Conn& connection, Task&& task, Now now) {
   const auto done = [this, conn, cursor](const std::shared_ptr<const activity::Gathered>& all) {
     Connection* client = clients_.find(conn);
     if (client == nullptr) return;
-    if (std::optional<std::string> place = last_place_in(*all))
-      cursors_.remember({cursor, std::move(*place)});
+    if (std::optional<std::string> position = last_place_in(*all))
+      cursors_.remember({cursor, std::move(*position)});
     client->lookup->awaits_nodes = false;
     clients_.touch(*client);
   };
@@ -85,8 +85,8 @@ void Server::continue_lookup(Conn& connection) {
 void Server::report_place(const activity::Query& query, activity::RedisReport& report) const {
   const std::optional<int64_t> cursor =
       query.arguments.empty() ? std::nullopt : exact_number(query.arguments[0]);
-  if (const std::string* place = cursor ? cursors_.remembered(static_cast<uint64_t>(*cursor)) : nullptr)
-    report.list = kPlaceMark + *place;
+  if (const std::string* position = cursor ? cursors_.remembered(static_cast<uint64_t>(*cursor)) : nullptr)
+    report.list = kPlaceMark + *position;
 }
 
 }  // namespace patronus::redis

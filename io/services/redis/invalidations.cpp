@@ -102,8 +102,8 @@ void Tracker::note_changes(std::span<const KeyFeed::Change> changes, Now now) {
   for (const KeyFeed::Change& change : changes) {
     if (MUTANT(kForgetInvalidation) && gateway_.leader() != gateway_.self()) continue;
     const auto [begin, end] = databases_.equal_range(change.ns);
-    for (auto place = begin; place != end; ++place) {
-      const auto& [first, database] = place->second;
+    for (auto at = begin; at != end; ++at) {
+      const auto& [first, database] = at->second;
       Group& group = groups_.at(first);
       if (!std::exchange(group.is_queued, true)) due_.push_back(first);
       std::string name = change.item ? TrackedKeys::name_of(database, change.item.key()) : "";

@@ -30,26 +30,26 @@ std::vector<Report> take_agent_batch(std::map<Key, Report>& waiting, Key& last) 
 }  // namespace
 
 void AgentReports::add(AgentHeartbeat heartbeat, bool is_news, Instant now) {
-  AgentHeartbeat& place = heartbeats_[heartbeat.site];
-  place = std::move(heartbeat);
+  AgentHeartbeat& slot = heartbeats_[heartbeat.site];
+  slot = std::move(heartbeat);
   due_ = std::min(due_, now + (is_news ? kAgentNewsDelay : kAgentHeartbeatDelay));
 }
 
 void AgentReports::add(AgentRoute route, Instant now) {
-  AgentRoute& place = routes_[{route.site, route.policy, route.peer}];
-  place = std::move(route);
+  AgentRoute& slot = routes_[{route.site, route.policy, route.peer}];
+  slot = std::move(route);
   due_ = std::min(due_, now + kAgentNewsDelay);
 }
 
 void AgentReports::add(EndpointVerdict line, Instant now) {
-  EndpointVerdict& place = lines_[{line.site, line.address}];
-  place = std::move(line);
+  EndpointVerdict& slot = lines_[{line.site, line.address}];
+  slot = std::move(line);
   due_ = std::min(due_, now + kAgentNewsDelay);
 }
 
 void AgentReports::add(PathVerdict path, Instant now) {
-  PathVerdict& place = paths_[path.key];
-  place = std::move(path);
+  PathVerdict& slot = paths_[path.key];
+  slot = std::move(path);
   due_ = std::min(due_, now + kAgentNewsDelay);
 }
 

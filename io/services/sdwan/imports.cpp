@@ -244,9 +244,9 @@ void note_shared_addresses(const Tables& tables, TableFile<ImportSitesOp>& file)
 
 // Checks a site of a file against the site that it would change, which may be null.
 void compare_with_state(const ImportedSite& site, const Site* before, TableFile<ImportSitesOp>& file) {
-  const std::string place = "site '" + site.name() + "', address:";
+  const std::string field = "site '" + site.name() + "', address:";
   for (const json::FieldError& error : misread_addresses(site, before))
-    file.errors.push_back({place, error.reason});
+    file.errors.push_back({field, error.reason});
   if (before == nullptr) return;
   size_t lines = before->fields.endpoints.size();
   for (const SiteEndpoint& line : site.fields.endpoints) {
@@ -256,7 +256,7 @@ void compare_with_state(const ImportedSite& site, const Site* before, TableFile<
                            "' has no cost in the file, so its cost remains 0");
   }
   if (file.op.adds_lines && lines > limits::kSiteEndpointsMax) {
-    file.errors.push_back({place, "the site would have " + std::to_string(lines) +
+    file.errors.push_back({field, "the site would have " + std::to_string(lines) +
                                       " uplinks, but the limit is " +
                                       std::to_string(limits::kSiteEndpointsMax)});
   }

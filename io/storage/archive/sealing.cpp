@@ -99,14 +99,14 @@ bool decompress(std::string_view frame, std::string& plain) {
 
 Key key_of(auth::Crypto& secret) { return {auth::fingerprint_of(secret), secret.mac("archive", "")}; }
 
-std::string seal(const Key& key, std::string_view place, std::string_view plain) {
-  PATRONUS_ASSERT(plain.size() <= limits::kArchivePlainBytesMax && place.size() <= kPlaceBytesMax,
+std::string seal(const Key& key, std::string_view name, std::string_view plain) {
+  PATRONUS_ASSERT(plain.size() <= limits::kArchivePlainBytesMax && name.size() <= kPlaceBytesMax,
                   "an object can be read again");
   std::string head(kSealMagic);
   Writer writer(head);
   writer.u32(kSealFormat);
   writer.bytes(key.secret);
-  writer.bytes(place);
+  writer.bytes(name);
   writer.u32(crc32c(head));
 
   std::string frame(ZSTD_compressBound(plain.size()), '\0');
@@ -132,7 +132,7 @@ std::string secret_of(std::string_view sealed) {
   return std::string(in.bytes(auth::kFingerprintChars));
 }
 
-Result<> unseal(const KeyRing& keys, std::string_view place, std::string_view sealed, std::string& plain) {
+Result<> unseal(const KeyRing& keys, std::string_view name, std::string_view sealed, std::string& plain) {
   constexpr const char* kDamaged = "is corrupt";
   Reader in(sealed);
   const std::string_view magic = in.raw(kSealMagic.size());
@@ -159,7 +159,7 @@ Result<> unseal(const KeyRing& keys, std::string_view place, std::string_view se
       decrypt(*object_key, std::string(kGcmNonceBytes, '\0'), head, sealed.substr(in.position()));
   auth::wipe(*object_key);
   if (!frame) return Error::corrupt(kDamaged);
-  if (written_to != place)
+  if (written_to != name)
     return Error::corrupt("was swapped: it holds the contents of " + std::string(written_to));
   if (!decompress(*frame, plain)) return Error::corrupt(kDamaged);
   return {};

@@ -28,13 +28,13 @@ using KeyRing = std::vector<Key>;
 [[nodiscard]] Key key_of(auth::Crypto& secret);
 
 // `plain` has at most limits::kArchivePlainBytesMax bytes.
-[[nodiscard]] std::string seal(const Key& key, std::string_view place, std::string_view plain);
+[[nodiscard]] std::string seal(const Key& key, std::string_view name, std::string_view plain);
 
 // The fingerprint in the head, which only unseal() checks.
 [[nodiscard]] std::string secret_of(std::string_view sealed);
 
 // The input may be anything. An error's message is the rest of a sentence about the object, such as "is
 // damaged". Otherwise `plain` has the content.
-Result<> unseal(const KeyRing& keys, std::string_view place, std::string_view sealed, std::string& plain);
+Result<> unseal(const KeyRing& keys, std::string_view name, std::string_view sealed, std::string& plain);
 
 }  // namespace patronus::archive

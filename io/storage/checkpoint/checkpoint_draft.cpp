@@ -18,11 +18,11 @@ void CheckpointDraft::add(std::vector<Row>&& rows) {
   auto next = waiting_.end();
   for (Row& row : rows) {
     const size_t before = waiting_.size();
-    const auto place = waiting_.try_emplace(next, std::move(row.key));
-    if (waiting_.size() == before) waiting_bytes_ -= memory_of_waiting(*place);
-    place->second = std::move(row.value);
-    waiting_bytes_ += memory_of_waiting(*place);
-    next = std::next(place);
+    const auto position = waiting_.try_emplace(next, std::move(row.key));
+    if (waiting_.size() == before) waiting_bytes_ -= memory_of_waiting(*position);
+    position->second = std::move(row.value);
+    waiting_bytes_ += memory_of_waiting(*position);
+    next = std::next(position);
   }
 }
 

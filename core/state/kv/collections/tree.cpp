@@ -270,8 +270,8 @@ Tree::Value Tree::find(std::string_view key) const {
   if (empty()) return std::nullopt;
   const tree_nodes::Sought sought{key};
   const Node& leaf = tree_nodes::leaf_for(root_, sought);
-  const tree_nodes::Place place = tree_nodes::place_of(leaf, sought);
-  return place.is_found ? Value(leaf.entry(place.rank).value) : std::nullopt;
+  const tree_nodes::Place slot = tree_nodes::place_of(leaf, sought);
+  return slot.is_found ? Value(leaf.entry(slot.rank).value) : std::nullopt;
 }
 
 std::optional<Tree::Entry> Tree::first_from(std::string_view key) const {

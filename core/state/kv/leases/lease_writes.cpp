@@ -160,10 +160,10 @@ WriteResult execute(const ReleaseLockOp& op, Transaction& keys) {
   const Leases leases(keys.keys());
   const bool is_for_other = MUTANT(kReleaseForOthers) && leases.holder(op.lock);
   const std::string key = place_key(op.lock, is_for_other ? leases.holder(op.lock) : op.token);
-  const std::optional<KeyView> place = keys.keys().get(kLockNamespace, key);
-  const bool matches = place && (!op.lease || place->lease == op.lease);
-  if (!matches || (op.only_place && place->expires_lease_ms == 0)) return refused(Outcome::kLockLost);
-  remove_place(key, place->lease, keys);
+  const std::optional<KeyView> entry = keys.keys().get(kLockNamespace, key);
+  const bool matches = entry && (!op.lease || entry->lease == op.lease);
+  if (!matches || (op.only_place && entry->expires_lease_ms == 0)) return refused(Outcome::kLockLost);
+  remove_place(key, entry->lease, keys);
   return {};
 }
 

@@ -57,7 +57,7 @@ class Leases {
   [[nodiscard]] std::optional<KeyView> first_place(std::string_view lock) const;
   [[nodiscard]] std::optional<KeyView> place_of(std::string_view lock, LeaseId lease) const;
   // Of a place, or of kLastTokenKey.
-  [[nodiscard]] static FencingToken token_of(const KeyView& place);
+  [[nodiscard]] static FencingToken token_of(const KeyView& entry);
 
   // The namespace in whose quota a lease or a place counts; empty: only in the cluster's.
   [[nodiscard]] static std::string owner_of(std::string_view ns, const KeyView& entry);

@@ -46,12 +46,12 @@ Failure failure_to_connect(const PGconn* connection) {
   return Failure::passing("can't connect to PostgreSQL: " + message);
 }
 
-Failure failure_of_statement(const PGresult* result, const std::string& place) {
+Failure failure_of_statement(const PGresult* result, const std::string& location) {
   const Libpq& pq = libpq();
   const char* code = pq.error_field(result, PG_DIAG_SQLSTATE);
   const char* text = pq.error_field(result, PG_DIAG_MESSAGE_PRIMARY);
   const std::string message =
-      "PostgreSQL at " + place + ": " + (text != nullptr ? text : on_one_line(pq.result_error(result)));
+      "PostgreSQL at " + location + ": " + (text != nullptr ? text : on_one_line(pq.result_error(result)));
   const std::string_view state = code != nullptr ? code : "";
   if (state == "42501") {  // insufficient_privilege
     return Failure::lasting(

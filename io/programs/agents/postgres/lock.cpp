@@ -74,12 +74,12 @@ Marker ExportLock::write_marker(Cluster& cluster) {
 }
 
 // If it fails, the next one is written some seconds later.
-void ExportLock::write_report(Cluster& cluster, const std::string& place, uint64_t revision,
+void ExportLock::write_report(Cluster& cluster, const std::string& location, uint64_t revision,
                               Duration interval) {
   // The lock's name ends with a table's oid, which a restored database changes.
   const std::string key = std::string(kExportRecordPrefix) + name_.substr(0, name_.find('-'));
   auto request = to(contract::kPutKey, kExportNamespace, key).repeatable();
-  request.body = contract::to_json(ExportRecord{place, static_cast<int64_t>(revision), in_ms(interval)});
+  request.body = contract::to_json(ExportRecord{location, static_cast<int64_t>(revision), in_ms(interval)});
   (void)cluster.ask(request.query("ttl_seconds", shown(in_ms(kExportRecordLife) / 1000)));
 }
 

@@ -25,7 +25,7 @@ class ExportLock {
   // Writes the marker of a round. Throws Failure if the lock was lost.
   [[nodiscard]] Marker write_marker(Cluster& cluster);
   // Tells the cluster how far the export is (io/contract/cluster/export_record.h).
-  void write_report(Cluster& cluster, const std::string& place, uint64_t revision, Duration interval);
+  void write_report(Cluster& cluster, const std::string& location, uint64_t revision, Duration interval);
   // If the cluster doesn't answer, the lease stays in use, and the next call tries again.
   void release();
   // Releases the lock and ends the process at once. Any thread may call it.

@@ -138,13 +138,13 @@ class TargetKeys {
         {"the environment", [&] { return backup::credentials_in_environment(target.kind); }},
         {"the cluster", [&] { return is_stored ? in_cluster(target) : backup::Credentials{}; }}};
     std::string failure;
-    for (const auto& [place, read] : places) {
+    for (const auto& [origin, read] : places) {
       const backup::Credentials keys = read();
       if (keys.secret.empty()) continue;
       failure = why_unreadable(target, keys);
       if (!failure.empty()) continue;
       notes.emplace_back("target", needed.url + ", with access key " +
-                                       (keys.key.empty() ? "" : keys.key + " ") + "from " + place);
+                                       (keys.key.empty() ? "" : keys.key + " ") + "from " + origin);
       return {needed.url, keys, needed.credentials_id};
     }
     const bool is_file = target.kind == backup::TargetKind::kFile;

@@ -186,21 +186,21 @@ void RestorePipeline::choose_source(const ClusterId& running) {
 
 std::vector<Generation> RestorePipeline::line_at(BackupSource& source, ClusterId origin,
                                                  const ClusterId& running) {
-  const std::string place = source.target().url() + ": ";
+  const std::string prefix = source.target().url() + ": ";
   const std::vector<Generation> all = source.generations(origin);
   if (!origin && std::ranges::contains(all, running, &Generation::id)) origin = running;
   const auto own = std::ranges::find(all, origin, &Generation::id);
   if (own == all.end() && !request_.cluster.empty())
-    throw Stop{kError, place + "no backup found for cluster " + origin.hex()};
+    throw Stop{kError, prefix + "no backup found for cluster " + origin.hex()};
   Result<std::vector<Generation>> line = recovery::line_of_descent(all, origin);
-  if (!line.is(ErrorKind::kInvalid)) return or_stop(std::move(line), place);
+  if (!line.is(ErrorKind::kInvalid)) return or_stop(std::move(line), prefix);
   if (own != all.end() && (!request_.cluster.empty() || origin == running)) return {*own};
   // The other clusters don't matter for a point before all of them.
   const bool is_meant = own != all.end() && (point_.at_ms || point_.revision) &&
                         std::none_of(own + 1, all.end(), [&](const Generation& generation) {
                           return generation.first && has_begun(generation, point_);
                         });
-  if (!is_meant) throw Stop{kConflict, place + line.message()};
+  if (!is_meant) throw Stop{kConflict, prefix + line.message()};
   return {*own};
 }
 

@@ -31,9 +31,9 @@ std::string find_program(const std::string& name) {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
   const char* path = std::getenv("PATH");
   std::istringstream directories(std::string(path == nullptr ? "/usr/bin" : path) + ":/usr/sbin");
-  for (std::string place; std::getline(directories, place, ':');) {
-    if (!place.empty() && ::access(place.append("/").append(name).c_str(), X_OK) == 0)
-      return place;
+  for (std::string candidate; std::getline(directories, candidate, ':');) {
+    if (!candidate.empty() && ::access(candidate.append("/").append(name).c_str(), X_OK) == 0)
+      return candidate;
   }
   return "";
 }

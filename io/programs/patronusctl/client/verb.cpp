@@ -12,23 +12,23 @@
 namespace patronus::ctl {
 
 void Option::add_to(CLI::App& app) const {
-  const auto add = [&]<typename T>(T* place) {
+  const auto add = [&]<typename T>(T* storage) {
     const std::string name(name_);
     const std::string help(help_);
     if constexpr (std::is_same_v<T, bool>) {
-      return app.add_flag(name, *place, help);
+      return app.add_flag(name, *storage, help);
     } else if constexpr (std::is_same_v<T, std::optional<bool>>) {
       // add_flag() would set the place to false, although the flag isn't typed.
       return app.add_option_function<bool>(
-                    name, [place](bool is_on) { *place = is_on; }, help)
+                    name, [storage](bool is_on) { *storage = is_on; }, help)
           ->type_size(0)
           ->expected(0)
           ->take_last();
     } else if constexpr (std::is_same_v<T, std::optional<std::string>>) {
       return app.add_option_function<std::string>(
-          name, [place](const std::string& value) { *place = value; }, help);
+          name, [storage](const std::string& value) { *storage = value; }, help);
     } else {
-      return app.add_option(name, *place, help);
+      return app.add_option(name, *storage, help);
     }
   };
   CLI::Option* option = std::visit(add, place_)->required(is_required_);

@@ -23,8 +23,8 @@ namespace patronus::ctl {
 class Option {
  public:
   template <typename T>
-  Option(std::string_view name, T& place, std::string_view help = {})
-      : name_(name), place_(&place), help_(help), is_required_(!name.starts_with('-')) {}
+  Option(std::string_view name, T& storage, std::string_view help = {})
+      : name_(name), place_(&storage), help_(help), is_required_(!name.starts_with('-')) {}
 
   Option required(bool is = true) const { return with(&Option::is_required_, is); }
   // The help shows the value that its place has.

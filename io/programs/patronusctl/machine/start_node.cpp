@@ -20,13 +20,13 @@ constexpr std::chrono::seconds kNodeLookTimeout{2};
 
 }  // namespace
 
-bool has_service_for(const NodePlace& place) {
-  return place.configuration == NodePlace().configuration && has_systemd() &&
+bool has_service_for(const NodePlace& layout) {
+  return layout.configuration == NodePlace().configuration && has_systemd() &&
          systemctl_agrees({"cat", "patronusd"});
 }
 
-void check_node_can_start(const NodePlace& place, const NodeSpot& spot) {
-  if (!has_service_for(place)) {
+void check_node_can_start(const NodePlace& layout, const NodeSpot& spot) {
+  if (!has_service_for(layout)) {
     throw Stop{kError,
                "--start and --balancer require root, systemd, the default --config-dir and the patronusd "
                "service; install the package, or extract the full tarball to /usr/local"};

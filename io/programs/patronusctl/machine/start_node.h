@@ -8,9 +8,9 @@
 namespace patronus::ctl {
 
 // Whether the package's service would find a node that is set up in this place.
-[[nodiscard]] bool has_service_for(const NodePlace& place);
+[[nodiscard]] bool has_service_for(const NodePlace& layout);
 // Changes nothing.
-void check_node_can_start(const NodePlace& place, const NodeSpot& spot);
+void check_node_can_start(const NodePlace& layout, const NodeSpot& spot);
 // Enables and starts the service, and returns once the node is ready.
 void start_node(const std::string& config_file);
 

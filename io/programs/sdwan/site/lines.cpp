@@ -23,15 +23,16 @@ void Lines::follow(const contract::PlannedSite& site) {
   const std::vector<Interface> here = interfaces_here();
   for (const contract::PlannedLine& planned : site.lines) {
     Line& line = lines_[planned.address];
-    const auto place = place_line(planned, resolver_.ip_of(planned.address), site.lines.size() == 1, here);
-    const Placement* found = place.if_ok();
+    const auto placement =
+        place_line(planned, resolver_.ip_of(planned.address), site.lines.size() == 1, here);
+    const Placement* found = placement.if_ok();
     const unsigned number = found != nullptr ? if_nametoindex(found->device.c_str()) : 0;
     if (has_new_key || found == nullptr || line.placement != *found || line.device_number != number)
       line.socket.reset();
     line.placement = found != nullptr ? std::optional(*found) : std::nullopt;
     line.device_number = number;
     if (found == nullptr)
-      set_state(line, {planned.address, false, "is not listening for probes: " + place.message()});
+      set_state(line, {planned.address, false, "is not listening for probes: " + placement.message()});
   }
   for (auto& [address, line] : lines_) {
     if (line.placement && !line.socket) open(site.id, address, line);

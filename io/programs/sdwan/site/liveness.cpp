@@ -142,16 +142,16 @@ void Liveness::run_round(size_t index, Instant now, std::vector<Probe>& probes) 
   pair.round = now + (is_quick ? limits::kQuickProbeSpacing : kPeerProbeInterval);
 }
 
-void Liveness::send(Place place, Instant now, std::vector<Probe>& probes) {
-  note_probe(place, now);
-  probes.push_back({place, token_of(place)});
+void Liveness::send(Place position, Instant now, std::vector<Probe>& probes) {
+  note_probe(position, now);
+  probes.push_back({position, token_of(position)});
 }
 
-void Liveness::note_probe(Place place, Instant now) {
-  Path& path = pairs_[place.pair].paths[place.path];
+void Liveness::note_probe(Place position, Instant now) {
+  Path& path = pairs_[position.pair].paths[position.path];
   if (path.silence.probes > 0) path.answers_in_a_row = 0;
   path.silence.add(now);
-  pairs_[place.pair].silence.add(now);
+  pairs_[position.pair].silence.add(now);
   lines_[path.line].second.add(now);
   pace_.sent(now);
 }
@@ -203,18 +203,18 @@ std::optional<Liveness::Place> Liveness::find(uint64_t token) const {
 }
 
 void Liveness::answered(uint64_t token, Instant sent, Instant now) {
-  const std::optional<Place> place = find(token);
-  if (!place || sent > now || sent < now - limits::kProbeTimeout) return;
-  Pair& pair = pairs_[place->pair];
-  Path& path = pair.paths[place->path];
+  const std::optional<Place> position = find(token);
+  if (!position || sent > now || sent < now - limits::kProbeTimeout) return;
+  Pair& pair = pairs_[position->pair];
+  Path& path = pair.paths[position->path];
   if (path.answered && sent <= *path.answered) return;
   path.answered = sent;
   path.silence = pair.silence = {};
   lines_[path.line].second = {};
-  if (++path.answers_in_a_row < pair.answers_to_return || place->path != pair.selected ||
+  if (++path.answers_in_a_row < pair.answers_to_return || position->path != pair.selected ||
       pair.in_use == pair.selected)
     return;
-  switches_.push_back({place->pair, *pair.in_use, place->path, true});
+  switches_.push_back({position->pair, *pair.in_use, position->path, true});
   pair.in_use = pair.selected;
   pair.returned = now;
 }

@@ -63,9 +63,11 @@ class Liveness {
   [[nodiscard]] bool is_steady(size_t pair) const;
   [[nodiscard]] Duration interval() const { return interval_; }
 
-  [[nodiscard]] uint64_t token_of(Place place) const { return pairs_[place.pair].paths[place.path].token; }
+  [[nodiscard]] uint64_t token_of(Place position) const {
+    return pairs_[position.pair].paths[position.path].token;
+  }
   // For a probe that the caller sends besides those that are due.
-  void note_probe(Place place, Instant now);
+  void note_probe(Place position, Instant now);
   // The probes to send. One that can't be sent counts as lost.
   [[nodiscard]] std::vector<Probe> due(Instant now);
   // When to call due() again. It lies in the past while the rate holds probes back.
@@ -115,7 +117,7 @@ class Liveness {
   void take_selection(Pair& pair, Instant now) const;
   size_t line_of(const std::string& name);
   void run_round(size_t index, Instant now, std::vector<Probe>& probes);
-  void send(Place place, Instant now, std::vector<Probe>& probes);
+  void send(Place position, Instant now, std::vector<Probe>& probes);
   bool is_line_dead(const Path& path, Instant now) const;
   bool is_dead(const Path& path, Instant now) const;
   void leave_if_dead(size_t index, Instant now);

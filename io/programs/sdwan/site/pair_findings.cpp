@@ -154,9 +154,9 @@ contract::RouteReport Pairs::next_report(Instant now) {
   contract::RouteReport report =
       self_.routing.mode() == RoutingMode::kOff ? contract::RouteReport{} : reports_.next(now);
   for (const Scan::Finding& found : scan_.findings(now, limits::kRoutesPerReportMax / 2)) {
-    const Liveness::Place place = *liveness_.find(found.token);
-    const contract::PlannedPair& pair = entries_[place.pair].planned;
-    report.paths.push_back({pair.policy, pair.peer, pair.paths[place.path].id, found.is_up,
+    const Liveness::Place position = *liveness_.find(found.token);
+    const contract::PlannedPair& pair = entries_[position.pair].planned;
+    report.paths.push_back({pair.policy, pair.peer, pair.paths[position.path].id, found.is_up,
                             found.figures.latency_us, found.figures.jitter_us, found.figures.loss_ppm});
   }
   // The end that measures can't report its own death.

@@ -211,10 +211,10 @@ void Pairs::take_switches() {
   }
 }
 
-void Pairs::send_probe(Liveness::Place place, Instant now) {
-  const Entry& entry = entries_[place.pair];
-  const PeerProbes::Target target{entry.planned, entry.planned.paths[place.path], entry.key,
-                                  liveness_.token_of(place)};
+void Pairs::send_probe(Liveness::Place position, Instant now) {
+  const Entry& entry = entries_[position.pair];
+  const PeerProbes::Target target{entry.planned, entry.planned.paths[position.path], entry.key,
+                                  liveness_.token_of(position)};
   scan_.sent(target.token, now);
   // So the path counts as down, and a private one is used.
   if (carriers_.is_blocked(target.pair, target.path)) return;
@@ -229,9 +229,9 @@ void Pairs::send_probes() {
   const Instant now = monotonic_now();
   for (const Liveness::Probe& due : liveness_.due(now)) send_probe(due.place, now);
   for (const uint64_t token : scan_.due(now)) {
-    const Liveness::Place place = *liveness_.find(token);
-    liveness_.note_probe(place, now);
-    send_probe(place, now);
+    const Liveness::Place position = *liveness_.find(token);
+    liveness_.note_probe(position, now);
+    send_probe(position, now);
   }
   take_switches();
   if (const Instant next = std::min(liveness_.deadline(), scan_.deadline()); next != Instant::never())
@@ -239,15 +239,15 @@ void Pairs::send_probes() {
 }
 
 void Pairs::on_peer_answer(const probe::Head& head, std::string_view datagram) {
-  const std::optional<Liveness::Place> place = liveness_.find(head.sequence);
-  if (!place) return;
-  Entry& entry = entries_[place->pair];
+  const std::optional<Liveness::Place> position = liveness_.find(head.sequence);
+  if (!position) return;
+  Entry& entry = entries_[position->pair];
   const std::optional<ProbeWay> way = probes_.way_of_answer(head, datagram, entry.key);
   const Instant sent{static_cast<int64_t>(head.stamp)};
   const Instant now = monotonic_now();
   if (!way || now - sent > limits::kProbeTimeout || (way == ProbeWay::kOutside && entry.has_answered_inside))
     return;
-  const contract::PlannedPath& path = entry.planned.paths[place->path];
+  const contract::PlannedPath& path = entry.planned.paths[position->path];
   lines_.note_heard(path.line, now);
   if (way != ProbeWay::kInsideSecond) {
     entry.has_answered = true;
@@ -258,7 +258,7 @@ void Pairs::on_peer_answer(const probe::Head& head, std::string_view datagram) {
   }
   if (way == ProbeWay::kOutside || path.id != entry.path) return;
   if (!std::exchange(entry.confirmed[way == ProbeWay::kInside ? 0 : 1], now))
-    reports_.take(entry.id(), proof_of(place->pair, now));
+    reports_.take(entry.id(), proof_of(position->pair, now));
 }
 
 void Pairs::take_progress() {

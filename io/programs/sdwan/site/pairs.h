@@ -79,7 +79,7 @@ class Pairs {
   bool take_path(size_t index, std::string_view why);
   void take_switches();
   void send_probes();
-  void send_probe(Liveness::Place place, Instant now);
+  void send_probe(Liveness::Place position, Instant now);
   void take_progress();
 
   // pair_findings.cpp

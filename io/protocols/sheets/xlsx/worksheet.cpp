@@ -108,7 +108,7 @@ class Worksheets::Reader {
 
  private:
   void begin_cell(const XmlAttributes& attributes) {
-    if (const std::optional<CellPlace> place = place_in(attributes["r"])) at_.column = place->column;
+    if (const std::optional<CellPlace> position = place_in(attributes["r"])) at_.column = position->column;
     type_ = attributes["t"];
     style_ = index_in(attributes["s"]).value_or(0);
     has_value_ = has_formula_ = false;

@@ -164,16 +164,16 @@ class CopySearch {
   }
 
   Tried note(Tried how, const std::string& generation, const std::string& fault) {
-    const std::string place = what_.target.url() + ", " + what_.path + ", generation " + generation + ": ";
+    const std::string prefix = what_.target.url() + ", " + what_.path + ", generation " + generation + ": ";
     std::vector<std::string>& lines = how == Tried::kDamaged ? best_.damaged : best_.unread;
     // The search meets the same damage again and again.
-    if (lines.empty() || !lines.back().starts_with(place)) lines.push_back(place + fault);
+    if (lines.empty() || !lines.back().starts_with(prefix)) lines.push_back(prefix + fault);
     return how;
   }
 
   // Restores, and keeps the result if it is the best so far.
-  Tried attempt(const Shipped& place, const Ask& ask) {
-    const auto restored = restore(place, ask);
+  Tried attempt(const Shipped& source, const Ask& ask) {
+    const auto restored = restore(source, ask);
     if (const auto* fault = restored.if_error())
       return note(fault->is_damage ? Tried::kDamaged : Tried::kUnread, ask.generation, fault->text);
     const auto& path = *restored;

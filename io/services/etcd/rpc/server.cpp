@@ -35,8 +35,8 @@ Server::Server(Gateway& gateway, Ports& ports, ConnectionTable& table, Dispatche
     : gateway_(gateway), ports_(ports), table_(table), dispatcher_(dispatcher), http_(http) {}
 
 void Server::accept(ConnId conn, const Remote& remote, Now now) {
-  ConnectionTable::Place& place = table_.add(conn, ConnectionTable::Protocol::kGrpc, *this, remote);
-  Conn& peer = *conns_.emplace(conn, std::make_unique<Conn>(*this, place, remote, now.mono)).first->second;
+  ConnectionTable::Place& slot = table_.add(conn, ConnectionTable::Protocol::kGrpc, *this, remote);
+  Conn& peer = *conns_.emplace(conn, std::make_unique<Conn>(*this, slot, remote, now.mono)).first->second;
   if (is_closed_) send_away(peer, now);  // its TLS handshake had begun
 }
 

@@ -145,11 +145,11 @@ class AlarmSearch {
       const Key from{failing.is_any_up, failing.ends[0]};
       const Key to{failing.is_any_up, failing.ends[1]};
       const Key key = counts[to] > counts[from] ? to : from;
-      const auto [place, is_new] = places.try_emplace(key, found_.all.size());
+      const auto [slot, is_new] = places.try_emplace(key, found_.all.size());
       if (is_new)
         found_.all.push_back(
             {failing.is_any_up ? "policy_outside_limits" : "policy_no_path", !failing.is_any_up, key.second});
-      Alarm& alarm = found_.all[place->second];
+      Alarm& alarm = found_.all[slot->second];
       add_pair(alarm, failing.pair.policy);
       if (const Selection* selection = tables_.selection(failing.pair))
         alarm.since_wall_ms = std::max(alarm.since_wall_ms, selection->since_wall_ms);

@@ -172,11 +172,11 @@ std::optional<EndpointKey> line_losing_without_cost(const Tables& tables, const 
 }
 
 std::string missing_cost_text(const Tables& tables, const PolicyPair& pair) {
-  const std::optional<EndpointKey> place = line_losing_without_cost(tables, pair);
-  if (!place) return "";
-  const SiteContent& site = tables.site(place->first)->fields;
-  return "the " + std::ranges::find(site.endpoints, place->second, &SiteEndpoint::address)->interface_type +
-         " uplink of site \"" + site.name + "\" (" + place->second +
+  const std::optional<EndpointKey> uplink = line_losing_without_cost(tables, pair);
+  if (!uplink) return "";
+  const SiteContent& site = tables.site(uplink->first)->fields;
+  return "the " + std::ranges::find(site.endpoints, uplink->second, &SiteEndpoint::address)->interface_type +
+         " uplink of site \"" + site.name + "\" (" + uplink->second +
          ") has no cost configured, so it is treated as the most expensive";
 }
 

@@ -281,17 +281,17 @@ TEST_F(LargestElements, APoppedOneReturnsUnlessItIsDelivered) {
 
 TEST_F(LargestElements, ItsNeighboursCostNoMore) {
   run({"RPUSH", "l", "a", "b", "c", largest});
-  const auto place = [&] {
+  const auto address = [&] {
     const Tree& rows = keys.elements().of(CollectionHead::of(keys.find("r", "l")->head).id).rows;
     return static_cast<const void*>(rows.at(rows.size() - 1).value.data());
   };
-  const void* before = place();
+  const void* before = address();
   for (const std::vector<std::string_view>& words : std::vector<std::vector<std::string_view>>{
            {"RPUSH", "l", "d"}, {"RPOP", "l"}, {"LSET", "l", "2", "e"}, {"LTRIM", "l", "-1", "-1"}}) {
     EXPECT_FALSE(run(words).starts_with('-'));
     EXPECT_LT(work, 2'000U) << words[0];
   }
-  EXPECT_EQ(place(), before);
+  EXPECT_EQ(address(), before);
 }
 
 TEST_F(LargestElements, MoreIsRefused) {

@@ -83,12 +83,12 @@ struct Model {
     return result;
   }
   WriteResult run(const ReleaseLockOp& op) {
-    const auto place = std::ranges::find(places, op.token.value, &Place::token);
-    if (place == places.end() || place->lock != op.lock ||
-        (op.lease && place->lease != op.lease.value) || (op.only_place && place->end_ms == 0))
+    const auto position = std::ranges::find(places, op.token.value, &Place::token);
+    if (position == places.end() || position->lock != op.lock ||
+        (op.lease && position->lease != op.lease.value) || (op.only_place && position->end_ms == 0))
       return refused(Outcome::kLockLost);
-    const uint64_t lease = place->lease;
-    places.erase(place);
+    const uint64_t lease = position->lease;
+    places.erase(position);
     const bool is_used = std::ranges::count(places, lease, &Place::lease) > 0 ||
                          std::ranges::any_of(keys, [&](const auto& entry) { return entry.second == lease; });
     if (leases[lease].came_with_lock && !is_used) leases.erase(lease);
@@ -141,9 +141,9 @@ void compare(Model& model, const Store& store) {
   }
   for (const char* lock : kLocks)
     require(store.leases().holder(lock).value == model.holder(lock), "a lock has the same holder");
-  for (const Model::Place& place : model.places)
-    require(store.leases().may_take(place.lock, FencingToken{place.token}) ==
-                (&place == &*model.first(place.lock)),
+  for (const Model::Place& waiter : model.places)
+    require(store.leases().may_take(waiter.lock, FencingToken{waiter.token}) ==
+                (&waiter == &*model.first(waiter.lock)),
             "only the first in the queue may take the lock");
   size_t places = 0;
   for (const LockView& lock : store.leases().locks("locks", "", 10))

@@ -168,7 +168,7 @@ TEST(Tree, NeverCopiesALargeEntryForAnotherOne) {
       places[key] = now.tree.find(key)->data();
     }
     std::erase_if(places, [&](const auto& entry) { return !now.map.contains(entry.first); });
-    for (const auto& [key, place] : places) ASSERT_EQ(now.tree.find(key)->data(), place) << i;
+    for (const auto& [key, address] : places) ASSERT_EQ(now.tree.find(key)->data(), address) << i;
   }
   expect_equal(now, random);
 }

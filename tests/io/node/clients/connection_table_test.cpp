@@ -19,9 +19,9 @@ class Connections : public testing::Test, private ClientServer {
  protected:
   // Returns 0 if the connection is refused. Without an application it stays a stranger's.
   ConnId connect(const std::string& application, ConnectionTable::Protocol protocol = kRedis) {
-    ConnectionTable::Place& place = table.add(++last_, protocol, *this, {"10.0.0.9"});
-    open[last_] = &place;
-    if (!application.empty() && !table.claim(place, application)) ended(last_);
+    ConnectionTable::Place& slot = table.add(++last_, protocol, *this, {"10.0.0.9"});
+    open[last_] = &slot;
+    if (!application.empty() && !table.claim(slot, application)) ended(last_);
     table.enforce();
     return open.contains(last_) ? last_ : 0;
   }
@@ -100,7 +100,7 @@ TEST_F(Connections, ProtocolsShareTheFilesOfTheProcess) {
 TEST_F(Connections, AnUnusedConnectionOfHttpMakesWayForItsOwnApplication) {
   flood("shop", kHttp);
   EXPECT_NE(connect("shop", kHttp), 0U);
-  for (const auto& [conn, place] : open) busy.insert(conn);
+  for (const auto& [conn, slot] : open) busy.insert(conn);
   EXPECT_EQ(connect("shop", kHttp), 0U);
 }
 
@@ -122,7 +122,7 @@ TEST_F(Connections, TwoWithMuchInputAreReadAtATimeOfEachApplication) {
   const Instant now = Instant{} + std::chrono::seconds(5);
   const auto may_read = [&](ConnId conn, Instant at) { return table.may_read(*open[conn], now, at); };
   for (const char* application : {"a", "a", "a", "a", "b"}) connect(application);
-  for (const auto& [conn, place] : open) table.set_input(*place, limits::kLargeInputBytes + 1);
+  for (const auto& [conn, slot] : open) table.set_input(*slot, limits::kLargeInputBytes + 1);
   for (const ConnId conn : {1U, 2U, 3U, 4U, 5U})
     EXPECT_EQ(may_read(conn, now), conn < 3 || conn == 5) << conn;
   table.set_input(*open[1], 0);
@@ -136,7 +136,7 @@ TEST_F(Connections, TwoWithMuchInputAreReadAtATimeOfEachApplication) {
 TEST_F(Connections, SmallerInputsTakeTurnsWhenMemoryIsShort) {
   const Instant now = Instant{} + std::chrono::seconds(5);
   for (int i = 0; i < 3; ++i) connect("a");
-  for (const auto& [conn, place] : open) table.set_input(*place, limits::kMiB);
+  for (const auto& [conn, slot] : open) table.set_input(*slot, limits::kMiB);
   const auto read = [&] {
     return std::ranges::count_if(open,
                                  [&](const auto& entry) { return table.may_read(*entry.second, now, now); });

@@ -86,13 +86,13 @@ TEST_P(ListedPeer, EachOutageIsLoggedWithEachOfItsReasons) {
 TEST_P(ListedPeer, IsFoundAtAnyOfItsAddressesAndDialledThereFirst) {
   const std::vector<PeerAddress> known{{"b", "x:7443"}, {"b", "b:7443"}, {"b", "y:7443"}};
   net.links->set_targets(known, net.now);
-  for (const PeerAddress& place : known) {
+  for (const PeerAddress& address : known) {
     pass(limits::kOtherAddressPatience);
-    start_b(place.address);
-    ASSERT_TRUE(is_linked()) << place.address;
+    start_b(address.address);
+    ASSERT_TRUE(is_linked()) << address.address;
     net.lose("b", LinkEnd::kEndOfFile);
     pass(10ms);
-    ASSERT_TRUE(is_linked()) << place.address;
+    ASSERT_TRUE(is_linked()) << address.address;
     stop_b();
   }
 }

@@ -68,13 +68,13 @@ TEST(BalancerPlan, TextThatCouldBeASettingIsRefused) {
       [](Wanted& input) -> std::string& { return input.balancers[1].address; },
       [](Wanted& input) -> std::string& { return input.virtual_address; },
       [](Wanted& input) -> std::string& { return input.acme_thumbprint; }};
-  for (const auto& place : places) {
+  for (const auto& field : places) {
     for (const std::string more : {"\n", " ", "\"", "${A}", "#", "%"}) {
       Wanted before = three();
       Wanted after = three();
-      place(before).insert(0, more);
-      place(after) += more;
-      EXPECT_FALSE(check_texts(before).ok() || check_texts(after).ok()) << place(after);
+      field(before).insert(0, more);
+      field(after) += more;
+      EXPECT_FALSE(check_texts(before).ok() || check_texts(after).ok()) << field(after);
     }
   }
   Wanted empty = three();

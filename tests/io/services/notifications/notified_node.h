@@ -52,8 +52,8 @@ class NotifiedNode : public ::testing::Test {
     const ApiAnswer added = try_add(name, "https://" + name + ".example.org/key", more);
     EXPECT_EQ(added.status, 201) << added.body;
   }
-  picojson::value listed(size_t place = 0) {
-    return ask("GET /api/v1/notifications").json().get("targets").get(place);
+  picojson::value listed(size_t position = 0) {
+    return ask("GET /api/v1/notifications").json().get("targets").get(position);
   }
 
   events::StoredEvent begin(const std::string& code, const std::string& text = "something is wrong") {

@@ -54,7 +54,7 @@ TEST(CircuitLists, ADoubtfulColumnIsAnErrorUntilItIsMapped) {
     std::string place;
     std::string mapping;
   };
-  for (const auto& [csv, place, mapping] : std::vector<Doubt>{
+  for (const auto& [csv, position, mapping] : std::vector<Doubt>{
            {"Site,IP,Type,Networks\nA,h:1,dsl,10.1.0.0/24\nB,h:2,dsl,1O.2.0.0/24\n",
             "row 3, networks:", "Networks=none"},
            {"Site,IP,Type,Gateway\nA,h:1,dsl,Fritzbox\n", "row 2, gateway:", "Gateway=none"},
@@ -70,7 +70,7 @@ TEST(CircuitLists, ADoubtfulColumnIsAnErrorUntilItIsMapped) {
            {"Site,Address,WAN1 IP\nA,1 Main St,h:1\n", "row 1, address:", "Address=none"},
            {"Site,Type,WAN1 IP\nA,lte,h:1\n", "row 1, interface_type:", "Type=none"}}) {
     const TableFile<ImportSitesOp> refused = read_sites_file(csv, {.default_port = 7700});
-    EXPECT_EQ(refused.errors.empty() ? "" : refused.errors[0].field, place) << csv;
+    EXPECT_EQ(refused.errors.empty() ? "" : refused.errors[0].field, position) << csv;
     EXPECT_TRUE(read_sites_file(csv, {.default_port = 7700, .columns = mapping}).errors.empty())
         << reading_of(csv, mapping);
   }

@@ -34,8 +34,8 @@ struct NotifyOptions {
 
 std::string notify_kind_name(contract::NotifyKind kind) {
   const std::vector<std::string> names = list_items(contract::kNotifyKind.choices);
-  const size_t place = static_cast<size_t>(kind) - contract::kNotifyKind.first_choice;
-  return place < names.size() ? names[place] : "unknown";
+  const size_t position = static_cast<size_t>(kind) - contract::kNotifyKind.first_choice;
+  return position < names.size() ? names[position] : "unknown";
 }
 
 // Without the line end that an editor or echo adds.

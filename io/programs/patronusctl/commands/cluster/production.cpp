@@ -27,12 +27,12 @@ using findings::Installation;
 using findings::ThisMachine;
 
 ThisMachine look_at_machine() {
-  const NodePlace place;
-  ThisMachine here{.is_node = is_there(place.config_file()), .name = uv::host_name()};
+  const NodePlace layout;
+  ThisMachine here{.is_node = is_there(layout.config_file()), .name = uv::host_name()};
   // Other users can't look into root's home directory.
-  here.is_first_node = ::geteuid() == 0 && is_there(place.tls(kNodeAuthorityFile));
+  here.is_first_node = ::geteuid() == 0 && is_there(layout.tls(kNodeAuthorityFile));
   for (const std::string& directory : {default_authority(), std::string("/root/patronus-authority"),
-                                       std::string("patronus-authority"), place.configuration + "/tls"}) {
+                                       std::string("patronus-authority"), layout.configuration + "/tls"}) {
     if (here.authority.empty() && is_there(below(directory, kKeyFile)))
       here.authority = std::filesystem::absolute(directory).string();
   }

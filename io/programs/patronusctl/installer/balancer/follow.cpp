@@ -162,10 +162,10 @@ void write_haproxy_files(const Enrolment& self, const Wanted& cluster, const Fet
                    "client-facing certificate, valid until " + shown(fetched.own->not_after)});
   }
   // A file exists for as long as patronus.cfg names it, whenever the machine may lose its power.
-  const auto place = static_cast<ptrdiff_t>(all.size());
+  const auto position = static_cast<ptrdiff_t>(all.size());
   all.push_back({kNodesFile, plan.text, kPublic, "node addresses and ports"});
   all.insert(
-      shared.empty() ? all.end() : all.begin() + place,
+      shared.empty() ? all.end() : all.begin() + position,
       {{kSharedPem, shared, kPrivate, "shared certificate"},
        {kCertificateList, shared.empty() ? "" : certificate_list(), kPublic, "list of both certificates"}});
   // Without an enrolment this runs in patronus-balancer.service, whose sandbox is not made for HAProxy.

@@ -70,8 +70,8 @@ PeerAddresses typed_peers(const ReconfigureOptions& options, const Config& confi
   for (const std::string& typed : options.peers) {
     const size_t sign = std::min(typed.find('='), typed.size());
     const std::string id(trimmed(typed.substr(0, sign)));
-    const std::string place(trimmed(typed.substr(std::min(sign + 1, typed.size()))));
-    const Address address = parse_address(place).value_or(Address{place, config.peer_address.port});
+    const std::string endpoint(trimmed(typed.substr(std::min(sign + 1, typed.size()))));
+    const Address address = parse_address(endpoint).value_or(Address{endpoint, config.peer_address.port});
     if (!is_node_id(id) || !tls::is_alternative_name(address.host))
       throw Stop{kUsage,
                  "invalid --peer '" + typed + "': expected NODE=ADDRESS, such as dashboard2=10.0.0.2"};

@@ -112,7 +112,7 @@ void add_balancer_steps(Cluster& cluster, bool may_leave, RemovalSteps& steps) {
 }
 
 // Only what setup has written. The settings go last: while they exist, the removal can be repeated.
-void add_file_steps(const NodePlace& place, const Config& config, RemovalSteps& steps) {
+void add_file_steps(const NodePlace& layout, const Config& config, RemovalSteps& steps) {
   std::vector<std::string> paths;
   if (std::filesystem::path(config.data_dir).filename() == "raft")
     paths.push_back(config.data_dir);
@@ -124,19 +124,19 @@ void add_file_steps(const NodePlace& place, const Config& config, RemovalSteps& 
   }
   steps.push_back(
       {"delete the node's data: " + shown(paths), [paths] { std::ranges::for_each(paths, delete_tree); }});
-  std::vector<std::string> files{place.config_file(), place.tls("node.key"), place.tls("node.crt")};
+  std::vector<std::string> files{layout.config_file(), layout.tls("node.key"), layout.tls("node.crt")};
   // With its key, the directory is the CA's own.
-  if (!is_there(place.tls(kKeyFile))) {
+  if (!is_there(layout.tls(kKeyFile))) {
     for (const char* name : {kCertificateFile, kListFile, kNodeAuthorityFile, kSecretFile})
-      files.push_back(place.tls(name));
+      files.push_back(layout.tls(name));
   }
   steps.push_back(
-      {"delete the node's settings, key and copy of the cluster secret in " + place.configuration,
+      {"delete the node's settings, key and copy of the cluster secret in " + layout.configuration,
        [files] { std::ranges::for_each(files, delete_tree); }});
 }
 
-void stop_node(OwnNode& node, const NodePlace& place) {
-  if (has_service_for(place)) {
+void stop_node(OwnNode& node, const NodePlace& layout) {
+  if (has_service_for(layout)) {
     for (const char* service : {"patronus-export", "patronusd", "patronus-backup"}) stop_for_good(service);
     systemctl({"daemon-reload"}, "failed to reload the systemd units: ");
   }
@@ -181,8 +181,8 @@ RemovalSteps plan_removal(Cluster& cluster, const RemovalOptions& options, std::
   if (!node) return steps;
   steps.push_back(
       {is_last ? "stop node " + id + " (the last node), which shuts down the cluster" : "stop node " + id,
-       [&node, place = options.place] {
-         if (node) stop_node(*node, place);
+       [&node, layout = options.place] {
+         if (node) stop_node(*node, layout);
        }});
   add_file_steps(options.place, node->config(), steps);
   if (!may_leave && !is_copy)

@@ -62,8 +62,8 @@ NodeFiles files_from(const recovery::Kit& authority, const tls::Request& request
 }
 
 // Before the replay, which may take long.
-void check_places(const RestoreRequest& request, const NodePlace& place, const std::string& authority) {
-  const std::string directory = place.data_directory();
+void check_places(const RestoreRequest& request, const NodePlace& layout, const std::string& authority) {
+  const std::string directory = layout.data_directory();
   require_empty(directory);
   if (request.replaces_credentials &&
       (is_there(below(authority, kKeyFile)) || is_there(below(authority, kSecretFile))))
@@ -111,14 +111,14 @@ void add_restore_options(const Verb& setup, RestoreRequest& request) {
                .excludes("--keep-credentials"))});
 }
 
-RestoredNode restore_cluster(const RestoreRequest& request, const NodePlace& place,
+RestoredNode restore_cluster(const RestoreRequest& request, const NodePlace& layout,
                              const std::string& authority, const tls::Request& certificate) {
   const recovery::Kit kit = kit_for(request);
   require_secrets(kit.secrets);
-  check_places(request, place, authority);
+  check_places(request, layout, authority);
   RestorePipeline pipeline(kit, request);
   // Beside the data, where there is space for it.
-  const Scratch scratch = Scratch::beside(place.data_directory(), "restore");
+  const Scratch scratch = Scratch::beside(layout.data_directory(), "restore");
   RestorePlan plan = pipeline.plan(scratch.path());
   const recovery::Secrets& secrets = plan.access.node_secrets;
   recovery::Kit signer =
@@ -137,8 +137,8 @@ RestoredNode restore_cluster(const RestoreRequest& request, const NodePlace& pla
   if (api::stored_authority(restored).value_or(api::StoredAuthority{}).pin != root_of(signer.authority))
     plan.access.rows.erase_key(kJoinNamespace, api::kAuthorityKey);
 
-  or_stop(give_to_service(place.data));
-  RestoreReport report = pipeline.install(plan, {.directory = place.data_directory()});
+  or_stop(give_to_service(layout.data));
+  RestoreReport report = pipeline.install(plan, {.directory = layout.data_directory()});
   report.has_new_authority = has_new_authority;
   if (has_new_authority)
     report.files.push_back({authority, "a NEW certificate authority: distribute its ca.crt to all clients"});

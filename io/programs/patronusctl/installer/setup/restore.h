@@ -22,7 +22,7 @@ struct RestoredNode {
 
 // Writes the data directory, and a new authority into the directory `authority` if it needs one. The node's
 // certificate is for `certificate`.
-[[nodiscard]] RestoredNode restore_cluster(const RestoreRequest& request, const NodePlace& place,
+[[nodiscard]] RestoredNode restore_cluster(const RestoreRequest& request, const NodePlace& layout,
                                            const std::string& authority, const tls::Request& certificate);
 
 }  // namespace patronus::ctl

@@ -30,10 +30,10 @@ void print_differences(const std::vector<Difference>& differences) {
     }
     ++shown;
     ++by_kind[difference.kind];
-    std::string place = difference.database ? "database " + std::to_string(*difference.database) : "";
+    std::string subject = difference.database ? "database " + std::to_string(*difference.database) : "";
     if (difference.key.text || difference.key.base64)
-      place += (place.empty() ? "key " : ", key ") + difference.shown_key();
-    print_line(for_terminal(place + (place.empty() ? "" : ": ") + difference.reason));
+      subject += (subject.empty() ? "key " : ", key ") + difference.shown_key();
+    print_line(for_terminal(subject + (subject.empty() ? "" : ": ") + difference.reason));
   }
   for (const auto& [reason, count] : repeated)
     print_line(for_terminal(counted(count, "more key") + ": " + std::string(reason)));

@@ -163,9 +163,9 @@ class Follower {
            });
   }
 
-  [[noreturn]] void refuse_foreign_write(const std::string& place) const {
+  [[noreturn]] void refuse_foreign_write(const std::string& location) const {
     throw Stop{kConflict, "another client is writing to " + context_.to.name() +
-                              ", or keys are being evicted (" + place + ")"};
+                              ", or keys are being evicted (" + location + ")"};
   }
 
   [[nodiscard]] size_t outdated_count() const {
