@@ -25,9 +25,9 @@ bool is_blank(const Binding& binding, const void* member) {
 }
 
 std::optional<int64_t> choice_number(const Schema& schema, const std::string& word) {
-  const std::vector<std::string> words = list_items(schema.choices);
-  const auto at = std::ranges::find(words, word);
-  return at == words.end() ? std::nullopt : std::optional(at - words.begin() + schema.first_choice);
+  const std::vector<std::string> choices = list_items(schema.choices);
+  const auto at = std::ranges::find(choices, word);
+  return at == choices.end() ? std::nullopt : std::optional(at - choices.begin() + schema.first_choice);
 }
 
 json::Writer& write_value(json::Writer& out, const Schema& schema, const Binding& binding,
@@ -48,9 +48,9 @@ json::Writer& write_value(json::Writer& out, const Schema& schema, const Binding
     case Kind::kUnsigned:
       return out.value(static_cast<uint64_t>(binding.get(member)));
     case Kind::kEnum: {
-      const std::vector<std::string> words = list_items(schema.choices);
+      const std::vector<std::string> choices = list_items(schema.choices);
       const auto index = static_cast<size_t>(binding.get(member) - schema.first_choice);
-      return index < words.size() ? out.value(words[index]) : out.null();
+      return index < choices.size() ? out.value(choices[index]) : out.null();
     }
     case Kind::kObject:
       write_fields(out.begin_object(), binding.object(), member);
@@ -116,9 +116,9 @@ void check_text(json::Fields& in, std::string_view name, const Schema& schema, c
   if (schema.format == kTime.format && !parse_time(text))
     in.error(name, "must be a timestamp such as 2030-01-31T12:00:00Z");
   if (schema.choices.empty() || choice_number(schema, text)) return;
-  const std::vector<std::string> words = list_items(schema.choices);
-  std::string reason = "must be " + words.front();
-  for (size_t i = 1; i < words.size(); ++i) reason += (i + 1 < words.size() ? ", " : " or ") + words[i];
+  const std::vector<std::string> choices = list_items(schema.choices);
+  std::string reason = "must be " + choices.front();
+  for (size_t i = 1; i < choices.size(); ++i) reason += (i + 1 < choices.size() ? ", " : " or ") + choices[i];
   in.error(name, reason);
 }
 

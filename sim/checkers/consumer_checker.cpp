@@ -41,15 +41,15 @@ std::vector<std::string> delivered_ids(const model::Json& reply) {
 bool ConsumerChecker::follow_unit(const redis::Unit& unit, const redis::UnitResult& result,
                                   const Keys& keys) {
   redis::Unpacker commands(unit.commands.view());
-  const redis::Words words = commands.next();
-  if (words.empty() || !words[0].starts_with('X')) return false;
+  const redis::Words args = commands.next();
+  if (args.empty() || !args[0].starts_with('X')) return false;
   has_changed_ = true;
   std::string_view bytes = result.reply;
   const model::Json reply = take_redis_reply(bytes).value();
-  if (words[0] == "XADD" && reply.to_str().starts_with('$')) undelivered_.push_back(reply.to_str().substr(1));
-  if (words[0] == "XACK" && reply == model::to_json(1)) pending_.erase(std::string(words[3]));
-  if (words[0] != "XREADGROUP") return true;
-  follow_read(unit, std::string(words[3]), reply, keys);
+  if (args[0] == "XADD" && reply.to_str().starts_with('$')) undelivered_.push_back(reply.to_str().substr(1));
+  if (args[0] == "XACK" && reply == model::to_json(1)) pending_.erase(std::string(args[3]));
+  if (args[0] != "XREADGROUP") return true;
+  follow_read(unit, std::string(args[3]), reply, keys);
   if (unit.waiter && result.wait) {
     const redis::Waiter waiter{unit.waiter->holder, unit.waiter->ticket};
     if (std::ranges::count(waiting_, waiter) == 0) waiting_.push_back(waiter);

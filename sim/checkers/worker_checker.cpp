@@ -55,12 +55,12 @@ void WorkerChecker::follow_unit(const redis::Unit& unit, const redis::UnitResult
   if (unit.database != 2 || unit.ran || result.lacks_holder || consumers_.follow_unit(unit, result, keys))
     return;
   redis::Unpacker commands(unit.commands.view());
-  const redis::Words words = commands.next();
+  const redis::Words args = commands.next();
   std::string_view bytes = result.reply;
   const model::Json reply = take_redis_reply(bytes).value();
-  if (words.size() == 3 && reply.is<int64_t>()) {
-    if (words[1] == kWorkerQueue) listed_.emplace(words[2]);
-    if (words[1] == kWorkerChannel) published_.emplace_back(words[2]);
+  if (args.size() == 3 && reply.is<int64_t>()) {
+    if (args[1] == kWorkerQueue) listed_.emplace(args[2]);
+    if (args[1] == kWorkerChannel) published_.emplace_back(args[2]);
   }
   if (!unit.waiter) return;
   const Ticket ticket{unit.waiter->holder, unit.waiter->ticket};

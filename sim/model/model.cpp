@@ -282,8 +282,8 @@ std::optional<Response> Model::stored_for(const Call& call) const {
 bool Model::may_lack_quota(const Call& call, int64_t first) const {
   if (!may_add_bytes(call.request)) return false;
   size_t size = call.request.body.serialize().size();
-  for (const Words& words : call.request.commands) {
-    for (const std::string& word : words) size += word.size();
+  for (const Words& args : call.request.commands) {
+    for (const std::string& word : args) size += word.size();
   }
   // Redis clients leave a thirty-second of the quota to others. A put may store the largest value again.
   const int64_t reserved = call.request.is_redis() ? rules_.quota_bytes / 32 : 0;

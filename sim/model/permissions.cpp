@@ -239,10 +239,10 @@ constexpr Row kRows[] = {
 // clang-format on
 
 std::vector<std::string> words_of(std::string_view text) {
-  std::vector<std::string> words;
+  std::vector<std::string> args;
   std::istringstream in{std::string(text)};
-  for (std::string word; in >> word;) words.push_back(word);
-  return words;
+  for (std::string word; in >> word;) args.push_back(word);
+  return args;
 }
 
 using Table = std::map<std::string, Row, std::less<>>;

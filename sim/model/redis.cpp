@@ -199,9 +199,9 @@ Json Redis::as(const Words& other) const {
 Response run_redis(Execution& run) {
   const bool is_transaction = run.request.action == "redis EXEC";
   List replies;
-  for (const Words& words : run.request.commands) {
+  for (const Words& args : run.request.commands) {
     try {
-      replies.push_back(Redis{run, words}.as(words));
+      replies.push_back(Redis{run, args}.as(args));
     } catch (const WrongType&) {
       replies.push_back(beginning_with("-WRONGTYPE"));
     }

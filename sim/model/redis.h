@@ -67,8 +67,8 @@ Json redis_xack(const Redis& r);
 Json redis_xautoclaim(const Redis& r);
 Json redis_xpending(const Redis& r);
 // As the table of permissions names it.
-inline std::string redis_action(const Words& words) {
-  return "redis " + words[0] + (words[0] == "XGROUP" ? "|" + words[1] : "");
+inline std::string redis_action(const Words& args) {
+  return "redis " + args[0] + (args[0] == "XGROUP" ? "|" + args[1] : "");
 }
 
 // The scripts that the model knows. Each has one key.

@@ -203,9 +203,9 @@ Json redis_flushdb(const Redis& r) {
 // EVAL script 1 key arguments
 Json redis_eval(const Redis& r) {
   const std::string& key = r.words[3];
-  const auto call = [&](const Words& words) {
-    if (!permits(rights_of(r.run.state, r.run.credential), "redis " + words[0], r.space)) refuse(403, "");
-    return r.as(words);
+  const auto call = [&](const Words& args) {
+    if (!permits(rights_of(r.run.state, r.run.credential), "redis " + args[0], r.space)) refuse(403, "");
+    return r.as(args);
   };
   if (r.words[1] == kCountScript) {
     Json size = call({"STRLEN", key});

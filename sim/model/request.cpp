@@ -15,9 +15,9 @@ std::string describe(const Request& request) {
   std::string text = request.action;
   for (const auto& [name, value] : request.args) text += " " + name + "=" + shown(Json(value));
   if (!request.body.is<picojson::null>()) text += " " + shown(request.body);
-  for (const Words& words : request.commands) {
+  for (const Words& args : request.commands) {
     text += ";";
-    for (const std::string& word : words) text += " " + shown(Json(word));
+    for (const std::string& word : args) text += " " + shown(Json(word));
   }
   return text;
 }

@@ -91,7 +91,7 @@ int refusal_of(const Rights& rights, const Request& request) {
     may = may && permits(rights, request.action, space);
     if (request.action == "POST /v3/kv/txn" && etcd_txn_writes(request.body))
       may = may && permits(rights, "POST /v3/kv/put", space);
-    for (const Words& words : request.commands) may = may && permits(rights, redis_action(words), space);
+    for (const Words& args : request.commands) may = may && permits(rights, redis_action(args), space);
   }
   if (request.args.contains("lock")) may = may && sees(request.args.at("lock"));
   for (const Json& compare : list_of(request.body, "compare")) {

@@ -200,8 +200,8 @@ std::string Cacher::true_reply(const model::Words& command) const {
   redis::Context context{session_->token.redis_space, std::nullopt, 3, {truth_.keys.lease_ms(), 0}};
   context.database = session_->database;
   context.version = protocol::kNewest;
-  const std::vector<std::string_view> words(command.begin(), command.end());
-  redis::Call(keys, context, reply).execute(words);
+  const std::vector<std::string_view> args(command.begin(), command.end());
+  redis::Call(keys, context, reply).execute(args);
   return reply;
 }
 

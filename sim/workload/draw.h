@@ -43,7 +43,7 @@ struct Draw {
   const auto& pick_of(const auto& all) const {
     return *std::next(std::begin(all), tape.choose(static_cast<uint32_t>(std::size(all))));
   }
-  std::string pick(std::initializer_list<const char*> words) const { return pick_of(words); }
+  std::string pick(std::initializer_list<const char*> choices) const { return pick_of(choices); }
   // The id of an element of the map; sometimes, and if it is empty, one that doesn't exist.
   std::string id_in(const auto& map) const { return map.empty() || chance(50) ? "none" : pick_of(map).first; }
 

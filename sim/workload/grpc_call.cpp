@@ -107,8 +107,8 @@ const std::vector<SchemaField>& schema_of(std::string_view message) {
     std::map<std::string_view, std::vector<SchemaField>> all;
     for (const auto& [name, text] : kSchema) {
       std::vector<SchemaField>& fields = all[name];
-      std::istringstream words{std::string(text)};
-      for (SchemaField field; words >> field.number >> field.name >> field.type; field = {}) {
+      std::istringstream tokens{std::string(text)};
+      for (SchemaField field; tokens >> field.number >> field.name >> field.type; field = {}) {
         field.is_list = field.type.starts_with('*');
         field.type.erase(0, field.is_list ? 1 : 0);
         std::istringstream choices(field.type.contains('|') ? field.type : "");

@@ -161,9 +161,9 @@ std::string encode_request(const model::Request& request, const model::Credentia
 
 std::string encode_redis(const std::vector<model::Words>& commands) {
   std::string bytes;
-  for (const model::Words& words : commands) {
-    bytes += "*" + std::to_string(words.size()) + "\r\n";
-    for (const std::string& word : words) bytes += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
+  for (const model::Words& args : commands) {
+    bytes += "*" + std::to_string(args.size()) + "\r\n";
+    for (const std::string& word : args) bytes += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
   }
   return bytes;
 }

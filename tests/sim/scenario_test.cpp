@@ -58,9 +58,9 @@ TEST(ScenarioParser, ReadsTimesAsPeopleWriteThem) {
 }
 
 TEST(ScenarioParser, ReadsNegations) {
-  for (const char* words :
+  for (const char* phrase :
        {"is not ready", "does not lead", "has not set the disk aside", "do not have k = v"})
-    EXPECT_TRUE(first_step(std::string("expect n1 ") + words).condition.at(0).is_negated) << words;
+    EXPECT_TRUE(first_step(std::string("expect n1 ") + phrase).condition.at(0).is_negated) << phrase;
   EXPECT_FALSE(first_step("expect n1 has k = not").condition.at(0).is_negated);
 }
 

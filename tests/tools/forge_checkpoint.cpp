@@ -41,8 +41,8 @@ int forge(const std::string& directory, const std::string& from, const std::stri
 }  // namespace patronus
 
 int main(int argc, char** argv) {  // NOLINT(bugprone-exception-escape)
-  const std::vector<std::string> words(argv, argv + argc);
-  if (words.size() == 4) return patronus::forge(words[1], words[2], words[3]);
+  const std::vector<std::string> args(argv, argv + argc);
+  if (args.size() == 4) return patronus::forge(args[1], args[2], args[3]);
   std::cerr << "usage: forge-checkpoint DIRECTORY OLD NEW\n";
   return 2;
 }

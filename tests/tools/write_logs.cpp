@@ -129,8 +129,8 @@ std::deque<std::string> read_commands() {
   const std::string input(std::istreambuf_iterator<char>(std::cin), {});
   std::deque<std::string> commands;
   redis::Unpacker unpacker(input);
-  for (redis::Words words = unpacker.next(); !words.empty(); words = unpacker.next())
-    redis::pack(commands.emplace_back(), words);
+  for (redis::Words args = unpacker.next(); !args.empty(); args = unpacker.next())
+    redis::pack(commands.emplace_back(), args);
   return commands;
 }
 

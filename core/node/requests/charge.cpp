@@ -59,8 +59,8 @@ bool only_deletes(const RedisOp& op) {
   constexpr std::array<std::string_view, 4> kDeletions{"del", "unlink", "flushdb", "flushall"};
   for (const redis::Unit& unit : op.units) {
     redis::Unpacker commands(unit.commands.view());
-    for (redis::Words words = commands.next(); !words.empty(); words = commands.next()) {
-      if (std::ranges::none_of(kDeletions, [&](auto name) { return redis::is_word(words.front(), name); }))
+    for (redis::Words args = commands.next(); !args.empty(); args = commands.next()) {
+      if (std::ranges::none_of(kDeletions, [&](auto name) { return redis::is_word(args.front(), name); }))
         return false;
     }
   }
@@ -110,9 +110,9 @@ Charge charge_of(const Command& command, size_t bytes, const Store& store) {
   return {hash64(store.registry().application_of(command.authority->user)), expected_work(command.op, bytes)};
 }
 
-uint32_t allowance_for(size_t words, size_t bytes, int short_entries) {
+uint32_t allowance_for(size_t arg_count, size_t bytes, int short_entries) {
   if (short_entries >= 2) return 0;
-  Work work = limits::kRedisAllowanceMin + words * limits::kRedisWordAllowance + 2 * work_of_bytes(bytes);
+  Work work = limits::kRedisAllowanceMin + arg_count * limits::kRedisWordAllowance + 2 * work_of_bytes(bytes);
   work = short_entries == 0 ? CEILING(kFirstAllowance, work) : work + limits::kRedisSecondAllowance;
   return work < limits::kRedisWorkMax ? static_cast<uint32_t>(work) : 0;
 }

@@ -28,7 +28,7 @@ inline constexpr uint64_t kRestoreAccount = 1;
 [[nodiscard]] Charge charge_of(const Command& command, size_t bytes, const Store& store);
 // The RedisOp::allowance for commands of this size. Nearly all do as much work as their words suggest. They
 // get more after an entry that has stopped short, and all that a command may do after two.
-[[nodiscard]] uint32_t allowance_for(size_t words, size_t bytes, int short_entries);
+[[nodiscard]] uint32_t allowance_for(size_t arg_count, size_t bytes, int short_entries);
 // True for a command that only deletes keys, takes access away, or changes the membership. A full disk must
 // not keep out its own remedies.
 [[nodiscard]] bool is_remedy(std::string_view command);

@@ -62,11 +62,11 @@ void copy_declared_keys(const redis::Overlay& keys, const JobUnit& unit, std::se
                         Job& job) {
   redis::Unpacker commands(unit.commands.view());
   for (size_t seen = 0; seen < kDeclaringCommandsMax; ++seen) {
-    const redis::Words words = commands.next();
-    if (words.empty()) return;
-    const int64_t count = words.size() > 3 ? exact_number(words[2]).value_or(0) : 0;
-    if (count <= 0 || count > std::ssize(words) - 3) continue;
-    for (const std::string_view key : words.subspan(3, static_cast<size_t>(count))) {
+    const redis::Words args = commands.next();
+    if (args.empty()) return;
+    const int64_t count = args.size() > 3 ? exact_number(args[2]).value_or(0) : 0;
+    if (count <= 0 || count > std::ssize(args) - 3) continue;
+    for (const std::string_view key : args.subspan(3, static_cast<size_t>(count))) {
       if (std::max(named.size(), job.keys.size() + limits::kScriptChildrenMax) >= limits::kRedisUnitsMax)
         return;
       if (key_fault(key) || !named.insert(key).second) continue;

@@ -134,7 +134,7 @@ class Lane {
   void note_slow(Now now);
   // Makes the current unit ready for its first question.
   void begin_unit(Now now);
-  void run_call(redis::Words words);
+  void run_call(redis::Words args);
   // Undoes the calls of the current unit, which are little work, and tells the process to run it again.
   [[nodiscard]] Answer restart_unit();
   // ScriptRun::took_us of the current unit.

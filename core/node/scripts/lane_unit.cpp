@@ -56,9 +56,9 @@ Work Lane::work_max() const {
   return requests_.front().is_readers ? limits::kRedisWorkMax : limits::kLongWorkMax;
 }
 
-void Lane::run_call(redis::Words words) {
+void Lane::run_call(redis::Words args) {
   reply_.clear();
-  call_->execute(words);
+  call_->execute(args);
   replies_hash_ = redis::with_reply(replies_hash_, reply_);
 }
 
@@ -79,9 +79,9 @@ std::optional<Answer> Lane::answer(const Question& query, std::string& why) {
   Answer answer;
   try {
     size_t position = 0;
-    for (redis::Words words = calls.next(); !words.empty(); words = calls.next()) {
+    for (redis::Words args = calls.next(); !args.empty(); args = calls.next()) {
       const size_t at = calls_.size();
-      redis::pack_with_place(calls_, words, commons_.cursors,
+      redis::pack_with_place(calls_, args, commons_.cursors,
                              redis_database(application_, call_->context.database), node_.store.kv(),
                              node_.store.change_log(), looks_);
       run_call(redis::Unpacker(std::string_view(calls_).substr(at)).next());
@@ -144,7 +144,7 @@ redis::Ran Lane::complete(const redis::Unit& unit, const redis::Context& context
   call_->context.work_max = limits::kRedisWorkMax;
   try {
     redis::Unpacker calls(unit.commands.view().substr(asked_bytes_));
-    for (redis::Words words = calls.next(); !words.empty(); words = calls.next()) run_call(words);
+    for (redis::Words args = calls.next(); !args.empty(); args = calls.next()) run_call(args);
     ran.is_outdated = replies_hash_ != unit.ran->replies_hash;
   } catch (const redis::TooMuchWork&) {
     ran.is_too_much = true;

@@ -28,15 +28,15 @@ class Detail {
  public:
   explicit Detail(std::string head = {}) : text_(std::move(head)) {}
 
-  Detail& add(std::string_view label, const Words& words, size_t bytes_max = limits::kAuditDetailBytesMax) {
+  Detail& add(std::string_view label, const Words& items, size_t bytes_max = limits::kAuditDetailBytesMax) {
     constexpr size_t kCountBytes = 40;
-    if (words.empty()) return *this;
+    if (items.empty()) return *this;
     text_.append(text_.empty() ? "" : "; ").append(label);
     size_t shown = 0;
-    for (; shown < words.size() && text_.size() + words[shown].size() + kCountBytes <= bytes_max; ++shown)
-      text_.append(shown > 0 ? ", " : label.empty() ? "" : " ").append(words[shown]);
-    if (shown < words.size()) {
-      text_ += (shown > 0 ? " and " : " ") + std::to_string(words.size() - shown) +
+    for (; shown < items.size() && text_.size() + items[shown].size() + kCountBytes <= bytes_max; ++shown)
+      text_.append(shown > 0 ? ", " : label.empty() ? "" : " ").append(items[shown]);
+    if (shown < items.size()) {
+      text_ += (shown > 0 ? " and " : " ") + std::to_string(items.size() - shown) +
                (shown > 0 ? " more" : " too long to show");
     }
     return *this;
@@ -61,9 +61,9 @@ Words without(const Words& all, const Words& others) {
   return rest;
 }
 
-std::string either_of(const Words& words) {
+std::string either_of(const Words& items) {
   std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : " or ") + word;
+  for (const std::string& word : items) text += (text.empty() ? "" : " or ") + word;
   return text;
 }
 
@@ -80,25 +80,25 @@ std::string rule_words(const LoginHost& host, const LoginRule& rule) {
 }
 
 Words application_words(const Application& application) {
-  Words words;
+  Words parts;
   const auto add_number = [&](const char* name, const std::optional<uint64_t>& number, const char* unit) {
-    if (number) words.push_back(name + std::to_string(*number) + unit);
+    if (number) parts.push_back(name + std::to_string(*number) + unit);
   };
-  if (application.has_redis) words.emplace_back("redis");
-  if (!application.etcd_namespace.empty()) words.push_back("etcd " + application.etcd_namespace);
+  if (application.has_redis) parts.emplace_back("redis");
+  if (!application.etcd_namespace.empty()) parts.push_back("etcd " + application.etcd_namespace);
   add_number("quota ", application.quota_bytes, "");
   add_number("history ", application.history_bytes, "");
   if (application.eviction != Eviction::kNone)
-    words.push_back("eviction " + std::string(eviction_text(application.eviction)));
+    parts.push_back("eviction " + std::string(eviction_text(application.eviction)));
   add_number("connections ", application.connections_max, "");
   add_number("work ", application.work_percent, " %");
   add_number("scripts ", application.script_seconds, " s");
   for (const LoginHost& host : application.hosts) {
-    words.push_back("host " + host.host);
-    for (const LoginRule& rule : host.rules) words.push_back(rule_words(host, rule));
-    for (const std::string& upstream : host.upstreams) words.push_back(host.host + " to " + upstream);
+    parts.push_back("host " + host.host);
+    for (const LoginRule& rule : host.rules) parts.push_back(rule_words(host, rule));
+    for (const std::string& upstream : host.upstreams) parts.push_back(host.host + " to " + upstream);
   }
-  return words;
+  return parts;
 }
 
 std::string lifetime_words(int64_t created_ms, int64_t expires_ms) {
@@ -266,24 +266,24 @@ class Describer {
   }
 
   [[nodiscard]] Words settings_words(const NamespaceSettings& settings) const {
-    Words words;
-    if (settings.quota_bytes) words.push_back("quota " + std::to_string(*settings.quota_bytes));
-    if (settings.history_bytes) words.push_back("history " + std::to_string(*settings.history_bytes));
+    Words parts;
+    if (settings.quota_bytes) parts.push_back("quota " + std::to_string(*settings.quota_bytes));
+    if (settings.history_bytes) parts.push_back("history " + std::to_string(*settings.history_bytes));
     if (settings.eviction != Eviction::kNone) {
-      words.push_back("eviction " + std::string(settings.eviction == Eviction::kNever
+      parts.push_back("eviction " + std::string(settings.eviction == Eviction::kNever
                                                     ? "never"
                                                     : eviction_text(settings.eviction)));
     }
-    if (settings.admits_earlier_tokens) words.emplace_back("earlier tokens");
+    if (settings.admits_earlier_tokens) parts.emplace_back("earlier tokens");
     for (const Grant& grant : settings.grants) {
       const User* user = grant.kind == Grantee::kUser ? accounts_.user(grant.name) : nullptr;
       const ApiToken* token = grant.kind == Grantee::kToken ? registry_.token(grant.name) : nullptr;
       const std::string& name = user != nullptr ? user->email : token != nullptr ? token->name : grant.name;
-      words.push_back(std::string(grantee_text(grant.kind)) + " " + name +
+      parts.push_back(std::string(grantee_text(grant.kind)) + " " + name +
                       (grant.access == Action::kWrite ? " writes" : " reads"));
     }
-    meter_.add(words.size() * limits::kChangedRowWork);
-    return words;
+    meter_.add(parts.size() * limits::kChangedRowWork);
+    return parts;
   }
 
   [[nodiscard]] std::string of_settings(const std::string& ns, std::string_view value) const {

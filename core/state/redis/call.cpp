@@ -56,7 +56,7 @@ Call::Call(Overlay& overlay, const Context& its_context, std::string& reply)
   out.set_short_reals(is_redis_74());
 }
 
-void Call::execute(Words words) {
+void Call::execute(Words args) {
   const Overlay::Mark mark = keys.mark();
   const size_t reply_at = reply_.size();
   const auto undo = [&] {
@@ -64,7 +64,7 @@ void Call::execute(Words words) {
     reply_.resize(reply_at);
   };
   try {
-    run(words);
+    run(args);
   } catch (const CommandFailure& failure) {
     undo();
     spend(kFailureWork);
@@ -75,12 +75,12 @@ void Call::execute(Words words) {
   }
 }
 
-void Call::run(Words words) {
-  words_ = words;
-  command_ = find_command(words);
-  spend(limits::kRedisFindWork + words.size());
-  if (command_ == nullptr || command_->since > context.version) fail(unknown_command(words, context.version));
-  if (!command_->takes(words.size())) fail(wrong_word_count(command_->name));
+void Call::run(Words args) {
+  words_ = args;
+  command_ = find_command(args);
+  spend(limits::kRedisFindWork + args.size());
+  if (command_ == nullptr || command_->since > context.version) fail(unknown_command(args, context.version));
+  if (!command_->takes(args.size())) fail(wrong_word_count(command_->name));
   if (command_->has(kReads) || command_->has(kWrites)) {
     ns_ = space(command_->has(kShared) ? 0 : context.database,
                 command_->has(kWrites) ? Action::kWrite : Action::kRead);

@@ -106,7 +106,7 @@ class Call {
 
   // Checks the words and the caller's rights, and runs the command. It throws TooMuchWork or NeedsState, and
   // has done nothing then.
-  void execute(Words words);
+  void execute(Words args);
   [[nodiscard]] uint64_t work() const { return work_; }
   // How many keys the commands have looked up with and without success.
   [[nodiscard]] uint32_t hits() const { return hits_; }
@@ -192,7 +192,7 @@ class Call {
   std::vector<KeyRead> reads;    // Footprint::reads
 
  private:
-  void run(Words words);
+  void run(Words args);
   // Object::ended_ms of this value.
   [[nodiscard]] int64_t ended_ms(const Value& value) const;
   void check_time_of_script(std::string_view ns, const Value& value) const;

@@ -172,33 +172,33 @@ std::span<const Family> families() {
   return kFamilies;
 }
 
-const CommandInfo* find_command(Words words) {
-  for (const NamedCommand& command : by_first_word()[bucket_of(words[0])]) {
-    if (is_word(words[0], command.first) &&
-        (command.second.empty() || (words.size() > 1 && is_word(words[1], command.second))))
+const CommandInfo* find_command(Words args) {
+  for (const NamedCommand& command : by_first_word()[bucket_of(args[0])]) {
+    if (is_word(args[0], command.first) &&
+        (command.second.empty() || (args.size() > 1 && is_word(args[1], command.second))))
       return command.info;
   }
   return nullptr;
 }
 
-std::string unknown_command(Words words, protocol::Version version) {
-  const std::string name = ascii_lower(words[0].substr(0, kShownBytesMax));
+std::string unknown_command(Words args, protocol::Version version) {
+  const std::string name = ascii_lower(args[0].substr(0, kShownBytesMax));
   if (has_subcommands(name, version))
-    return words.size() == 1 ? wrong_word_count(name) : unknown_subcommand(words);
-  const std::string unknown = "ERR unknown command '" + std::string(words[0].substr(0, kShownBytesMax)) + "'";
+    return args.size() == 1 ? wrong_word_count(name) : unknown_subcommand(args);
+  const std::string unknown = "ERR unknown command '" + std::string(args[0].substr(0, kShownBytesMax)) + "'";
   for (const auto& [what, names] : kLeftOut) {
     if (!name.contains(' ') && names.contains(' ' + name + ' '))
       return unknown + ": Patronus doesn't support " + std::string(what);
   }
   std::string arguments;
-  for (size_t i = 1; i < words.size() && arguments.size() < kShownBytesMax; ++i)
-    arguments += "'" + std::string(words[i].substr(0, kShownBytesMax - arguments.size())) + "' ";
+  for (size_t i = 1; i < args.size() && arguments.size() < kShownBytesMax; ++i)
+    arguments += "'" + std::string(args[i].substr(0, kShownBytesMax - arguments.size())) + "' ";
   return unknown + ", with args beginning with: " + arguments;
 }
 
-std::string unknown_subcommand(Words words) {
-  return "ERR unknown subcommand '" + std::string(words[1].substr(0, kShownBytesMax)) + "'. Try " +
-         ascii_upper(words[0]) + " HELP.";
+std::string unknown_subcommand(Words args) {
+  return "ERR unknown subcommand '" + std::string(args[1].substr(0, kShownBytesMax)) + "'. Try " +
+         ascii_upper(args[0]) + " HELP.";
 }
 
 std::string wrong_word_count(std::string_view name) {

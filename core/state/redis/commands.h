@@ -69,10 +69,10 @@ struct Family {
 [[nodiscard]] std::span<const Family> families();
 
 // Null if there is no such command. The words may be in upper or lower case.
-[[nodiscard]] const CommandInfo* find_command(Words words);
+[[nodiscard]] const CommandInfo* find_command(Words args);
 // The error for such words. It says so if Redis has the command.
-[[nodiscard]] std::string unknown_command(Words words, protocol::Version version = protocol::kNewest);
-[[nodiscard]] std::string unknown_subcommand(Words words);
+[[nodiscard]] std::string unknown_command(Words args, protocol::Version version = protocol::kNewest);
+[[nodiscard]] std::string unknown_subcommand(Words args);
 [[nodiscard]] std::string wrong_word_count(std::string_view name);
 
 inline constexpr std::string_view kSyntaxError = "ERR syntax error";

@@ -352,18 +352,18 @@ void read_group_number(std::string_view option, std::string_view text, GroupRead
 
 }  // namespace
 
-GroupRead GroupRead::of(Words words) {
+GroupRead GroupRead::of(Words args) {
   GroupRead is;
   bool has_group = false;
   for (size_t at = 1; is.error.empty() && is.keys.empty(); ++at) {
-    const std::string_view option = at < words.size() ? words[at] : "";
-    const Words rest = words.subspan(std::min(at + 1, words.size()));
+    const std::string_view option = at < args.size() ? args[at] : "";
+    const Words rest = args.subspan(std::min(at + 1, args.size()));
     if ((is_word(option, "count") || is_word(option, "block")) && !rest.empty()) {
-      read_group_number(option, words[++at], is);
+      read_group_number(option, args[++at], is);
     } else if (is_word(option, "group") && rest.size() >= 2) {
       has_group = true;
-      is.group = words[++at];
-      is.consumer = words[++at];
+      is.group = args[++at];
+      is.consumer = args[++at];
     } else if (is_word(option, "noack")) {
       is.needs_ack = false;
     } else if (!is_word(option, "streams") || rest.empty()) {

@@ -27,7 +27,7 @@ struct GroupRead {
   Words keys = {};
   Words ids = {};
 
-  [[nodiscard]] static GroupRead of(Words words);
+  [[nodiscard]] static GroupRead of(Words args);
 };
 
 // The error if the stream or its group doesn't exist.

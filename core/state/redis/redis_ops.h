@@ -24,10 +24,10 @@ using Words = std::span<const std::string_view>;
 
 // Appends a command to packed ones: the number of its words, then the size and the bytes of each.
 template <typename All = std::initializer_list<std::string_view>>
-void pack(std::string& packed, const All& words) {
+void pack(std::string& packed, const All& args) {
   Writer out(packed);
-  out.varint(words.size());
-  for (const std::string_view word : words) {
+  out.varint(args.size());
+  for (const std::string_view word : args) {
     out.varint(word.size());
     out.raw(word);
   }

@@ -31,8 +31,8 @@ bool has_changed(Call& call, const Watched& watched) {
 bool repeat_calls(Call& call, const Unit& unit, std::string& reply) {
   uint64_t hash = 0;
   Unpacker commands(unit.commands.view());
-  for (Words words = commands.next(); !words.empty(); words = commands.next()) {
-    call.execute(words);
+  for (Words args = commands.next(); !args.empty(); args = commands.next()) {
+    call.execute(args);
     hash = with_reply(hash, reply);
     reply.clear();
   }
@@ -47,8 +47,8 @@ void run_commands(Call& call, const Unit& unit) {
     call.out.array(count);
   }
   Unpacker commands(unit.commands.view());
-  for (Words words = commands.next(); !words.empty(); words = commands.next()) {
-    call.execute(words);
+  for (Words args = commands.next(); !args.empty(); args = commands.next()) {
+    call.execute(args);
     if (!unit.is_transaction) break;
   }
 }

@@ -213,11 +213,11 @@ bool CursorSearch::step(const Keys& keys, const ChangeLog& log, ScanCursors& cur
   return true;
 }
 
-void pack_with_place(std::string& packed, Words words, const ScanCursors& cursors, std::string_view ns,
+void pack_with_place(std::string& packed, Words args, const ScanCursors& cursors, std::string_view ns,
                      const Keys& keys, const ChangeLog& log, size_t& looks) {
-  if (words.size() < 2 || !is_word(words[0], "scan")) return pack(packed, words);
-  const std::string position = cursors.place_of(words[1], ns, keys, log, looks);
-  std::vector<std::string_view> own(words.begin(), words.end());
+  if (args.size() < 2 || !is_word(args[0], "scan")) return pack(packed, args);
+  const std::string position = cursors.place_of(args[1], ns, keys, log, looks);
+  std::vector<std::string_view> own(args.begin(), args.end());
   own[1] = position;
   pack(packed, own);
 }

@@ -75,7 +75,7 @@ class CursorSearch {
 };
 
 // Packs a command of a client, whose database is this namespace. A SCAN gets its place.
-void pack_with_place(std::string& packed, Words words, const ScanCursors& cursors, std::string_view ns,
+void pack_with_place(std::string& packed, Words args, const ScanCursors& cursors, std::string_view ns,
                      const Keys& keys, const ChangeLog& log, size_t& looks);
 
 // HSCAN, SSCAN and ZSCAN. `in_order` lists a small collection. `reply_payload` is null for a set.

@@ -84,11 +84,11 @@ void Slices::begin_command(std::string_view packed) {
 
 Slices::Step Slices::run_whole(std::string_view packed, Call& call) {
   Unpacker commands(packed.substr(at_));
-  const Words words = commands.next();
-  at_ = words.empty() ? packed.size() : packed.size() - commands.remaining();
-  if (words.empty()) return Step::kCommand;
-  call.context.step_work = may_slice_ && can_step(words[0], call.context.version) ? work_of_command_step() : 0;
-  call.execute(words);
+  const Words args = commands.next();
+  at_ = args.empty() ? packed.size() : packed.size() - commands.remaining();
+  if (args.empty()) return Step::kCommand;
+  call.context.step_work = may_slice_ && can_step(args[0], call.context.version) ? work_of_command_step() : 0;
+  call.execute(args);
   rest_ = std::exchange(call.rest, nullptr);
   has_stepped_ = has_stepped_ || rest_;
   return rest_ ? Step::kSlice : Step::kCommand;
@@ -109,13 +109,13 @@ Slices::Step Slices::run_next(std::string_view packed, Call& call, std::string& 
   if (words_left_ == 0) begin_command(packed);
   if (words_left_ == 0) return run_whole(packed, call);
   Reader in(packed.substr(at_));
-  std::vector<std::string_view> words(head_.begin(), head_.end());
+  std::vector<std::string_view> args(head_.begin(), head_.end());
   for (Work work = 0; words_left_ > 0 && work < long_step_work() && in.ok(); words_left_ -= step_) {
     for (size_t i = 0; i < step_; ++i)
-      work += kSlicedWordWork + work_of_bytes(words.emplace_back(packed_word(in)).size());
+      work += kSlicedWordWork + work_of_bytes(args.emplace_back(packed_word(in)).size());
   }
   const size_t reply_at = reply.size();
-  call.execute(words);
+  call.execute(args);
   const bool has_failed = reply[reply_at] == '-';
   if (has_failed && !is_first_) return Step::kBroken;
   if (has_failed) {

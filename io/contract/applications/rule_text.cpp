@@ -5,9 +5,9 @@
 namespace patronus::api {
 namespace {
 
-std::string any_of_words(const std::vector<std::string>& words) {
+std::string any_of_words(const std::vector<std::string>& choices) {
   std::string text;
-  for (const std::string& word : words) text.append(text.empty() ? "" : " or ").append(word);
+  for (const std::string& word : choices) text.append(text.empty() ? "" : " or ").append(word);
   return text;
 }
 

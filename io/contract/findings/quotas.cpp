@@ -19,10 +19,10 @@ std::string set_command(const std::string& group, const std::string& names, cons
 void look_at_exposed(const std::vector<std::string>& exposed, std::vector<Finding>& findings) {
   if (exposed.empty()) return;
   std::string listed;
-  std::string words;
+  std::string args;
   for (const std::string& name : exposed) {
     listed += (listed.empty() ? "" : ", ") + name;
-    words += (words.empty() ? "" : " ") + name;
+    args += (args.empty() ? "" : " ") + name;
   }
   findings.push_back(finding_of(
       Severity::kOk, "keys_exposed", "",
@@ -30,7 +30,7 @@ void look_at_exposed(const std::vector<std::string>& exposed, std::vector<Findin
           std::string(exposed.size() == 1 ? " " : "s ") + listed,
       {"use `patronusctl token list` to check that each client has a token scoped to its "
        "namespace, because other tokens will lose access. Then restrict access",
-       set_command("namespace", words, "--private")}));
+       set_command("namespace", args, "--private")}));
 }
 
 void look_at_near_quota(const contract::NearQuota& space, bool is_application,

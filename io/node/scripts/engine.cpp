@@ -92,37 +92,37 @@ void Engine::run_commands(Task& task) {
   }
   int64_t database = task.unit.database;  // of the client, which a script's SELECT doesn't change
   redis::Unpacker commands(task.unit.commands.view());
-  for (redis::Words words = commands.next(); !words.empty(); words = commands.next()) {
+  for (redis::Words args = commands.next(); !args.empty(); args = commands.next()) {
     task.calls.use_database(database);
-    const redis::CommandInfo* command = redis::find_command(words);
+    const redis::CommandInfo* command = redis::find_command(args);
     if (command == nullptr || !command->has(redis::kRunsScripts)) {
       task.calls.use_protocol(task.unit.protocol);
-      task.reply += task.calls.call(words, command);
+      task.reply += task.calls.call(args, command);
       database = task.calls.database();
       if (command != nullptr && command->name == "script|flush") loaded_.clear();
-    } else if (!command->takes(words.size())) {
+    } else if (!command->takes(args.size())) {
       task.refuse(redis::wrong_word_count(command->name));
     } else if (command->name == "script|load") {
-      load(task, words[2]);
+      load(task, args[2]);
     } else {
-      evaluate(task, words, command->name);
+      evaluate(task, args, command->name);
     }
     if (task.reply.size() > limits::kRedisRequestBytesMax) throw Stop{kTooLarge};
     if (!task.unit.is_transaction) break;
   }
 }
 
-void Engine::evaluate(Task& task, redis::Words words, std::string_view command) {
+void Engine::evaluate(Task& task, redis::Words args, std::string_view command) {
   const bool has_digest = command.starts_with("evalsha");
-  if (has_digest && words[1].size() != kDigestLength) return task.refuse(kNoScript);
-  const std::optional<int64_t> count = exact_number(words[2]);
-  const redis::Words rest = words.subspan(3);
+  if (has_digest && args[1].size() != kDigestLength) return task.refuse(kNoScript);
+  const std::optional<int64_t> count = exact_number(args[2]);
+  const redis::Words rest = args.subspan(3);
   if (!count) return task.refuse(redis::kNoInteger);
   if (*count < 0) return task.refuse("ERR Number of keys can't be negative");
   const auto keys = static_cast<size_t>(*count);
   if (keys > rest.size()) return task.refuse("ERR Number of keys can't be greater than number of args");
-  const std::string digest = has_digest ? ascii_lower(words[1]) : digest_of(words[1]);
-  if (!(has_digest ? prepare_by_digest(task, digest) : prepare_by_text(task, digest, words[1]))) return;
+  const std::string digest = has_digest ? ascii_lower(args[1]) : digest_of(args[1]);
+  if (!(has_digest ? prepare_by_digest(task, digest) : prepare_by_text(task, digest, args[1]))) return;
   interpreter(task.job).run(
       {digest, rest.first(keys), rest.subspan(keys), command.ends_with("_ro"), task.unit.protocol},
       task.calls, task.reply);

@@ -51,7 +51,7 @@ class Engine {
   // nullopt if the channel has ended.
   [[nodiscard]] std::optional<Done> run_unit(const Job& job, const JobUnit& unit, KnownKeys& known);
   void run_commands(Task& task);
-  void evaluate(Task& task, redis::Words words, std::string_view command);
+  void evaluate(Task& task, redis::Words args, std::string_view command);
   void load(Task& task, std::string_view text);
   // These return false after they have written an error.
   [[nodiscard]] bool compile(Task& task, const std::string& digest, std::string_view text);

@@ -160,11 +160,11 @@ std::optional<std::string> Interpreter::compile(std::string_view digest, std::st
   return error;
 }
 
-void Interpreter::set_array(const char* name, redis::Words words) {
+void Interpreter::set_array(const char* name, redis::Words items) {
   lua_State* lua = lua_.get();
   lua_rawgeti(lua, LUA_REGISTRYINDEX, globals_);
-  lua_createtable(lua, static_cast<int>(words.size()), 0);
-  for (int number = 0; const std::string_view word : words) {
+  lua_createtable(lua, static_cast<int>(items.size()), 0);
+  for (int number = 0; const std::string_view word : items) {
     push_text(lua, word);
     lua_rawseti(lua, -2, ++number);
   }

@@ -50,7 +50,7 @@ class Interpreter {
   // Lua's errors are caught only inside this.
   template <typename Work>
   void protect(Work work);
-  void set_array(const char* name, redis::Words words);
+  void set_array(const char* name, redis::Words items);
   // `text` loses the line of the flags.
   [[nodiscard]] static std::optional<std::string> read_flags(std::string_view& text, Script& script);
 

@@ -31,9 +31,9 @@ bool may_change_keys(const redis::CommandInfo& command) {
 }
 
 // Empty if it has none at a fixed position.
-std::string_view first_key_of(redis::Words words, const redis::CommandInfo& command) {
+std::string_view first_key_of(redis::Words args, const redis::CommandInfo& command) {
   const auto at = static_cast<size_t>(command.keys.first);
-  return at > 0 && at < words.size() && words[at].size() <= limits::kWideKeyBytesMax ? words[at] : "";
+  return at > 0 && at < args.size() && args[at].size() <= limits::kWideKeyBytesMax ? args[at] : "";
 }
 
 std::optional<redis::Value> value_of_copy(const KnownKey& copy, uint64_t id) {
@@ -79,10 +79,10 @@ KnownKeys::Parents::const_iterator KnownKeys::parent_of(std::string_view key) co
 }
 
 // Any argument may be a key.
-bool KnownKeys::may_predict(redis::Words words, const redis::CommandInfo& command) {
+bool KnownKeys::may_predict(redis::Words args, const redis::CommandInfo& command) {
   if (is_among(kLeadersCommands, command)) return false;
   // An attempt would cost an exception.
-  const std::string_view key = first_key_of(words, command);
+  const std::string_view key = first_key_of(args, command);
   if (!key.empty() && !keys_.has_change(ns_, key)) {
     if (parent_of(key) != parents_.end()) {
       keys_.put(ns_, key, {});
@@ -90,24 +90,24 @@ bool KnownKeys::may_predict(redis::Words words, const redis::CommandInfo& comman
       return false;
     }
   }
-  return partial_.empty() || std::ranges::all_of(words.subspan(1), [&](std::string_view word) {
+  return partial_.empty() || std::ranges::all_of(args.subspan(1), [&](std::string_view word) {
            const auto at = partial_.find(word);
            return at == partial_.end() || (at->second == Part::kHead && is_among(kHeadCommands, command));
          });
 }
 
-void KnownKeys::tidy(redis::Words words) {
-  for (const std::string_view word : words) bytes_ += word.size();
+void KnownKeys::tidy(redis::Words args) {
+  for (const std::string_view word : args) bytes_ += word.size();
   drop_replaced(keys_, tidy_);
   if (bytes_ + keys_.changes() * kKnownChangeBytes > limits::kLuaKnownBytesMax) forget_all();
 }
 
-void KnownKeys::want(redis::Words words, const redis::CommandInfo& command, Question& request) const {
-  std::string_view key = first_key_of(words, command);
+void KnownKeys::want(redis::Words args, const redis::CommandInfo& command, Question& request) const {
+  std::string_view key = first_key_of(args, command);
   // A move from a large collection to a small one, which the script is likely to use again.
-  if (command.keys.last == 2 && words.size() > 2 && may_change_keys(command) && !has_whole(key) &&
-      has_whole(words[2]))
-    key = words[2];
+  if (command.keys.last == 2 && args.size() > 2 && may_change_keys(command) && !has_whole(key) &&
+      has_whole(args[2]))
+    key = args[2];
   if (key.empty() || (has_whole(key) && !may_change_keys(command))) return;
   const bool needs_head = is_among(kHeadCommands, command);
   const bool is_next =
@@ -116,10 +116,10 @@ void KnownKeys::want(redis::Words words, const redis::CommandInfo& command, Ques
   request.key = key;
 }
 
-void KnownKeys::forget_changed(redis::Words words, const redis::CommandInfo& command) {
+void KnownKeys::forget_changed(redis::Words args, const redis::CommandInfo& command) {
   if (!may_change_keys(command)) return;
   if (command.name.starts_with("flush")) return forget_all();
-  for (const std::string_view word : words.subspan(1)) {
+  for (const std::string_view word : args.subspan(1)) {
     if (keys_.has_change(ns_, word)) {
       partial_.insert_or_assign(std::string(word), Part::kNothing);
     } else if (const auto parent = parent_of(word); parent != parents_.end()) {

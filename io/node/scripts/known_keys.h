@@ -24,14 +24,14 @@ class KnownKeys {
   // Calls run on this. It throws redis::NeedsState for a key that it never had.
   [[nodiscard]] redis::Overlay& overlay() { return keys_; }
   // False if the overlay can't run the call, or could give a wrong reply.
-  [[nodiscard]] bool may_predict(redis::Words words, const redis::CommandInfo& command);
+  [[nodiscard]] bool may_predict(redis::Words args, const redis::CommandInfo& command);
   // Call it after a prediction. It bounds the memory, and may forget everything for that.
-  void tidy(redis::Words words);
+  void tidy(redis::Words args);
 
   // For a call in the open space that the leader must run: sets what the answer should bring.
-  void want(redis::Words words, const redis::CommandInfo& command, Question& request) const;
+  void want(redis::Words args, const redis::CommandInfo& command, Question& request) const;
   // The leader has run the call.
-  void forget_changed(redis::Words words, const redis::CommandInfo& command);
+  void forget_changed(redis::Words args, const redis::CommandInfo& command);
   // The same, in the open space.
   void learn(const redis::CommandInfo& command, const Question& request, const Answer& answer);
   void forget_all();

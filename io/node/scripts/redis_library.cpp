@@ -32,10 +32,10 @@ constexpr int kHighestLevel = 3;  // of the log, and of the flags of replication
 }
 
 // Returns an error, or nothing. The words stay on the stack.
-std::string_view read_words(lua_State* lua, std::vector<std::string_view>& words) {
+std::string_view read_words(lua_State* lua, std::vector<std::string_view>& args) {
   const int count = lua_gettop(lua);
   if (count == 0) return "ERR Please specify at least one argument for this redis lib call";
-  words.reserve(static_cast<size_t>(count));
+  args.reserve(static_cast<size_t>(count));
   for (int i = 1; i <= count; ++i) {
     if (lua_type(lua, i) == LUA_TNUMBER) {
       const double number = lua_tonumber(lua, i);
@@ -44,19 +44,19 @@ std::string_view read_words(lua_State* lua, std::vector<std::string_view>& words
     }
     if (lua_type(lua, i) != LUA_TSTRING)
       return "ERR Lua redis lib command arguments must be strings or integers";
-    words.push_back(text_at(lua, i));
+    args.push_back(text_at(lua, i));
   }
   return {};
 }
 
 // Empty if the script may run the command.
-std::string_view refusal(redis::Words words, const redis::CommandInfo* command, const Running& run) {
+std::string_view refusal(redis::Words args, const redis::CommandInfo* command, const Running& run) {
   if (command == nullptr || command->is_internal()) {
-    const bool is_known = words[0].size() < kNotForScripts.size() && !words[0].contains(' ') &&
-                          kNotForScripts.contains(' ' + ascii_lower(words[0]) + ' ');
+    const bool is_known = args[0].size() < kNotForScripts.size() && !args[0].contains(' ') &&
+                          kNotForScripts.contains(' ' + ascii_lower(args[0]) + ' ');
     return is_known ? kNotAllowed : "ERR Unknown Redis command called from script";
   }
-  if (!command->takes(words.size())) return "ERR Wrong number of args calling Redis command from script";
+  if (!command->takes(args.size())) return "ERR Wrong number of args calling Redis command from script";
   if (command->has(redis::kNotInScripts)) return kNotAllowed;
   if (run.is_read_only && command->has(redis::kWrites))
     return "ERR Write commands are not allowed from read-only scripts.";
@@ -67,22 +67,22 @@ std::string_view refusal(redis::Words words, const redis::CommandInfo* command, 
 bool run_command(lua_State* lua, bool expects_errors) {
   pass_stop_on(lua);
   Running& run = running(lua);
-  std::vector<std::string_view> words;
-  std::string_view error = read_words(lua, words);
-  const redis::CommandInfo* command = error.empty() ? redis::find_command(words) : nullptr;
+  std::vector<std::string_view> args;
+  std::string_view error = read_words(lua, args);
+  const redis::CommandInfo* command = error.empty() ? redis::find_command(args) : nullptr;
   if (command != nullptr && command->since > run.calls->version()) command = nullptr;
-  if (error.empty()) error = refusal(words, command, run);
+  if (error.empty()) error = refusal(args, command, run);
   if (!error.empty()) {
     push_error(lua, error);
     return false;
   }
   // Each step of a scan is a round trip to the leader. A COUNT of the script comes later, and replaces this.
-  if (command->name == "scan") words.insert(words.begin() + 2, {"count", kScannedByDefault});
+  if (command->name == "scan") args.insert(args.begin() + 2, {"count", kScannedByDefault});
   const bool is_unread = !expects_errors && command->has(redis::kWrites) && run.unread->has_present_call(lua);
   std::string_view reply;
   try {
     run.calls->use_protocol(run.protocol);
-    reply = run.calls->call(words, command, is_unread);
+    reply = run.calls->call(args, command, is_unread);
   } catch (const Stop& stop) {
     run.stop = stop.error;
   }

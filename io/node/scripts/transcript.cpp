@@ -32,19 +32,19 @@ Transcript::Transcript(const Job& job, const JobUnit& unit, KnownKeys& known, Ch
       call_(known.overlay(), context_of(job, unit), reply_),
       defers_(defers) {}
 
-std::string_view Transcript::call(redis::Words words, const redis::CommandInfo* command, bool is_unread) {
-  note(words);
-  if ((command == nullptr || known_.may_predict(words, *command)) && run_here(words)) {
-    known_.tidy(words);
+std::string_view Transcript::call(redis::Words args, const redis::CommandInfo* command, bool is_unread) {
+  note(args);
+  if ((command == nullptr || known_.may_predict(args, *command)) && run_here(args)) {
+    known_.tidy(args);
     tell_if_due();
   } else if (command != nullptr && is_unread && defers_ && unread_.size() < kUnreadCallsMax) {
     unread_.push_back(untold_calls_ - 1);
     unsettled_.emplace_back();
-    known_.forget_changed(words, *command);
+    known_.forget_changed(args, *command);
     tell_if_due();
     return "+OK\r\n";
   } else if (command != nullptr) {
-    run_at_leader(words, *command);
+    run_at_leader(args, *command);
   } else {
     ask_leader();
   }
@@ -52,15 +52,15 @@ std::string_view Transcript::call(redis::Words words, const redis::CommandInfo* 
   return reply_;
 }
 
-std::string_view Transcript::ask(std::initializer_list<std::string_view> words) {
-  note({words.begin(), words.size()});
+std::string_view Transcript::ask(std::initializer_list<std::string_view> args) {
+  note({args.begin(), args.size()});
   ask_leader();
   chain(reply_);
   return reply_;
 }
 
-void Transcript::predict(std::initializer_list<std::string_view> words, std::string_view reply) {
-  note({words.begin(), words.size()});
+void Transcript::predict(std::initializer_list<std::string_view> args, std::string_view reply) {
+  note({args.begin(), args.size()});
   chain(reply);
   tell_if_due();
 }
@@ -82,25 +82,25 @@ Done Transcript::finish(std::string&& reply) {
   return {std::move(untold_), hash_, std::move(reply)};
 }
 
-void Transcript::note(redis::Words words) {
+void Transcript::note(redis::Words args) {
   // Many words may be one large string of Lua, so they are measured before they are copied.
   const size_t left = limits::kRedisRequestBytesMax - bytes_;
   size_t size = 0;
-  for (const std::string_view word : words) size += word.size();
+  for (const std::string_view word : args) size += word.size();
   if (size > left) throw Stop{kTooLarge};
   const size_t start = untold_.size();
-  redis::pack(untold_, words);
+  redis::pack(untold_, args);
   if (untold_.size() - start > left) throw Stop{kTooLarge};
   bytes_ += untold_.size() - start;
   ++untold_calls_;
 }
 
-bool Transcript::run_here(redis::Words words) {
+bool Transcript::run_here(redis::Words args) {
   reply_.clear();
   // The leader counts the work of all calls together.
   call_.context.work_max = call_.work() + limits::kRedisWorkMax;
   try {
-    call_.execute(words);
+    call_.execute(args);
     return true;
   } catch (const redis::NeedsState&) {
     return false;
@@ -109,12 +109,12 @@ bool Transcript::run_here(redis::Words words) {
   }
 }
 
-void Transcript::run_at_leader(redis::Words words, const redis::CommandInfo& command) {
+void Transcript::run_at_leader(redis::Words args, const redis::CommandInfo& command) {
   const bool is_open = redis_database(job_.application, database()) == job_.open_space;
   Question request;
-  if (is_open) known_.want(words, command, request);
+  if (is_open) known_.want(args, command, request);
   Answer answer = ask_leader(request);
-  known_.forget_changed(words, command);
+  known_.forget_changed(args, command);
   if (is_open) known_.learn(command, request, answer);
   reply_ = std::move(answer.reply);
 }

@@ -30,10 +30,10 @@ class Transcript {
 
   // These return the reply, which is valid until the next call, or throw Stop.
   // For a call that `is_unread`, it may only say that the call has succeeded.
-  std::string_view call(redis::Words words, const redis::CommandInfo* command, bool is_unread = false);
-  std::string_view ask(std::initializer_list<std::string_view> words);
+  std::string_view call(redis::Words args, const redis::CommandInfo* command, bool is_unread = false);
+  std::string_view ask(std::initializer_list<std::string_view> args);
   // A call whose reply is taken for granted.
-  void predict(std::initializer_list<std::string_view> words, std::string_view reply);
+  void predict(std::initializer_list<std::string_view> args, std::string_view reply);
 
   // They make a call if the value differs.
   void use_protocol(int protocol);
@@ -49,9 +49,9 @@ class Transcript {
   [[nodiscard]] Done finish(std::string&& reply);
 
  private:
-  void note(redis::Words words);
-  [[nodiscard]] bool run_here(redis::Words words);
-  void run_at_leader(redis::Words words, const redis::CommandInfo& command);
+  void note(redis::Words args);
+  [[nodiscard]] bool run_here(redis::Words args);
+  void run_at_leader(redis::Words args, const redis::CommandInfo& command);
   // The leader runs the calls of one message in one turn, so it must get them in time.
   void tell_if_due();
   // Sends the calls that the leader doesn't have yet.

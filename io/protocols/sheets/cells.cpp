@@ -197,8 +197,8 @@ std::string number_cell(int64_t value, int decimals) {
 
 std::optional<bool> boolean_in(std::string_view cell) {
   const std::string word = ascii_lower(cleaned(cell));
-  const auto is_among = [&](std::string_view words) {
-    return std::ranges::count(list_items(words), word) > 0;
+  const auto is_among = [&](std::string_view spellings) {
+    return std::ranges::count(list_items(spellings), word) > 0;
   };
   // Spreadsheets write the first two in their user's language.
   if (is_among("true yes y 1 on enabled wahr vrai verdadero vero")) return true;

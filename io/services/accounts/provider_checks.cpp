@@ -26,7 +26,7 @@ http::Response checks_response(const AccountService& node, const ProviderChecks&
 }
 
 ProviderCheck discovery_failed(const std::string& reason) {
-  const auto says = [&](std::string_view words) { return reason.contains(words); };
+  const auto says = [&](std::string_view text) { return reason.contains(text); };
   const char* const remedy =
       says("SSL certificate problem")  ? "; specify its CA with sso set --provider-ca FILE"
       : says("configuration answered") ? "; the issuer is the part of the URL before /.well-known"
@@ -93,7 +93,7 @@ ProviderCheck check_redirect(const ProviderCall& call, const WebAnswer& answer) 
     return {"redirect", answer.status == 400 ? "failed" : "warning",
             "the login page " + oidc::failure_of(answer) + "; " + hint};
   }
-  const auto says = [&](std::string_view words) { return answer.location.contains(words); };
+  const auto says = [&](std::string_view text) { return answer.location.contains(text); };
   if (says("_required")) return {"redirect", "ok", "the provider accepts " + call.redirect_uri};
   const std::string scopes = oidc::scopes_for(call.setup.settings, call.provider());
   return {

@@ -48,9 +48,9 @@ std::string_view take_until(std::string_view& text, char separator) {
 }
 
 std::optional<OpenConnection> connection_in(std::string_view line) {
-  std::array<std::string_view, 7> words;
-  for (std::string_view& word : words) word = take_until(line, ' ');
-  const auto& [pass, host, methods, client, role_word, group_word, path] = words;
+  std::array<std::string_view, 7> fields;
+  for (std::string_view& word : fields) word = take_until(line, ' ');
+  const auto& [pass, host, methods, client, role_word, group_word, path] = fields;
   const std::string role(role_word);
   const std::string group(group_word);
   const auto rule = rule_of_balancer(role == kNoWord || role == kRouted ? nullptr : &role,

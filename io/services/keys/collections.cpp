@@ -61,12 +61,12 @@ contract::CollectionElement element_of(ValueType type, const Tree::Entry& row) {
   } else {
     element.id = redis::id_text(redis::id_in(row.key));
     redis::Unpacker packed(row.value);
-    const redis::Words words = packed.next();
-    for (size_t i = 0; i + 1 < words.size(); i += 2) {
+    const redis::Words fields = packed.next();
+    for (size_t i = 0; i + 1 < fields.size(); i += 2) {
       if (is_truncated && element.fields.size() == limits::kTruncatedFields) {
-        bytes += words[i].size() + words[i + 1].size();
+        bytes += fields[i].size() + fields[i + 1].size();
       } else {
-        element.fields.push_back({shown(words[i]), shown(words[i + 1])});
+        element.fields.push_back({shown(fields[i]), shown(fields[i + 1])});
       }
     }
   }
@@ -126,10 +126,10 @@ Step collection_response(const StateView& store, std::string_view ns, const KeyV
     auto& elements = body.elements->emplace();
     rows.for_each(next, std::min(length, next + page.limit), false, [&](const Tree::Entry& row) {
       // All words of an entry are unpacked, also if few are shown.
-      const size_t words = view.type == ValueType::kStream ? redis::words_of_entry(row.value) : 0;
-      store.kv().meter().add(words);
+      const size_t word_count = view.type == ValueType::kStream ? redis::words_of_entry(row.value) : 0;
+      store.kv().meter().add(word_count);
       bytes +=
-          std::max(words, contract::to_json(elements.emplace_back(element_of(view.type, row))).size());
+          std::max(word_count, contract::to_json(elements.emplace_back(element_of(view.type, row))).size());
       ++next;
       return bytes < limits::kElementPageBytes;
     });

@@ -29,15 +29,15 @@ constexpr std::string_view kRespType = "application/x-resp";
 
 // Removes an array of strings. Empty if it is malformed.
 std::vector<std::string_view> take_resp_words(std::string_view& text) {
-  std::vector<std::string_view> words;
+  std::vector<std::string_view> args;
   const resp::Token head = resp::take_token(text);
   if (std::cmp_greater(head.number, limits::kRedisCommandBytesMax)) return {};
   for (int64_t left = head.type == '*' ? head.number : 0; left > 0; --left) {
     const resp::Token word = resp::take_token(text);
     if (word.type != '$') return {};
-    words.push_back(word.text);
+    args.push_back(word.text);
   }
-  return words;
+  return args;
 }
 
 // Not those that need a connection, or that can reach another database.
@@ -69,21 +69,21 @@ Checked<std::vector<redis::Unit>> units_in(const Call& call, bool writes) {
   std::string_view rest = request.body;
   do {
     const std::string which = "command " + std::to_string(units.size() + 1);
-    std::vector<std::string_view> words = take_resp_words(rest);
-    if (words.empty())
+    std::vector<std::string_view> args = take_resp_words(rest);
+    if (args.empty())
       return Problem::bad_request("malformed_commands", which + " is not a RESP array of strings");
-    const bool is_extension = writes ? is_setting_key_events(words) : is_extended_read(words);
-    if (is_extension && writes) words = {"@events", words.back()};
-    const redis::CommandInfo* command = redis::find_command(words);
+    const bool is_extension = writes ? is_setting_key_events(args) : is_extended_read(args);
+    if (is_extension && writes) args = {"@events", args.back()};
+    const redis::CommandInfo* command = redis::find_command(args);
     if (!is_extension && (command == nullptr || !is_served_over_http(*command, writes))) {
       return Problem::invalid("invalid_command",
                               which + " is not allowed here: expected a non-blocking command that only " +
                                   (writes ? "writes" : "reads") + " keys in this namespace");
     }
     // SCAN takes a place instead of a cursor (core/state/redis/scans.h).
-    if (!is_extension && command->name == "scan" && words.size() > 1 && words[1] == "0") words[1] = ">";
+    if (!is_extension && command->name == "scan" && args.size() > 1 && args[1] == "0") args[1] = ">";
     std::string packed;
-    redis::pack(packed, words);
+    redis::pack(packed, args);
     bytes += packed.size();
     const bool may_be_long = writes && units.empty() && rest.empty();
     if (units.size() == limits::kRedisUnitsMax ||
@@ -113,8 +113,8 @@ void append_scan(std::string& replies, std::string_view reply, const redis::Scan
 
 // A client can't ask for less than one element, so large strings don't count, and neither does a single entry
 // of a stream.
-bool is_too_large_for_http(redis::Words words, std::string_view reply) {
-  if (redis::is_word(words[0], "xinfo") || (redis::is_word(words[0], "xrange") && reply.starts_with("*1\r\n")))
+bool is_too_large_for_http(redis::Words args, std::string_view reply) {
+  if (redis::is_word(args[0], "xinfo") || (redis::is_word(args[0], "xrange") && reply.starts_with("*1\r\n")))
     return false;
   size_t bytes = reply.size();
   while (bytes > limits::kHttpRedisReplyBytesMax) {
@@ -133,15 +133,15 @@ std::string read_units(const StateView& store, const redis::Context& context,
   for (const redis::Unit& unit : units) {
     if (work >= limits::kRedisEntryWork || replies.size() >= limits::kListBytesMax) break;
     redis::Unpacker unpacker(unit.commands.view());
-    const redis::Words words = unpacker.next();
-    if (const std::optional<uint64_t> spent = answer_extended_read(store, context, words, replies)) {
+    const redis::Words args = unpacker.next();
+    if (const std::optional<uint64_t> spent = answer_extended_read(store, context, args, replies)) {
       store.meter().add(*spent);
       work += *spent;
       continue;
     }
     const redis::Ran ran = redis::run_unit(keys, context, unit);
     work += ran.work;
-    if (ran.is_too_much || is_too_large_for_http(words, ran.result.reply)) {
+    if (ran.is_too_much || is_too_large_for_http(args, ran.result.reply)) {
       redis::ReplyWriter(replies, 2).error("TOOLARGE the reply is too large; request less data at a time");
     } else if (ran.scanned) {
       append_scan(replies, ran.result.reply, *ran.scanned);
@@ -172,13 +172,13 @@ Problem not_staged() {
 
 // The response has at least one reply, so an entry whose allowance didn't suffice for that is sent again.
 Step write_units(const Caller& caller, RedisOp op, int short_entries) {
-  size_t words = 0;
+  size_t arg_count = 0;
   size_t bytes = 0;
   for (const redis::Unit& unit : op.units) {
-    words += redis::Unpacker(unit.commands.view()).next().size();
+    arg_count += redis::Unpacker(unit.commands.view()).next().size();
     bytes += unit.bytes();
   }
-  op.allowance = allowance_for(words, bytes, short_entries);
+  op.allowance = allowance_for(arg_count, bytes, short_entries);
   ClientWrite write = write_by(caller, op);
   auto go_on = [caller, short_entries, op = std::move(op)](const WriteResult& result, Now) mutable -> Step {
     if (result.outcome != Outcome::kOk) return write_problem(result);

@@ -25,27 +25,27 @@ constexpr std::string_view kKeyEventsSetting = "notify-keyspace-events";
 // A larger collection is scanned in pages by the command itself.
 constexpr size_t kElementsOfOneScanMax = 128;
 
-bool is_config_of_key_events(redis::Words words, std::string_view verb, size_t count) {
-  return words.size() == count && redis::is_word(words[0], "config") && redis::is_word(words[1], verb) &&
-         redis::is_word(words[2], kKeyEventsSetting);
+bool is_config_of_key_events(redis::Words args, std::string_view verb, size_t count) {
+  return args.size() == count && redis::is_word(args[0], "config") && redis::is_word(args[1], verb) &&
+         redis::is_word(args[2], kKeyEventsSetting);
 }
 
 // CHANGES database [revision]. The reply has a revision, whether later changes are waiting, and the keys that
 // have changed after the given revision up to the returned one.
-uint64_t answer_changes(const StateView& store, const redis::Context& context, redis::Words words,
+uint64_t answer_changes(const StateView& store, const redis::Context& context, redis::Words args,
                         redis::ReplyWriter& out) {
   const auto refuse = [&](std::string_view error) {
     out.error(error);
     return limits::kRedisFindWork;
   };
-  if (words.size() != 2 && words.size() != 3) return refuse(redis::wrong_word_count("changes"));
-  const int64_t database = exact_number(words[1]).value_or(-1);
-  const int64_t since = words.size() == 3 ? exact_number(words[2]).value_or(-1) : 0;
+  if (args.size() != 2 && args.size() != 3) return refuse(redis::wrong_word_count("changes"));
+  const int64_t database = exact_number(args[1]).value_or(-1);
+  const int64_t since = args.size() == 3 ? exact_number(args[2]).value_or(-1) : 0;
   if (database < 0 || database >= limits::kRedisDatabases || since < 0) return refuse(redis::kNoInteger);
   const std::string ns = redis_database(context.application, database);
   if (!store.registry().permits(*context.who, Action::kRead, ns)) return refuse(redis::kNoRightToKey);
   const ChangeList changes = store.change_log().of(ns);
-  Index reached = words.size() == 3 ? Index{static_cast<uint64_t>(since)} : store.applied();
+  Index reached = args.size() == 3 ? Index{static_cast<uint64_t>(since)} : store.applied();
   constexpr std::string_view kCompacted = "COMPACTED the changes since this revision are no longer available";
   if (reached < changes.compacted() || reached > store.applied()) return refuse(kCompacted);
   std::vector<std::string_view> keys;
@@ -73,12 +73,12 @@ uint64_t answer_changes(const StateView& store, const redis::Context& context, r
 // HSCAN and SSCAN return a collection of few elements at once, which may be more than a reply can have. This
 // returns one element at a time, with the cursors that those commands use for larger collections.
 std::optional<uint64_t> answer_heavy_scan(const StateView& store, const redis::Context& context,
-                                          redis::Words words, redis::ReplyWriter& out) {
-  const bool is_hash = redis::is_word(words[0], "hscan");
-  const bool is_plain = words.size() == 3 || (words.size() == 5 && redis::is_word(words[3], "count"));
-  if (!is_plain || (!is_hash && !redis::is_word(words[0], "sscan"))) return std::nullopt;
-  const std::optional<KeyView> key = store.kv().find(context.application, words[1]);
-  const int64_t cursor = exact_number(words[2]).value_or(-1);
+                                          redis::Words args, redis::ReplyWriter& out) {
+  const bool is_hash = redis::is_word(args[0], "hscan");
+  const bool is_plain = args.size() == 3 || (args.size() == 5 && redis::is_word(args[3], "count"));
+  if (!is_plain || (!is_hash && !redis::is_word(args[0], "sscan"))) return std::nullopt;
+  const std::optional<KeyView> key = store.kv().find(context.application, args[1]);
+  const int64_t cursor = exact_number(args[2]).value_or(-1);
   if (!key || key->type != (is_hash ? ValueType::kHash : ValueType::kSet) || cursor < 0) return std::nullopt;
   if (key->expires_lease_ms != 0 && key->expires_lease_ms <= context.now.lease_ms) return std::nullopt;
   const CollectionHead head = CollectionHead::of(key->head);
@@ -117,7 +117,7 @@ std::optional<uint64_t> answer_heavy_scan(const StateView& store, const redis::C
     if (is_hash) {
       // The command knows whether the field has expired.
       std::string packed;
-      redis::pack(packed, std::array<std::string_view, 3>{"hget", words[1], name});
+      redis::pack(packed, std::array<std::string_view, 3>{"hget", args[1], name});
       redis::Overlay keys(&store.kv());
       value = redis::run_unit(keys, context, {.commands = Blob(std::move(packed))}).result.reply;
       if (value.starts_with("$-1")) continue;
@@ -135,17 +135,17 @@ std::optional<uint64_t> answer_heavy_scan(const StateView& store, const redis::C
 
 }  // namespace
 
-bool is_extended_read(redis::Words words) {
-  return redis::is_word(words[0], "changes") || is_config_of_key_events(words, "get", 3);
+bool is_extended_read(redis::Words args) {
+  return redis::is_word(args[0], "changes") || is_config_of_key_events(args, "get", 3);
 }
 
-bool is_setting_key_events(redis::Words words) { return is_config_of_key_events(words, "set", 4); }
+bool is_setting_key_events(redis::Words args) { return is_config_of_key_events(args, "set", 4); }
 
 std::optional<uint64_t> answer_extended_read(const StateView& store, const redis::Context& context,
-                                             redis::Words words, std::string& replies) {
+                                             redis::Words args, std::string& replies) {
   redis::ReplyWriter out(replies, 2);
-  if (!is_extended_read(words)) return answer_heavy_scan(store, context, words, out);
-  if (redis::is_word(words[0], "changes")) return answer_changes(store, context, words, out);
+  if (!is_extended_read(args)) return answer_heavy_scan(store, context, args, out);
+  if (redis::is_word(args[0], "changes")) return answer_changes(store, context, args, out);
   const std::optional<KeyView> letters = store.kv().find(kKeyEventsNamespace, context.application);
   out.array(2);
   out.text(kKeyEventsSetting);

@@ -53,18 +53,18 @@ Result<> read_kill_option(std::string_view name, std::string_view value, ClientF
 // Null if the command has its reply, or must wait.
 const activity::Gathered* ask_with_filter(const Asked& request, activity::Topic topic,
                                           const Result<ClientFilter>& filter) {
-  const Words words = request.words.subspan(2);
+  const Words args = request.words.subspan(2);
   const auto is_long = [](std::string_view word) { return word.size() > activity::Query::kArgumentBytesMax; };
   if (!filter.ok()) {
     request.out.error(filter.message());
-  } else if (words.size() > activity::Query::kArgumentsMax || std::ranges::any_of(words, is_long)) {
+  } else if (args.size() > activity::Query::kArgumentsMax || std::ranges::any_of(args, is_long)) {
     request.out.error("ERR a filter can have at most " + std::to_string(activity::Query::kArgumentsMax) +
                       " arguments of up to " + std::to_string(activity::Query::kArgumentBytesMax) +
                       " bytes each");
   } else {
     return request.server.ask_nodes(
         {.topic = topic,
-         .arguments = {words.begin(), words.end()},
+         .arguments = {args.begin(), args.end()},
          .client = topic == activity::Topic::kRedisKill ? request.session.id : 0});
   }
   return nullptr;
@@ -82,28 +82,28 @@ bool ClientFilter::selects(const Connection& connection, const Address& own, uin
          (!skips_caller || connection.session.id != caller_id);
 }
 
-Result<ClientFilter> read_list_filter(Words words) {
+Result<ClientFilter> read_list_filter(Words args) {
   ClientFilter filter;
-  if (words.size() == 2 && is_word(words[0], "type")) {
-    TRY(read_client_type(words[1], filter));
-  } else if (words.size() >= 2 && is_word(words[0], "id")) {
-    for (const std::string_view word : words.subspan(1)) {
+  if (args.size() == 2 && is_word(args[0], "type")) {
+    TRY(read_client_type(args[1], filter));
+  } else if (args.size() >= 2 && is_word(args[0], "id")) {
+    for (const std::string_view word : args.subspan(1)) {
       const std::optional<int64_t> id = exact_number(word);
       if (!id) return Error::invalid("ERR Invalid client ID");
       filter.ids.insert(static_cast<uint64_t>(*id));
     }
-  } else if (!words.empty()) {
+  } else if (!args.empty()) {
     return Error::invalid(std::string(kSyntaxError));
   }
   return filter;
 }
 
-Result<ClientFilter> read_kill_filter(Words words) {
-  if (words.size() == 1) return ClientFilter{.address = std::string(words[0])};
-  if (words.size() % 2 != 0) return Error::invalid(std::string(kSyntaxError));
+Result<ClientFilter> read_kill_filter(Words args) {
+  if (args.size() == 1) return ClientFilter{.address = std::string(args[0])};
+  if (args.size() % 2 != 0) return Error::invalid(std::string(kSyntaxError));
   ClientFilter filter{.skips_caller = true};
-  for (size_t i = 0; i < words.size(); i += 2) {
-    TRY(read_kill_option(words[i], words[i + 1], filter));
+  for (size_t i = 0; i < args.size(); i += 2) {
+    TRY(read_kill_option(args[i], args[i + 1], filter));
   }
   return filter;
 }

@@ -29,8 +29,8 @@ struct ClientFilter {
 };
 
 // These read what follows CLIENT LIST or CLIENT KILL, or return an error for the client.
-[[nodiscard]] Result<ClientFilter> read_list_filter(Words words);
-[[nodiscard]] Result<ClientFilter> read_kill_filter(Words words);
+[[nodiscard]] Result<ClientFilter> read_list_filter(Words args);
+[[nodiscard]] Result<ClientFilter> read_kill_filter(Words args);
 
 // A line of CLIENT LIST.
 [[nodiscard]] std::string describe_client(const Connection& connection, const Address& own, Instant now,

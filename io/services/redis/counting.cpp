@@ -21,8 +21,8 @@ std::vector<std::string> slow_arguments(const Task& task) {
   if (task.info == nullptr || task.selects || (task.own != nullptr && !task.unit.is_transaction)) return {};
   std::vector<std::string_view> all = views_of(task.words);
   Unpacker commands(task.unit.commands.view());
-  for (Words words = commands.next(); !words.empty(); words = commands.next()) {
-    if (!words[0].starts_with('@')) all.insert(all.end(), words.begin(), words.end());
+  for (Words args = commands.next(); !args.empty(); args = commands.next()) {
+    if (!args[0].starts_with('@')) all.insert(all.end(), args.begin(), args.end());
   }
   // A subcommand is part of the name.
   const size_t of_name = task.unit.is_transaction ? 0 : !task.info->name.contains('|') ? 1 : 2;

@@ -49,8 +49,8 @@ void Server::report_part(const activity::Query& query, const NodeId& asker, cons
     return monitoring_.drain_tap(query.application, asker, report, now);
   if (query.topic == Topic::kRedisCursor) return report_place(query, report);
   if (query.topic >= Topic::kRedisRedirect) return tracker_.answer(query, report, now);
-  const std::vector<std::string_view> words = views_of(query.arguments);
-  const auto read = query.topic == Topic::kRedisKill ? read_kill_filter(words) : read_list_filter(words);
+  const std::vector<std::string_view> args = views_of(query.arguments);
+  const auto read = query.topic == Topic::kRedisKill ? read_kill_filter(args) : read_list_filter(args);
   const auto* filter = read.if_ok();
   if (ledger == nullptr || filter == nullptr) return;
   gateway_.meter().add(ledger->clients().size() * limits::kLookedKeyWork);

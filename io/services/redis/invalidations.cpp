@@ -22,11 +22,11 @@ size_t backlog_bytes_of(std::string_view name) { return name.size() + limits::kT
 std::vector<KeyRead> declared_keys(const Unit& unit) {
   std::vector<KeyRead> all;
   Unpacker commands(unit.commands.view());
-  for (Words words = commands.next(); !words.empty(); words = commands.next()) {
-    const CommandInfo* info = find_command(words);
-    if (info == nullptr || !info->has(kRunsScripts) || words.size() <= 3) continue;
-    const int64_t count = std::clamp<int64_t>(exact_number(words[2]).value_or(0), 0, std::ssize(words) - 3);
-    for (const std::string_view key : words.subspan(3, static_cast<size_t>(count))) {
+  for (Words args = commands.next(); !args.empty(); args = commands.next()) {
+    const CommandInfo* info = find_command(args);
+    if (info == nullptr || !info->has(kRunsScripts) || args.size() <= 3) continue;
+    const int64_t count = std::clamp<int64_t>(exact_number(args[2]).value_or(0), 0, std::ssize(args) - 3);
+    for (const std::string_view key : args.subspan(3, static_cast<size_t>(count))) {
       if (!key_fault(key)) all.push_back({unit.database, std::string(key)});
     }
   }

@@ -34,21 +34,21 @@ void append_quoted(std::string& line, std::string_view word) {
   line += '"';
 }
 
-std::string monitor_line(const Connection& connection, Words words, bool is_secret, int64_t database,
+std::string monitor_line(const Connection& connection, Words args, bool is_secret, int64_t database,
                          int64_t wall_ms) {
   // Redis has microseconds.
   std::string line = std::to_string(wall_ms / 1'000) + "." +
                      std::to_string(1'000 + wall_ms % 1'000).substr(1) + "000 [" + std::to_string(database) +
                      " " + connection.client.address.text() + "]";
-  for (const std::string& word : activity::shortened(is_secret ? words.first(1) : words, kMonitorArguments))
+  for (const std::string& word : activity::shortened(is_secret ? args.first(1) : args, kMonitorArguments))
     append_quoted(line, word);
-  if (is_secret && words.size() > 1) append_quoted(line, "(redacted)");
+  if (is_secret && args.size() > 1) append_quoted(line, "(redacted)");
   return line;
 }
 
 }  // namespace
 
-void Monitoring::tap(const Connection& connection, const Task& task, Words words, int64_t database, Now now) {
+void Monitoring::tap(const Connection& connection, const Task& task, Words args, int64_t database, Now now) {
   const auto taps = taps_.find(connection.client.ledger()->name);
   const std::string_view name = task.info->name;
   // Redis doesn't show these either.
@@ -58,7 +58,7 @@ void Monitoring::tap(const Connection& connection, const Task& task, Words words
   const activity::MonitorLine line{
       now.wall.unix_ms,
       redis_database(connection.session.first_namespace, task.info->has(kShared) ? 0 : database),
-      monitor_line(connection, words, task.is(Handling::kGreet), database, now.wall.unix_ms)};
+      monitor_line(connection, args, task.is(Handling::kGreet), database, now.wall.unix_ms)};
   const size_t bytes = sizeof(line) + line.ns.size() + line.text.size();
   gateway_.meter().add(taps->second.size() * limits::kRedisChangeWork + line.text.size() / 2);
   for (auto& [node, tap] : taps->second) {

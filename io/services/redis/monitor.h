@@ -25,7 +25,7 @@ class Monitoring {
   void begin(ConnId conn, Connection& connection, const Task& task);
   void end(ConnId conn, Connection& connection);
   [[nodiscard]] bool has_taps() const { return !taps_.empty(); }
-  void tap(const Connection& connection, const Task& task, Words words, int64_t database, Now now);
+  void tap(const Connection& connection, const Task& task, Words args, int64_t database, Now now);
   void drain_tap(const std::string& application, const NodeId& asker, activity::RedisReport& report, Now now);
   // Call it at the deadline.
   void serve(Now now);

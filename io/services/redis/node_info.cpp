@@ -138,10 +138,10 @@ Fields command_fields(const std::vector<activity::CommandCount>& commands) {
 }
 
 // `section` is in lower case.
-bool wants_section(Words words, std::string_view section) {
+bool wants_section(Words args, std::string_view section) {
   const bool is_default = section != "commandstats";
-  if (words.size() == 1) return is_default;
-  return std::ranges::any_of(words.subspan(1), [&](std::string_view word) {
+  if (args.size() == 1) return is_default;
+  return std::ranges::any_of(args.subspan(1), [&](std::string_view word) {
     return is_word(word, section) || is_word(word, "all") || is_word(word, "everything") ||
            (is_default && is_word(word, "default"));
   });
@@ -241,7 +241,7 @@ void answer_info(const Asked& request) {
 }
 
 void get_settings(const Asked& request) {
-  const Words words = request.words;
+  const Words args = request.words;
   const Memory memory(request);
   const std::optional<KeyView> events =
       request.server.gateway.store().get(kKeyEventsNamespace, request.session.first_namespace);
@@ -264,7 +264,7 @@ void get_settings(const Asked& request) {
                 {"timeout", "0"}};
   std::erase_if(fields, [&](const auto& field) {
     return std::ranges::none_of(
-        words.subspan(2), [&](auto pattern) { return glob_matches(ascii_lower(pattern), field.first); });
+        args.subspan(2), [&](auto pattern) { return glob_matches(ascii_lower(pattern), field.first); });
   });
   reply_fields(fields, request.out);
 }

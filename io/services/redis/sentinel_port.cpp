@@ -20,13 +20,13 @@ bool is_subscriber(const Connection& client) {
 }
 
 void answer_ping(const Asked& request) {
-  const Words words = request.words;
-  if (words.size() > 2) return request.out.error(wrong_word_count("ping"));
+  const Words args = request.words;
+  if (args.size() > 2) return request.out.error(wrong_word_count("ping"));
   if (!is_subscriber(request.server.own))
-    return words.size() == 1 ? request.out.simple("PONG") : request.out.text(words[1]);
+    return args.size() == 1 ? request.out.simple("PONG") : request.out.text(args[1]);
   request.out.array(2);
   request.out.text("pong");
-  request.out.text(words.size() == 2 ? words[1] : "");
+  request.out.text(args.size() == 2 ? args[1] : "");
 }
 
 // Anybody may ask, so it tells nothing about applications or about the node's release.
@@ -88,19 +88,19 @@ const NodeCommand* find_sentinel_command(std::string_view name) {
 
 }  // namespace
 
-void understand_as_sentinel(Words words, Connection& client, Task& task) {
-  task.own = find_sentinel_command(words[0]);
+void understand_as_sentinel(Words args, Connection& client, Task& task) {
+  task.own = find_sentinel_command(args[0]);
   if (task.own == nullptr) {
     return task.fail(
-        "ERR unknown command '" + std::string(words[0].substr(0, 128)) +
+        "ERR unknown command '" + std::string(args[0].substr(0, 128)) +
         "': this is the Sentinel port; SENTINEL GET-MASTER-ADDR-BY-NAME mymaster returns the address "
         "for other commands");
   }
   task.info = &task.own->info;
-  if (!task.info->takes(words.size())) return task.fail(wrong_word_count(task.info->name));
+  if (!task.info->takes(args.size())) return task.fail(wrong_word_count(task.info->name));
   if (is_subscriber(client) && !task.suits_subscriber()) return task.fail(not_for_subscribers(*task.info));
   client.client.last_command = task.info->name;
-  task.read = words;
+  task.read = args;
 }
 
 }  // namespace patronus::redis

@@ -8,6 +8,6 @@
 namespace patronus::redis {
 
 // Fills in an empty task. It never needs another node, except to check a password.
-void understand_as_sentinel(Words words, Connection& client, Task& task);
+void understand_as_sentinel(Words args, Connection& client, Task& task);
 
 }  // namespace patronus::redis

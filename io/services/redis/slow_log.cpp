@@ -29,19 +29,19 @@ std::vector<const activity::SlowEntry*> redis_entries(const activity::Gathered& 
 
 void reply_entry(const activity::SlowEntry& entry, const Asked& request) {
   constexpr size_t kFields = 6;
-  std::vector<std::string_view> words{entry.command};
+  std::vector<std::string_view> args{entry.command};
   if (const size_t bar = entry.command.find('|'); bar != std::string::npos)
-    words = {words[0].substr(0, bar), words[0].substr(bar + 1)};
+    args = {args[0].substr(0, bar), args[0].substr(bar + 1)};
   if (request.server.gateway.authorize(request.session.caller, Action::kRead, entry.ns) == Permission::kGiven)
-    words.insert(words.end(), entry.arguments.begin(), entry.arguments.end());
-  request.server.gateway.meter().add(words.size() * limits::kRedisFindWork);
+    args.insert(args.end(), entry.arguments.begin(), entry.arguments.end());
+  request.server.gateway.meter().add(args.size() * limits::kRedisFindWork);
   ReplyWriter& out = request.out;
   out.array(kFields);
   out.number(static_cast<int64_t>(entry.id));
   out.number(entry.wall_ms / 1'000);
   out.number(static_cast<int64_t>(entry.work / kWorkPerMicrosecond));
-  out.array(words.size());
-  for (const std::string_view word : words) out.text(word);
+  out.array(args.size());
+  for (const std::string_view word : args) out.text(word);
   out.text(entry.address);
   out.text(entry.client_name);
 }

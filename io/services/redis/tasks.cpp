@@ -14,10 +14,10 @@ namespace patronus::redis {
 namespace {
 
 // Clients of a Sentinel introduce themselves, ask, and listen for a failover, often without a login.
-bool is_for_sentinel(const Task& task, const Connection& connection, Words words) {
-  if (task.is(Handling::kSubscribe)) return std::ranges::all_of(words.subspan(1), is_sentinel_channel);
+bool is_for_sentinel(const Task& task, const Connection& connection, Words args) {
+  if (task.is(Handling::kSubscribe)) return std::ranges::all_of(args.subspan(1), is_sentinel_channel);
   if (task.info->name == "client")
-    return !is_word(words[1], "list") && !is_word(words[1], "info") && !is_word(words[1], "kill");
+    return !is_word(args[1], "list") && !is_word(args[1], "info") && !is_word(args[1], "kill");
   return task.info->name == "sentinel" || (!connection.subscriptions.empty() && task.suits_subscriber());
 }
 
@@ -42,14 +42,14 @@ void Server::understand(const Request& request, Conn& connection, Task& task, No
   const bool sets_events = own.size() == 4 && is_word(own[0], "config") && is_word(own[1], "set") &&
                            is_word(own[2], "notify-keyspace-events");
   if (sets_events) own[2] = "@events";
-  const Words words = sets_events ? own.subspan(2) : own;
-  task.info = find_command(words);
+  const Words args = sets_events ? own.subspan(2) : own;
+  task.info = find_command(args);
   if (task.info != nullptr && task.info->is_internal() && !sets_events) task.info = nullptr;
-  if (task.info == nullptr) task.own = find_node_command(words[0]);
+  if (task.info == nullptr) task.own = find_node_command(args[0]);
   if (task.own != nullptr) task.info = &task.own->info;
   if (request.is_too_large) return task.fail(too_large());
-  if (task.info == nullptr) return task.fail(unknown_command(words));
-  if (!task.info->takes(words.size())) return task.fail(wrong_word_count(task.info->name));
+  if (task.info == nullptr) return task.fail(unknown_command(args));
+  if (!task.info->takes(args.size())) return task.fail(wrong_word_count(task.info->name));
   // A client whose token was revoked keeps its user, and must not go on in the shared databases.
   if (connection.needs_no_password && session.user.empty() && !task.is(Handling::kGreet)) {
     const std::string_view error = log_in(connection, api::identify_without_password(gateway_, now), now);
@@ -63,7 +63,7 @@ void Server::understand(const Request& request, Conn& connection, Task& task, No
   }
   const bool is_for_all = task.is(Handling::kGreet) || task.is(Handling::kQuit) ||
                           task.is(Handling::kReset) ||
-                          (!session.is_known() && is_for_sentinel(task, connection, words));
+                          (!session.is_known() && is_for_sentinel(task, connection, args));
   const int64_t database = connection.transaction.database().value_or(session.database);
   if (const auto refusal = is_for_all ? std::nullopt : obstacle(gateway_, session, *task.info, database, now))
     return task.fail(*refusal);
@@ -75,11 +75,11 @@ void Server::understand(const Request& request, Conn& connection, Task& task, No
   if (connection.is_monitor && kind_of(task.info->flags) != TaskKind::kLocal && !task.is(Handling::kMonitor))
     return task.fail("ERR keys and channels cannot be accessed in MONITOR mode; send RESET first");
   connection.client.last_command = task.info->name;
-  if (connection.client.ledger()) observe(connection, task, words, database, now);
+  if (connection.client.ledger()) observe(connection, task, args, database, now);
   task.kind = task.is(Handling::kSubscribe) || task.is(Handling::kMonitor) ? TaskKind::kLocal
                                                                            : kind_of(task.info->flags);
   if (task.info->name.ends_with("publish")) connection.has_published = true;
-  task.read = words;
+  task.read = args;
 }
 
 std::optional<Task> Server::next_task(Conn& connection, Now now) {
@@ -129,17 +129,17 @@ void Server::complete_transaction(Conn& connection, Task& task, Now now) {
   size_t looks = 0;
   int64_t database = connection.session.database;
   Unpacker commands(task.unit.commands.view());
-  for (Words words = commands.next(); !words.empty() && packed.size() <= limits::kRedisRequestBytesMax;
-       words = commands.next()) {
-    if (const NodeCommand* own = find_node_command(words[0])) {
+  for (Words args = commands.next(); !args.empty() && packed.size() <= limits::kRedisRequestBytesMax;
+       args = commands.next()) {
+    if (const NodeCommand* own = find_node_command(args[0])) {
       std::string reply;
-      answer_own(connection, *own, words, {reply, connection.session.protocol}, false, now);
+      answer_own(connection, *own, args, {reply, connection.session.protocol}, false, now);
       pack(packed, {"@reply", reply});
     } else if (task.kind == TaskKind::kScript) {
-      pack(packed, words);  // the leader finds the places of scans
+      pack(packed, args);  // the leader finds the places of scans
     } else {
-      database = selected_by(words).value_or(database);
-      pack_with_place(packed, words, cursors_, redis_database(connection.session.first_namespace, database),
+      database = selected_by(args).value_or(database);
+      pack_with_place(packed, args, cursors_, redis_database(connection.session.first_namespace, database),
                       gateway_.store().kv(), gateway_.store().change_log(), looks);
     }
   }
@@ -182,7 +182,7 @@ void Server::make_unit(Conn& connection, Task& task) {
   }
 }
 
-void Server::answer_own(Conn& connection, const NodeCommand& command, Words words, ReplyWriter out,
+void Server::answer_own(Conn& connection, const NodeCommand& command, Words args, ReplyWriter out,
                         bool may_wait, Now now) {
   if (command.answer == nullptr) return out.ok();
   const auto ask = [&](activity::Query&& query) -> const activity::Gathered* {
@@ -201,12 +201,12 @@ void Server::answer_own(Conn& connection, const NodeCommand& command, Words word
                         ask,
                         tracker_,
                         peaks_};
-  command.answer({words, connection.session, view, out});
+  command.answer({args, connection.session, view, out});
 }
 
 void Server::run(ConnId conn, Conn& connection, Task&& task, bool caught_up, Now now) {
   const size_t reply_at = connection.output.size();
-  const std::vector<std::string_view> words = views_of(task.words);
+  const std::vector<std::string_view> args = views_of(task.words);
   ReplyWriter out = connection.out();
   if (!task.error.empty()) {
     if (task.error == kNoLeader) connection.refusal = kNoLeader;
@@ -235,19 +235,19 @@ void Server::run(ConnId conn, Conn& connection, Task&& task, bool caught_up, Now
   } else if (task.own != nullptr) {
     if (task.is(Handling::kUnwatch)) connection.unwatch();
     connection.closes = task.is(Handling::kQuit);
-    answer_own(connection, *task.own, words, out, true, now);
+    answer_own(connection, *task.own, args, out, true, now);
     if (connection.gathering) {
       connection.gathering->task = std::move(task);
       return;
     }
-  } else if (connection.session.protocol == 2 && !connection.subscriptions.empty() && words.size() <= 2) {
+  } else if (connection.session.protocol == 2 && !connection.subscriptions.empty() && args.size() <= 2) {
     out.array(2);
     out.text("pong");
-    out.text(words.size() == 2 ? words[1] : "");
+    out.text(args.size() == 2 ? args[1] : "");
   } else {
     Overlay keys(&gateway_.store().kv());
     Call call(keys, context_of(gateway_, connection, now), connection.output);
-    call.execute(words);
+    call.execute(args);
     connection.session.database = call.context.database;
   }
   counter_.count(connection, task, reply_at);
@@ -314,14 +314,14 @@ void Server::join_application(Conn& connection) {
   connection.client.join(ledger);
 }
 
-void Server::observe(Conn& connection, const Task& task, Words words, int64_t database, Now now) {
+void Server::observe(Conn& connection, const Task& task, Words args, int64_t database, Now now) {
   activity::Ledger& ledger = *connection.client.ledger();
   // EVAL and its kin have the number of their keys before the first one.
-  const bool is_script = task.info->has(kRunsScripts) && words.size() > 3 && words[2] != "0";
+  const bool is_script = task.info->has(kRunsScripts) && args.size() > 3 && args[2] != "0";
   const size_t key_at = is_script ? 3 : static_cast<size_t>(task.info->keys.first);
-  if (key_at > 0 && key_at < words.size() && ledger.keys.wants_sample())
-    ledger.keys.add(redis_database(connection.session.first_namespace, database), words[key_at]);
-  if (monitoring_.has_taps()) monitoring_.tap(connection, task, words, database, now);
+  if (key_at > 0 && key_at < args.size() && ledger.keys.wants_sample())
+    ledger.keys.add(redis_database(connection.session.first_namespace, database), args[key_at]);
+  if (monitoring_.has_taps()) monitoring_.tap(connection, task, args, database, now);
 }
 
 void Server::log_out(Conn& connection) {

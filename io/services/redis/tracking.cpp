@@ -28,24 +28,24 @@ struct TrackingRequest {
 };
 
 // These return an error for the client, or an empty text.
-std::string read_tracking_options(Words words, TrackingRequest& options) {
+std::string read_tracking_options(Words args, TrackingRequest& options) {
   TrackingMode& mode = options.mode;
-  for (size_t i = 0; i < words.size(); ++i) {
-    const bool has_more = i + 1 < words.size();
-    if (is_word(words[i], "redirect") && has_more) {
+  for (size_t i = 0; i < args.size(); ++i) {
+    const bool has_more = i + 1 < args.size();
+    if (is_word(args[i], "redirect") && has_more) {
       if (mode.redirect != 0) return "ERR A client can only redirect to a single other client";
-      const std::optional<int64_t> id = exact_number(words[++i]);
+      const std::optional<int64_t> id = exact_number(args[++i]);
       if (!id || *id <= 0) return std::string(id ? kNoTarget : kNoInteger);
       mode.redirect = static_cast<uint64_t>(*id);
-    } else if (is_word(words[i], "prefix") && has_more) {
-      options.prefixes.push_back(words[++i]);
-    } else if (is_word(words[i], "bcast")) {
+    } else if (is_word(args[i], "prefix") && has_more) {
+      options.prefixes.push_back(args[++i]);
+    } else if (is_word(args[i], "bcast")) {
       mode.broadcasts = true;
-    } else if (is_word(words[i], "optin")) {
+    } else if (is_word(args[i], "optin")) {
       mode.opts_in = true;
-    } else if (is_word(words[i], "optout")) {
+    } else if (is_word(args[i], "optout")) {
       mode.opts_out = true;
-    } else if (is_word(words[i], "noloop")) {
+    } else if (is_word(args[i], "noloop")) {
       mode.skips_own_writes = true;
     } else {
       return std::string(kSyntaxError);

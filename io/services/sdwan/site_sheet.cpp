@@ -36,9 +36,9 @@ constexpr uint64_t kImplausibleCostMicros = 20'000'000;
 constexpr uint16_t kRouterPortMax = 64;
 constexpr uint8_t kTransferNetworkLengthMin = 29;
 
-bool is_one_of(const std::string& word, std::string_view words) {
+bool is_one_of(const std::string& word, std::string_view list) {
   return word.size() < 10 && word.find_first_of(". :") == std::string::npos &&
-         std::ranges::count(list_items(words), word) > 0;
+         std::ranges::count(list_items(list), word) > 0;
 }
 
 class Reader {

@@ -52,12 +52,12 @@ std::vector<std::string> spellings(std::string word) {
 
 // The words that mean something where a node may stand, so that no node can be named so.
 bool is_reserved(const std::string& word) {
-  std::string words = std::string(kWordsOfRoles) + " for within through by as";
+  std::string keywords = std::string(kWordsOfRoles) + " for within through by as";
   for (const Statement& statement : statements()) {
     if (statement.kind == Statement::Kind::kCondition)
-      words += " " + std::string(statement.form.substr(0, statement.form.find(' ')));
+      keywords += " " + std::string(statement.form.substr(0, statement.form.find(' ')));
   }
-  const std::vector<std::string> all = spellings(words + " never always status value success failure");
+  const std::vector<std::string> all = spellings(keywords + " never always status value success failure");
   return std::ranges::find(all, word) != all.end() || (word.starts_with('n') && whole_number(word.substr(1)));
 }
 
@@ -67,8 +67,8 @@ std::string Matcher::next(size_t ahead) const {
   return at_ + ahead < tokens_.size() ? tokens_[at_ + ahead].lower : std::string();
 }
 
-bool Matcher::skip(std::string_view words) {
-  const std::vector<std::string> all = list_items(words);
+bool Matcher::skip(std::string_view phrase) {
+  const std::vector<std::string> all = list_items(phrase);
   for (size_t i = 0; i < all.size(); ++i) {
     if (next(i) != all[i]) return false;
   }
@@ -108,9 +108,9 @@ bool Matcher::take_form(std::string_view form, Step& step) {
       if (!take_argument(part, step)) return false;
       continue;
     }
-    const std::vector<std::string> words = spellings(part);
-    if (!std::ranges::any_of(words, [&](const std::string& word) { return skip(word); })) {
-      for (const std::string& word : words) want("\"" + word + "\"");
+    const std::vector<std::string> forms = spellings(part);
+    if (!std::ranges::any_of(forms, [&](const std::string& word) { return skip(word); })) {
+      for (const std::string& word : forms) want("\"" + word + "\"");
       return false;
     }
     if (is_condition && !step.is_negated && part != "=") step.is_negated = skip("not");

@@ -31,7 +31,7 @@ class Matcher {
   bool take_word(std::string_view kind, Step& step);
   bool want(std::string_view what);
   // Takes these words if they come next.
-  bool skip(std::string_view words);
+  bool skip(std::string_view phrase);
   // The next token in lower case; empty at the end.
   std::string next(size_t ahead = 0) const;
   std::string describe_mismatch() const;

@@ -181,10 +181,10 @@ class Story {
     write(LeaseOp{GrantLeaseOp{LeaseId{7}, 700'000}}, {}, person);
   }
   void collections() {
-    const auto run = [&](std::initializer_list<std::string_view> words,
+    const auto run = [&](std::initializer_list<std::string_view> args,
                          std::optional<redis::Waiter> waiter = {}) {
       std::string packed;
-      redis::pack(packed, words);
+      redis::pack(packed, args);
       write(RedisOp{"app", false, 2, {{0, Blob(packed), false, {}, waiter}}});
     };
     run({"HSET", "hash", "field", "value", std::string(401, 'f'), "long"});
@@ -245,10 +245,10 @@ class Story {
     while (!store.long_writes().empty()) write(LongStepOp{store.long_writes().front().revision});
   }
   void consume_in_group() {
-    const auto run = [&](std::initializer_list<std::string_view> words,
+    const auto run = [&](std::initializer_list<std::string_view> args,
                          std::optional<redis::Waiter> waiter = {}) {
       std::string packed;
-      redis::pack(packed, words);
+      redis::pack(packed, args);
       write(RedisOp{"app", false, 2, {{0, Blob(packed), false, {}, waiter}}});
     };
     run({"XGROUP", "CREATE", "jobs", "group", "0", "MKSTREAM"});
@@ -261,9 +261,9 @@ class Story {
         redis::Waiter{10, 1});
   }
   void store_bits() {
-    const auto run = [&](std::initializer_list<std::string_view> words) {
+    const auto run = [&](std::initializer_list<std::string_view> args) {
       std::string packed;
-      redis::pack(packed, words);
+      redis::pack(packed, args);
       write(RedisOp{"app", false, 2, {{0, Blob(packed)}}});
     };
     run({"SETBIT", "bitmap", "48001", "1"});
@@ -273,9 +273,9 @@ class Story {
   }
   // Each entry takes 100 ms, so the first field ends with the last command.
   void expire_fields() {
-    const auto run = [&](std::initializer_list<std::string_view> words) {
+    const auto run = [&](std::initializer_list<std::string_view> args) {
       std::string packed;
-      redis::pack(packed, words);
+      redis::pack(packed, args);
       write(RedisOp{"app", false, 2, {{0, Blob(packed)}}});
     };
     run({"HSET", "fields", "ends", "1", "stays", "2"});

@@ -15,10 +15,10 @@ inline redis::Unit unit_of(const std::string& text) {
   std::string packed;
   std::istringstream commands(text);
   for (std::string command; std::getline(commands, command, ';');) {
-    std::vector<std::string> words;
+    std::vector<std::string> args;
     std::istringstream in(command);
-    for (std::string word; in >> word;) words.push_back(word);
-    redis::pack(packed, words);
+    for (std::string word; in >> word;) args.push_back(word);
+    redis::pack(packed, args);
   }
   return {0, Blob(std::move(packed)), text.contains(';')};
 }

@@ -32,12 +32,12 @@ AddOptions read_add_options(const Call& c) {
         !flag("ch", is.ch) && !flag("incr", is.incr))
       break;
   }
-  const size_t words = c.count() - is.pairs_at;
-  if (words == 0 || words % 2 == 1) fail(kSyntaxError);
+  const size_t arg_count = c.count() - is.pairs_at;
+  if (arg_count == 0 || arg_count % 2 == 1) fail(kSyntaxError);
   if (is.nx && is.xx) fail("ERR XX and NX options at the same time are not compatible");
   if ((is.nx && (is.gt || is.lt)) || (is.gt && is.lt))
     fail("ERR GT, LT, and/or NX options at the same time are not compatible");
-  if (is.incr && words > 2) fail("ERR INCR option supports a single increment-element pair");
+  if (is.incr && arg_count > 2) fail("ERR INCR option supports a single increment-element pair");
   return is;
 }
 

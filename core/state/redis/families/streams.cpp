@@ -106,9 +106,9 @@ void reply_entry(Call& c, const Tree::Entry& entry) {
   const bool counts_words_first = c.context.version >= protocol::kLargeElements;
   if (counts_words_first) c.spend(words_of_entry(entry.value));
   Unpacker fields(entry.value);
-  const Words words = fields.next();
-  c.out.array(words.size());
-  for (const std::string_view word : words) {
+  const Words strings = fields.next();
+  c.out.array(strings.size());
+  for (const std::string_view word : strings) {
     c.spend(counts_words_first ? 0U : 1U, word.size());
     c.out.text(word);
   }

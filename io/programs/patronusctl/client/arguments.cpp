@@ -68,11 +68,11 @@ void add_value_rules(CLI::App& app) {
 }
 
 std::vector<std::string> for_parser(const std::vector<std::string>& arguments) {
-  std::vector<std::string> words(arguments.rbegin(), arguments.rend());
-  for (std::string& word : words) {
+  std::vector<std::string> reversed(arguments.rbegin(), arguments.rend());
+  for (std::string& word : reversed) {
     if (is_parser_syntax(word) || has_empty_value(word)) word += kLiteralMark;
   }
-  return words;
+  return reversed;
 }
 
 }  // namespace patronus::ctl

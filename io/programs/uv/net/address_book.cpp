@@ -20,11 +20,11 @@ AddressBook::AddressBook(uv_loop_t* loop, std::string_view saved, std::function<
     : loop_(loop), save_(std::move(save)), saved_(saved) {
   std::istringstream lines(plain_text(saved));
   for (std::string line; entries_.size() < limits::kKnownNamesMax && std::getline(lines, line);) {
-    const std::vector<std::string> words = list_items(line);
-    if (words.size() < 3 || !parse_address(words[0])) continue;
-    Entry& entry = entries_[words[0]];
-    if (parse_address(words[1])) entry.reached = words[1];
-    std::copy_if(words.begin() + 2, words.end(), std::back_inserter(entry.answered),
+    const std::vector<std::string> fields = list_items(line);
+    if (fields.size() < 3 || !parse_address(fields[0])) continue;
+    Entry& entry = entries_[fields[0]];
+    if (parse_address(fields[1])) entry.reached = fields[1];
+    std::copy_if(fields.begin() + 2, fields.end(), std::back_inserter(entry.answered),
                  [](const std::string& word) { return parse_address(word).has_value(); });
   }
 }

@@ -113,9 +113,9 @@ class ProbeBytes {
 };
 
 std::vector<std::string> words_of_uplink_type(std::string_view interface_type) {
-  std::string words = ascii_lower(interface_type);
-  std::ranges::replace_if(words, [](char c) { return c == '-' || c == '_' || c == '.'; }, ' ');
-  return list_items(words);
+  std::string text = ascii_lower(interface_type);
+  std::ranges::replace_if(text, [](char c) { return c == '-' || c == '_' || c == '.'; }, ' ');
+  return list_items(text);
 }
 
 }  // namespace

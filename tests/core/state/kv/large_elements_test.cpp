@@ -223,9 +223,9 @@ TEST_P(ElementsInParts, WhatWasNotDeliveredReturnsFromItsPieces) {
 // Without a log, whose entries are too small for these commands.
 class LargestElements : public testing::Test {
  protected:
-  std::string run(const std::vector<std::string_view>& words, std::optional<redis::Waiter> waiter = {}) {
+  std::string run(const std::vector<std::string_view>& args, std::optional<redis::Waiter> waiter = {}) {
     std::string packed;
-    redis::pack(packed, words);
+    redis::pack(packed, args);
     const Work before = keys.meter().done();
     const redis::Unit unit{.commands = Blob(std::move(packed)), .waiter = waiter};
     std::string reply = std::move(write(RedisOp{"r", false, 2, {unit}}).units.at(0).reply);
@@ -286,10 +286,10 @@ TEST_F(LargestElements, ItsNeighboursCostNoMore) {
     return static_cast<const void*>(rows.at(rows.size() - 1).value.data());
   };
   const void* before = address();
-  for (const std::vector<std::string_view>& words : std::vector<std::vector<std::string_view>>{
+  for (const std::vector<std::string_view>& args : std::vector<std::vector<std::string_view>>{
            {"RPUSH", "l", "d"}, {"RPOP", "l"}, {"LSET", "l", "2", "e"}, {"LTRIM", "l", "-1", "-1"}}) {
-    EXPECT_FALSE(run(words).starts_with('-'));
-    EXPECT_LT(work, 2'000U) << words[0];
+    EXPECT_FALSE(run(args).starts_with('-'));
+    EXPECT_LT(work, 2'000U) << args[0];
   }
   EXPECT_EQ(address(), before);
 }

@@ -19,12 +19,12 @@ using Views = std::vector<std::string_view>;
 TEST(RedisLookups, CommandsOfAnyLengthAreUnpackedUpToAMalformedOne) {
   const Views all{"a", "", "c", "d", "e", "f", "g", "h", "i", "j"};
   for (size_t count = 1; count <= all.size(); ++count) {
-    const Words words = Words(all).first(count);
+    const Words args = Words(all).first(count);
     std::string packed;
-    for (int i = 0; i < 3; ++i) pack(packed, words);
+    for (int i = 0; i < 3; ++i) pack(packed, args);
     packed.pop_back();
     Unpacker commands(packed);
-    for (int i = 0; i < 2; ++i) EXPECT_TRUE(std::ranges::equal(commands.next(), words)) << count;
+    for (int i = 0; i < 2; ++i) EXPECT_TRUE(std::ranges::equal(commands.next(), args)) << count;
     for (int i = 0; i < 2; ++i) EXPECT_TRUE(commands.next().empty()) << count;
   }
 }
@@ -40,9 +40,9 @@ TEST(RedisLookups, EachCommandIsFoundInEitherCase) {
       }
     }
   }
-  for (const Views& words : {Views{""}, Views{"se"}, Views{"`reply"}, Views{"object"}, Views{"object", ""},
-                             Views{"object", "get"}, Views{"object|freq"}, Views{"object|freq", "freq"}})
-    EXPECT_EQ(find_command(words), nullptr) << words[0];
+  for (const Views& args : {Views{""}, Views{"se"}, Views{"`reply"}, Views{"object"}, Views{"object", ""},
+                            Views{"object", "get"}, Views{"object|freq"}, Views{"object|freq", "freq"}})
+    EXPECT_EQ(find_command(args), nullptr) << args[0];
 }
 
 TEST(RedisLookups, AnOverlayRollsBackChangesWhetherOrNotTheyWereLookedUp) {

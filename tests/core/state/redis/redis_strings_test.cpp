@@ -19,9 +19,9 @@
 namespace patronus::test::redis_strings_test {
 namespace {
 
-redis::Unit unit_with(const std::vector<std::string>& words) {
+redis::Unit unit_with(const std::vector<std::string>& args) {
   std::string packed;
-  redis::pack(packed, words);
+  redis::pack(packed, args);
   return {0, Blob(std::move(packed))};
 }
 
@@ -130,8 +130,8 @@ TEST(LargestString, IsWithinTheWorkOfOneCommand) {
   redis::Context context;
   context.application = "r";
   context.version = protocol::kLongStrings;
-  const auto run = [&](const std::vector<std::string>& words) {
-    return redis::run_unit(keys, context, unit_with(words)).result.reply;
+  const auto run = [&](const std::vector<std::string>& args) {
+    return redis::run_unit(keys, context, unit_with(args)).result.reply;
   };
   const std::string value(limits::kRedisValueBytesMax, '\x01');
   ASSERT_EQ(run({"SET", "k", value}), "+OK\r\n");
@@ -149,8 +149,8 @@ TEST(EditedString, IsStoredInPartsOnceItIsLarge) {
     redis::Context context;
     context.application = "r";
     context.version = version;
-    const auto work_of = [&](const std::vector<std::string>& words) {
-      return redis::run_unit(keys, context, unit_with(words)).work;
+    const auto work_of = [&](const std::vector<std::string>& args) {
+      return redis::run_unit(keys, context, unit_with(args)).work;
     };
     work_of({"SETRANGE", "small", "32767", "x"});
     work_of({"SET", "large", std::string(limits::kMiB, 'v')});

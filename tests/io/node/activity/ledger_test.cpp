@@ -79,12 +79,12 @@ TEST(BusyKeys, FindsAHotKeyAmongManyInARegularPattern) {
 }
 
 TEST(Arguments, AreShortenedLikeThoseOfRedis) {
-  const std::vector<std::string_view> words{"123456", "a", "b", "c"};
-  EXPECT_EQ(shortened(words, {4, 4, 100}),
+  const std::vector<std::string_view> args{"123456", "a", "b", "c"};
+  EXPECT_EQ(shortened(args, {4, 4, 100}),
             (std::vector<std::string>{"1234... (2 more bytes)", "a", "b", "c"}));
-  EXPECT_EQ(shortened(words, {3, 9, 100}),
+  EXPECT_EQ(shortened(args, {3, 9, 100}),
             (std::vector<std::string>{"123456", "a", "... (2 more arguments)"}));
-  EXPECT_EQ(shortened(words, {9, 9, 6}), (std::vector<std::string>{"123456", "... (3 more arguments)"}));
+  EXPECT_EQ(shortened(args, {9, 9, 6}), (std::vector<std::string>{"123456", "... (3 more arguments)"}));
 }
 
 }  // namespace

@@ -86,10 +86,10 @@ class ScriptLeader {
       size_t position = 0;
       const uint64_t work_before = call.work();
       redis::Unpacker calls(packed);
-      for (redis::Words words = calls.next(); !words.empty(); words = calls.next()) {
+      for (redis::Words args = calls.next(); !args.empty(); args = calls.next()) {
         std::string placed;
         size_t looks = 0;
-        redis::pack_with_place(placed, words, cursors_, application, state_, history_, looks);
+        redis::pack_with_place(placed, args, cursors_, application, state_, history_, looks);
         reply.clear();
         call.execute(redis::Unpacker(placed).next());
         if (call.scanned) cursors_.remember(*std::exchange(call.scanned, std::nullopt));

@@ -21,9 +21,9 @@ class CollectionsApi : public testing::Test {
  protected:
   ApiAnswer run(const std::string& way, const std::vector<Words>& commands) {
     std::string body;
-    for (const Words& words : commands) {
-      body += "*" + std::to_string(words.size()) + "\r\n";
-      for (const std::string& word : words) body += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
+    for (const Words& args : commands) {
+      body += "*" + std::to_string(args.size()) + "\r\n";
+      for (const std::string& word : args) body += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
     }
     return api.ask("POST /api/v1/redis/app/" + way, body, kResp);
   }

@@ -35,15 +35,15 @@ std::set<std::string> commands() {
 // A command with enough words. Rights are checked before their meaning. No pop waits for this time.
 std::string line_of(std::string command) {
   if (command == "CONFIG|SET") return "CONFIG SET notify-keyspace-events Ex";
-  std::vector<std::string_view> words{command};
+  std::vector<std::string_view> args{command};
   if (const size_t bar = command.find('|'); bar != std::string::npos) {
     command[bar] = ' ';
-    words = {words[0].substr(0, bar), words[0].substr(bar + 1)};
+    args = {args[0].substr(0, bar), args[0].substr(bar + 1)};
   }
-  const CommandInfo* info = find_command(words);
-  const int count = std::abs((info != nullptr ? *info : find_node_command(words[0])->info).words);
+  const CommandInfo* info = find_command(args);
+  const int count = std::abs((info != nullptr ? *info : find_node_command(args[0])->info).words);
   std::string line = command;
-  for (auto i = std::ssize(words); i < count; ++i) line += " k";
+  for (auto i = std::ssize(args); i < count; ++i) line += " k";
   return line;
 }
 

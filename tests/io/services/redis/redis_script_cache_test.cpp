@@ -57,13 +57,13 @@ TEST_F(ScriptCache, ScriptsFromBeforeTheUpgradeKeepWorkingForAll) {
   const std::string of_three = make_token("b", UserRole::kOperator, {"redis-3"});
   Overlay keys(&gateway_.store().kv());
   const auto run = [&](protocol::Version version, const std::string& secret,
-                       const std::vector<std::string_view>& words) {
+                       const std::vector<std::string_view>& args) {
     const std::string id = auth::api_token_id(secret, crypto_);
     Context context{"redis", gateway_.store().principal(id, true), 2, {}};
     context.database = secret == of_three ? 3 : 0;
     context.version = version;
     std::string reply;
-    Call(keys, context, reply).execute(words);
+    Call(keys, context, reply).execute(args);
     return reply;
   };
   const auto exists = [&] { return run(4, of_three, {"script", "exists", kDigest}) == array({number(1)}); };

@@ -181,9 +181,9 @@ TEST_F(RedisTracking, AFullTableInvalidatesKeysToMakeSpace) {
   int read = 0;
   for (;; read += kAtOnce) {
     ASSERT_LT(read, 2 * fitting);
-    std::vector<std::string> words{text("EXISTS")};
-    for (int i = read; i < read + kAtOnce; ++i) words.push_back(text(std::to_string(i) + padding));
-    const std::string got = send(array(words), kCacher);
+    std::vector<std::string> args{text("EXISTS")};
+    for (int i = read; i < read + kAtOnce; ++i) args.push_back(text(std::to_string(i) + padding));
+    const std::string got = send(array(args), kCacher);
     if (got == number(0)) continue;
     EXPECT_TRUE(got.starts_with(number(0) + invalid("0" + padding)));
     break;

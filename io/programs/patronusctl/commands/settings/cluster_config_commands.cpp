@@ -168,17 +168,17 @@ std::optional<std::string> typed_value(const contract::SharedSetting& row, const
 }
 
 int set_settings(Cluster& cluster, const SettingsOptions& options) {
-  std::vector<std::string> words{options.name, options.value};
-  words.insert(words.end(), options.more.begin(), options.more.end());
-  if (words.size() % 2 != 0)
+  std::vector<std::string> args{options.name, options.value};
+  args.insert(args.end(), options.more.begin(), options.more.end());
+  if (args.size() % 2 != 0)
     throw Stop{
         kUsage,
-        "'" + words.back() +
+        "'" + args.back() +
             "' has no value; specify NAME VALUE pairs, and write lists as a single comma-separated argument"};
   DesiredSettings values;
-  for (size_t i = 0; i < words.size(); i += 2) {
-    const contract::SharedSetting& row = shared_setting(words[i]);
-    values[row.name] = typed_value(row, words[i + 1]);
+  for (size_t i = 0; i < args.size(); i += 2) {
+    const contract::SharedSetting& row = shared_setting(args[i]);
+    values[row.name] = typed_value(row, args[i + 1]);
   }
   return change_settings(cluster, values);
 }

@@ -281,13 +281,13 @@ std::vector<Element> Reading::elements_in(Reply&& reply) {
     is_complete_ = found.size() < count || cursor_.empty();
   } else {
     const bool is_scan = type == ValueType::kHash || type == ValueType::kSet;
-    const Reply& words = is_scan ? reply.at(1) : reply;
+    const Reply& values = is_scan ? reply.at(1) : reply;
     const size_t width = type == ValueType::kHash || type == ValueType::kSortedSet ? 2 : 1;
-    for (size_t i = 0; i + width <= words.items.size(); i += width) {
-      const std::string& name = words.items[i].text;
+    for (size_t i = 0; i + width <= values.items.size(); i += width) {
+      const std::string& name = values.items[i].text;
       found.push_back(width == 1                 ? Element{name}
-                      : type == ValueType::kHash ? Element{name, words.items[i + 1].text}
-                                                 : Element{usual_score(words.items[i + 1].text), name});
+                      : type == ValueType::kHash ? Element{name, values.items[i + 1].text}
+                                                 : Element{usual_score(values.items[i + 1].text), name});
     }
     if (is_scan) cursor_ = reply.at(0).text;
     if (!is_scan) offset_ += found.size();
