@@ -138,9 +138,9 @@ std::string for_terminal(std::string_view text, std::string_view kept) {
       safe += bytes;
       return;
     }
-    const auto shown = static_cast<uint32_t>(point == kInvalidByte ? kReplacementCharacter : point);
+    const auto escaped = static_cast<uint32_t>(point == kInvalidByte ? kReplacementCharacter : point);
     safe += "\\u";
-    for (const unsigned shift : {12U, 8U, 4U, 0U}) safe += kDigits[(shown >> shift) & 15U];
+    for (const unsigned shift : {12U, 8U, 4U, 0U}) safe += kDigits[(escaped >> shift) & 15U];
   });
   return safe;
 }

@@ -61,8 +61,8 @@ int64_t Numbering::index_of(int64_t shown_revision) const {
 
 // The two ids of a renamed lease change places.
 int64_t Numbering::stored_lease(int64_t id) const {
-  for (const auto& [shown, stored] : renamed) {
-    if (id == shown || id == stored) return id == shown ? stored : shown;
+  for (const auto& [visible, stored] : renamed) {
+    if (id == visible || id == stored) return id == visible ? stored : visible;
   }
   return id;
 }

@@ -148,9 +148,9 @@ Response put_namespace(Execution& run) {
     own = with(own, {{field, plan.get(field)}});
   const int status = replace_row(run, &State::settings, name, own);
   run.audit("namespace.set", name, anything());
-  const Json shown = with(
+  const Json effective = with(
       own, {{"history_bytes", plan.get("history_in_effect")}, {"eviction", plan.get("eviction_in_effect")}});
-  return namespace_response(name, {.fields = shown, .modified = run.revision}, status, true);
+  return namespace_response(name, {.fields = effective, .modified = run.revision}, status, true);
 }
 
 // Watches don't get these deletions, but begin again.

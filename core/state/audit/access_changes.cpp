@@ -32,12 +32,12 @@ class Detail {
     constexpr size_t kCountBytes = 40;
     if (items.empty()) return *this;
     text_.append(text_.empty() ? "" : "; ").append(label);
-    size_t shown = 0;
-    for (; shown < items.size() && text_.size() + items[shown].size() + kCountBytes <= bytes_max; ++shown)
-      text_.append(shown > 0 ? ", " : label.empty() ? "" : " ").append(items[shown]);
-    if (shown < items.size()) {
-      text_ += (shown > 0 ? " and " : " ") + std::to_string(items.size() - shown) +
-               (shown > 0 ? " more" : " too long to show");
+    size_t listed = 0;
+    for (; listed < items.size() && text_.size() + items[listed].size() + kCountBytes <= bytes_max; ++listed)
+      text_.append(listed > 0 ? ", " : label.empty() ? "" : " ").append(items[listed]);
+    if (listed < items.size()) {
+      text_ += (listed > 0 ? " and " : " ") + std::to_string(items.size() - listed) +
+               (listed > 0 ? " more" : " too long to show");
     }
     return *this;
   }

@@ -25,10 +25,10 @@ Index EtcdNumbering::index_from(uint64_t revision) const {
 }
 
 // The two ids change places, since the HTTP API can attach a key of this namespace to either lease.
-LeaseId EtcdNumbering::stored_id(LeaseId shown) const {
-  const LeaseId other{shown.value ^ mask};
+LeaseId EtcdNumbering::stored_id(LeaseId visible) const {
+  const LeaseId other{visible.value ^ mask};
   const auto is_renamed = [this](LeaseId id) { return std::ranges::binary_search(renamed, id); };
-  return is_renamed(shown) || is_renamed(other) ? other : shown;
+  return is_renamed(visible) || is_renamed(other) ? other : visible;
 }
 
 LeaseId EtcdNumbering::shown_id(LeaseId stored) const { return stored_id(stored); }

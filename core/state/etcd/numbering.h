@@ -46,7 +46,7 @@ struct EtcdNumbering {
   [[nodiscard]] Index index_up_to(uint64_t revision) const;
   [[nodiscard]] Index index_from(uint64_t revision) const;
 
-  [[nodiscard]] LeaseId stored_id(LeaseId shown) const;
+  [[nodiscard]] LeaseId stored_id(LeaseId visible) const;
   [[nodiscard]] LeaseId shown_id(LeaseId stored) const;
 
   void serialize(auto& ar) {

@@ -114,8 +114,8 @@ std::string describe_change(const Tables& tables, const Site& before, const Site
 
 std::string describe_change(const Tables& tables, const Policy& before, const PolicyFields& after) {
   std::string text;
-  const auto compare = [&](const std::string& what, auto field, const auto& shown) {
-    append_difference(text, what, shown(before.fields.*field), shown(after.*field));
+  const auto compare = [&](const std::string& what, auto field, const auto& format) {
+    append_difference(text, what, format(before.fields.*field), format(after.*field));
   };
   const auto site = [&](const std::string& id) {
     return tables.site(id) != nullptr ? tables.site(id)->fields.name : text_or_none(id);

@@ -35,14 +35,14 @@ bool is_view(lua_State* lua, int at) {
 
 // Replaces the table on top with an empty one that shows it. getmetatable() of that returns the value at
 // `shown`.
-void make_view(lua_State* lua, int shown) {
+void make_view(lua_State* lua, int decoy) {
   lua_newtable(lua);
   lua_createtable(lua, 0, 3);
   lua_pushvalue(lua, -3);
   lua_setfield(lua, -2, "__index");
   lua_pushcfunction(lua, refuse_change);
   lua_setfield(lua, -2, "__newindex");
-  lua_pushvalue(lua, shown);
+  lua_pushvalue(lua, decoy);
   lua_setfield(lua, -2, "__metatable");
   lua_setmetatable(lua, -2);
   lua_remove(lua, -2);
@@ -196,25 +196,25 @@ void open_libraries(lua_State* lua) {
 void open_sandbox(lua_State* lua) {
   open_libraries(lua);
   lua_pushboolean(lua, 0);
-  const int shown = lua_gettop(lua);
+  const int decoy = lua_gettop(lua);
   lua_newtable(lua);
-  make_view(lua, shown);
-  lua_replace(lua, shown);
+  make_view(lua, decoy);
+  lua_replace(lua, decoy);
   for (const char* name :
        {"bit", "cjson", "cmsgpack", "coroutine", "math", "redis", "string", "struct", "table"}) {
     lua_getglobal(lua, name);
-    make_view(lua, shown);
+    make_view(lua, decoy);
     lua_setglobal(lua, name);
   }
   lua_createtable(lua, 0, 1);
   lua_pushcfunction(lua, read_cpu_time);
   lua_setfield(lua, -2, "clock");
-  make_view(lua, shown);
+  make_view(lua, decoy);
   lua_setglobal(lua, "os");
   // The metatable of strings leads to the library `string`.
   push_text(lua, "");
   lua_getmetatable(lua, -1);
-  lua_pushvalue(lua, shown);
+  lua_pushvalue(lua, decoy);
   lua_setfield(lua, -2, "__metatable");
   lua_pop(lua, 2);
 
@@ -223,10 +223,10 @@ void open_sandbox(lua_State* lua) {
   lua_setfield(lua, -2, "__index");
   lua_setmetatable(lua, LUA_GLOBALSINDEX);
   lua_pushvalue(lua, LUA_GLOBALSINDEX);
-  make_view(lua, shown);
+  make_view(lua, decoy);
   lua_pushvalue(lua, -1);
   lua_setglobal(lua, "_G");
-  lua_remove(lua, shown);
+  lua_remove(lua, decoy);
 }
 
 bool load_source(lua_State* lua, std::string_view text, const char* name) {

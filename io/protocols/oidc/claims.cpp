@@ -44,9 +44,9 @@ std::optional<bool> flag_claim(const Claims& claims, const std::string& name) {
 bool has_text(const Texts& texts, std::string_view text) { return std::ranges::count(texts, text) > 0; }
 
 std::string cited(std::string_view text) {
-  const std::string_view shown =
+  const std::string_view excerpt =
       text.substr(0, std::min(text.find_first_of("\r\n"), limits::kProviderQuoteBytesMax));
-  return "'" + for_terminal(shown) + (shown.size() < text.size() ? "...'" : "'");
+  return "'" + for_terminal(excerpt) + (excerpt.size() < text.size() ? "...'" : "'");
 }
 
 }  // namespace patronus::oidc

@@ -119,8 +119,8 @@ Step log_in_by_passkey(AccountService& node, Call& call, Now now) {
       counted(node, visitor, user,
               {user == nullptr ? "passkey" : normal_email(user->email), visitor.client.limit_key}, now,
               [&] { return judge_passkey(node, user, use, true, now); });
-  const LoginProof shown = TRY(std::move(proof));
-  return open_session(node, visitor, session_for(node, visitor, *user, shown), why_used(shown));
+  const LoginProof verified = TRY(std::move(proof));
+  return open_session(node, visitor, session_for(node, visitor, *user, verified), why_used(verified));
 }
 
 const Operation kProofOperations[] = {

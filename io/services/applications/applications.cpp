@@ -186,19 +186,19 @@ std::optional<Problem> take_settings(json::Fields& in, const View& node, const s
 
 // Gives `token` the application's namespaces, and puts the secret into `shown`.
 NamedToken issue_token(View& node, const Caller& caller, const Application& application, ApiToken token,
-                       contract::ApplicationToken& shown, Now now) {
+                       contract::ApplicationToken& issued, Now now) {
   token.created_wall_ms = node.cluster_stamp(now).wall_ms;
   token.created_by = node.state.registry().user_behind(caller.user);
   token.is_kept = false;
   token.expires_wall_ms = 0;
   token.keys.clear();
-  if (application.has_redis) token.redis_namespace = shown.name;
+  if (application.has_redis) token.redis_namespace = issued.name;
   if (token.etcd_namespace.empty()) token.etcd_namespace = application.etcd_namespace;
-  if (!token.is_limited()) token.namespaces.push_back(shown.name);
-  shown.user = token.name;
-  shown.token = auth::new_api_token(node.crypto);
-  shown.token_id = auth::api_token_id(shown.token, node.crypto);
-  return {shown.token_id, std::move(token)};
+  if (!token.is_limited()) token.namespaces.push_back(issued.name);
+  issued.user = token.name;
+  issued.token = auth::new_api_token(node.crypto);
+  issued.token_id = auth::api_token_id(issued.token, node.crypto);
+  return {issued.token_id, std::move(token)};
 }
 
 ApiToken first_token(const std::string& name) { return {name, UserRole::kOperator, {}, 0, 0, ""}; }
@@ -222,14 +222,14 @@ Step add_application(View& node, Call& call, Now now) {
   if (auto problem =
           check_namespaces(node.state, name, application, request.take_over ? Claim::kInUse : Claim::kUnused))
     return *problem;
-  contract::ApplicationToken shown{.name = name, .warnings = exposures_of(node.state, name, application)};
-  NamedToken token = issue_token(node, *call.caller, application, first_token(name), shown, now);
+  contract::ApplicationToken issued{.name = name, .warnings = exposures_of(node.state, name, application)};
+  NamedToken token = issue_token(node, *call.caller, application, first_token(name), issued, now);
   ApplicationOp op = PutApplicationOp{name, std::move(application), Index{}, std::move(token)};
-  return Write{write_by(*call.caller, std::move(op)), [shown](const WriteResult& result, Now) -> Step {
-                 if (result.outcome == Outcome::kOk) return respond_with(shown, 201);
+  return Write{write_by(*call.caller, std::move(op)), [issued](const WriteResult& result, Now) -> Step {
+                 if (result.outcome == Outcome::kOk) return respond_with(issued, 201);
                  return result.outcome == Outcome::kPreconditionFailed
-                            ? application_exists(shown.name, true)
-                            : application_problem(shown.name, result);
+                            ? application_exists(issued.name, true)
+                            : application_problem(issued.name, result);
                }};
 }
 
@@ -320,7 +320,7 @@ Step rotate_application(View& node, Call& call, Now now) {
     const ApiToken& old = *store.api_token(id);
     return old.name != model.name || old.role != model.role || old.namespaces != model.namespaces;
   });
-  contract::ApplicationToken shown{.name = name, .lost_grants = namespaces_with_grants(store, replaced)};
+  contract::ApplicationToken issued{.name = name, .lost_grants = namespaces_with_grants(store, replaced)};
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
   const int64_t overlap_ms = rotation.overlap_seconds * 1000;
   for (const std::string& id : replaced) {
@@ -328,13 +328,13 @@ Step rotate_application(View& node, Call& call, Now now) {
     if (has_expired(old, node.cluster_stamp(now))) continue;
     if (old.expires_wall_ms == 0 || old.expires_wall_ms > now_ms + overlap_ms)
       old.expires_wall_ms = now_ms + overlap_ms;
-    shown.replaced.push_back(token_body(id, old));
+    issued.replaced.push_back(token_body(id, old));
   }
-  NamedToken token = issue_token(node, *call.caller, *store.registry().application(name), model, shown, now);
+  NamedToken token = issue_token(node, *call.caller, *store.registry().application(name), model, issued, now);
   ApplicationOp op = RotateApplicationOp{name, std::move(token), std::move(replaced), overlap_ms};
-  return Write{write_by(*call.caller, std::move(op)), [shown](const WriteResult& result, Now) -> Step {
-                 if (result.outcome != Outcome::kOk) return application_problem(shown.name, result);
-                 return respond_with(shown, 201);
+  return Write{write_by(*call.caller, std::move(op)), [issued](const WriteResult& result, Now) -> Step {
+                 if (result.outcome != Outcome::kOk) return application_problem(issued.name, result);
+                 return respond_with(issued, 201);
                }};
 }
 

@@ -42,22 +42,22 @@ std::optional<size_t> element_rank(const Tree& rows, std::string_view cursor) {
 contract::CollectionElement element_of(ValueType type, const Tree::Entry& row) {
   const bool is_truncated = std::max(row.key.size(), row.value.size()) > limits::kElementBytesMax;
   size_t bytes = 0;
-  const auto shown = [&](std::string_view text) {
+  const auto formatted = [&](std::string_view text) {
     bytes += text.size();
     return contract::AnyBytes::of(is_truncated ? beginning_of_text(text, limits::kTruncatedTextBytes) : text);
   };
   contract::CollectionElement element;
   if (type == ValueType::kHash) {
     const Collection::Named field = Collection::named(row);
-    element.field = shown(field.name);
-    element.value = shown(redis::Field::of(field.payload, protocol::kNewest).value);
+    element.field = formatted(field.name);
+    element.value = formatted(redis::Field::of(field.payload, protocol::kNewest).value);
   } else if (type == ValueType::kSet) {
-    element.member = shown(Collection::named(row).name);
+    element.member = formatted(Collection::named(row).name);
   } else if (type == ValueType::kSortedSet) {
-    element.member = shown(row.key.substr(kScoreBytes));
+    element.member = formatted(row.key.substr(kScoreBytes));
     element.score = redis::real_text(redis::score_in(row.key));
   } else if (type == ValueType::kList) {
-    element.value = shown(row.value);
+    element.value = formatted(row.value);
   } else {
     element.id = redis::id_text(redis::id_in(row.key));
     redis::Unpacker packed(row.value);
@@ -66,7 +66,7 @@ contract::CollectionElement element_of(ValueType type, const Tree::Entry& row) {
       if (is_truncated && element.fields.size() == limits::kTruncatedFields) {
         bytes += fields[i].size() + fields[i + 1].size();
       } else {
-        element.fields.push_back({shown(fields[i]), shown(fields[i + 1])});
+        element.fields.push_back({formatted(fields[i]), formatted(fields[i + 1])});
       }
     }
   }

@@ -131,16 +131,16 @@ Recurrence read_recurrence(json::Fields& in) {
 }
 
 void show_maintenance(const SiteDetails& details, int64_t now_ms, contract::SiteView& view) {
-  const auto shown = [](const Maintenance& window) {
+  const auto window_view = [](const Maintenance& window) {
     return contract::MaintenanceView{
         .from = {window.from_wall_ms}, .until = {window.until_wall_ms}, .reason = window.reason};
   };
-  if (details.maintenance) view.maintenance = shown(*details.maintenance);
+  if (details.maintenance) view.maintenance = window_view(*details.maintenance);
   view.in_maintenance = sdwan::is_in_maintenance(details, now_ms);
   if (!details.recurrence) return;
   view.recurring_maintenance = typed::recurrence_view(*details.recurrence);
   if (const std::optional<Maintenance> next = sdwan::next_recurring_window(details, now_ms)) {
-    view.next_maintenance = shown(*next);
+    view.next_maintenance = window_view(*next);
   } else {
     view.maintenance_problem =
         "this node does not recognise the time zone " + details.recurrence->zone +

@@ -141,19 +141,19 @@ class Reader {
       require_confirmation(row, kPort, "looks like a router port, not a UDP port for probes");
     const std::optional<std::string> whole =
         typed::with_port(address, has_port ? port : lines_.default_port.value_or(0));
-    const std::string shown = sheets::shown(address);
+    const std::string quoted = sheets::shown(address);
     if (!whole) {
       if (port != 0 && !address.ends_with(":" + std::to_string(port)))
-        errors_.add(row.number, kPort, "does not match the port in the address " + shown);
+        errors_.add(row.number, kPort, "does not match the port in the address " + quoted);
     } else if (address.contains(' ')) {
       errors_.add(row.number, kAddress,
-                  shown + " must be host:port; if the column contains postal addresses, map it to none");
+                  quoted + " must be host:port; if the column contains postal addresses, map it to none");
     } else if (address.find_first_not_of("0123456789,") == std::string::npos) {
       errors_.add(row.number, kAddress,
-                  shown + " is a number; format the column as text and re-enter the address");
+                  quoted + " is a number; format the column as text and re-enter the address");
     } else if (!has_port && !lines_.default_port) {
       errors_.add(row.number, kAddress,
-                  shown + " must be host:port unless a port column or a default port is provided");
+                  quoted + " must be host:port unless a port column or a default port is provided");
     }
     return whole.value_or(address);
   }

@@ -292,8 +292,8 @@ void NotifiedCluster::check_all_notifications() {
   pass(20s);  // a leader that was killed last may still become an event
   for (const Instant limit = events_.now() + kPatience; !is_everything_resolved(); pass(1s)) {
     // With a short log, any failing target can leave a gap.
-    const Duration shown = has_attempt("archive_gap", "firing", false) ? kGapShown : Duration{};
-    expect_that(events_.now() < limit + shown, "a notification has no all-clear");
+    const Duration visible_for = has_attempt("archive_gap", "firing", false) ? kGapShown : Duration{};
+    expect_that(events_.now() < limit + visible_for, "a notification has no all-clear");
   }
   std::map<std::pair<std::string, std::string>, std::string> ids;  // by event and state
   for (const Receiver::Attempt& attempt : receiver_.attempts()) {

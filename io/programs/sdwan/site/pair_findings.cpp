@@ -194,19 +194,19 @@ void Pairs::describe(RunState& state) const {
       if ((entry.trouble != routing::Trouble::kNone) != is_troubled || state.pairs.size() == kPairStatesMax)
         continue;
       const contract::PlannedPair& pair = entry.planned;
-      PairState& shown =
+      PairState& row =
           state.pairs.emplace_back(PairState{pair.policy_name, pair.peer_name, pair.networks, "", "pending"});
       const auto path = std::ranges::find(pair.paths, entry.path, &contract::PlannedPath::id);
-      if (path != pair.paths.end()) shown.path = path->line + " > " + path->peer_line;
+      if (path != pair.paths.end()) row.path = path->line + " > " + path->peer_line;
       if (const std::optional<contract::RouteView> view = reports_.view_of(entry.id())) {
-        shown.state = states[static_cast<size_t>(view->state) - 1];
-        shown.reason = view->message;
-        if (view->state == RouteState::kLeftDeadLine && shown.reason.empty())
-          shown.reason = "the selected path is down";
+        row.state = states[static_cast<size_t>(view->state) - 1];
+        row.reason = view->message;
+        if (view->state == RouteState::kLeftDeadLine && row.reason.empty())
+          row.reason = "the selected path is down";
       }
-      if (entry.is_silent && shown.state != "unconfirmed")
-        shown.reason = "all paths are down" + (shown.reason.empty() ? "" : "; " + shown.reason);
-      if (shown.reason.empty() && pair.is_second_choice) shown.reason = "no path meets the policy's limits";
+      if (entry.is_silent && row.state != "unconfirmed")
+        row.reason = "all paths are down" + (row.reason.empty() ? "" : "; " + row.reason);
+      if (row.reason.empty() && pair.is_second_choice) row.reason = "no path meets the policy's limits";
     }
   }
 }

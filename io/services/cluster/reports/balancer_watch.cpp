@@ -76,12 +76,12 @@ void BalancerWatch::heard(const std::string& name, const std::string& source,
                    .redis_port = report.redis_port,
                    .version = agent_text(report.version, report.version.size()),
                    .error = agent_text(report.error, limits::kBalancerErrorBytesMax)};
-  if (const std::optional<contract::CertificateView>& shown = report.certificate) {
-    balancer.said.certificate = {agent_text(shown->fingerprint, shown->fingerprint.size()),
-                                 agent_text(shown->issuer, kShownIssuerBytesMax),
+  if (const std::optional<contract::CertificateView>& served = report.certificate) {
+    balancer.said.certificate = {agent_text(served->fingerprint, served->fingerprint.size()),
+                                 agent_text(served->issuer, kShownIssuerBytesMax),
                                  {},
-                                 shown->not_before,
-                                 shown->not_after};
+                                 served->not_before,
+                                 served->not_after};
     balancer.said.certificate_current = shows_current;
     balancer.said.certificate_overdue = now - balancer.current_at > limits::kBalancerGrace;
   }

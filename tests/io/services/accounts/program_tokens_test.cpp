@@ -38,14 +38,14 @@ TEST_F(ProgramTokens, AreShownAsTheyWereCreatedUntilTheyAreRevoked) {
       R"("name":"Bot \"1\" für 日本","role":"operator","namespaces":["b","a"],"redis_namespace":"c","etcd_namespace":"d")";
   const ApiAnswer made = create(fields + R"(,"expires_at":null)");
   ASSERT_EQ(made.status, 201) << made.body;
-  const picojson::value shown = who_has(made).json().get("token");
+  const picojson::value listed = who_has(made).json().get("token");
   const std::string expected = "{" + fields +
                                R"(,"certificates":0,"hosts":null,"expires_at":null,"created_by":"u","id":")" +
                                made.text("id") + R"(","created_at":")" + rfc3339(wall_ms()) + "\"}";
-  EXPECT_EQ(shown, (ApiAnswer{0, "", expected}.json()));
+  EXPECT_EQ(listed, (ApiAnswer{0, "", expected}.json()));
   picojson::object without_secret = made.json().get<picojson::object>();
   without_secret.erase("token");
-  EXPECT_EQ(picojson::value(without_secret), shown);
+  EXPECT_EQ(picojson::value(without_secret), listed);
   without_secret["last_used_at"] = picojson::value(rfc3339(wall_ms()));
   EXPECT_EQ(api_.ask("GET /api/v1/tokens").json().get("items"),
             picojson::value(picojson::array{picojson::value(without_secret)}));

@@ -104,9 +104,9 @@ TEST_F(ApplicationActivity, OnlyReadersSeeKeysAndNoApplicationSeesAnother) {
     const std::string line = "GET /api/v1/applications/shop/" + route;
     EXPECT_EQ(status(line, blog_), 403) << route;
     EXPECT_EQ(status(line, unlimited), route == "activity" ? 200 : 403) << route;
-    const ApiAnswer shown = api_.ask(line, "", viewer);
-    EXPECT_EQ(shown.status, 200) << route;
-    EXPECT_EQ(shown.body.find("session"), std::string::npos) << shown.body;
+    const ApiAnswer response = api_.ask(line, "", viewer);
+    EXPECT_EQ(response.status, 200) << route;
+    EXPECT_EQ(response.body.find("session"), std::string::npos) << response.body;
   }
   EXPECT_TRUE(get<contract::ApplicationActivity>("/applications/shop/activity", viewer).keys_hidden);
   EXPECT_EQ(get<contract::SlowCommands>("/applications/shop/slow", viewer).items.at(0).bytes,

@@ -58,14 +58,14 @@ TEST_F(BackupStatus, ShowsEachTargetWithItsOwnVerification) {
   report.targets[1].covered_ms = 0;
   report.verified = {{"s3", false, kNow - 7'000, 1, 2, "lost"}, {"file", true, kNow - 8'000, 3, 4, "fine"}};
   const picojson::value targets = status().get("targets");
-  const auto shown = [&](size_t i) {
+  const auto target_text = [&](size_t i) {
     return members(targets.get(i), {"name", "url", "generation", "position", "local_position", "lag_ms",
                                     "last_success", "state_revision", "state_at", "state_problem"}) +
            " " + members(targets.get(i).get("verified"), {"ok", "at", "revision", "rows", "detail"});
   };
-  EXPECT_EQ(shown(0), "file file:///x g 0001abcd:2 00000010:50 3000 " + rfc3339(kNow - 3'000) +
-                          " - - - true " + rfc3339(kNow - 8'000) + " 3 4 fine");
-  EXPECT_EQ(shown(1), "s3 s3://x - - - - - - - - false " + rfc3339(kNow - 7'000) + " 1 2 lost");
+  EXPECT_EQ(target_text(0), "file file:///x g 0001abcd:2 00000010:50 3000 " + rfc3339(kNow - 3'000) +
+                                " - - - true " + rfc3339(kNow - 8'000) + " 3 4 fine");
+  EXPECT_EQ(target_text(1), "s3 s3://x - - - - - - - - false " + rfc3339(kNow - 7'000) + " 1 2 lost");
 }
 
 TEST_F(BackupStatus, AClockThatIsAheadGivesNoNegativeLag) {

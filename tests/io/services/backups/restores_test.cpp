@@ -119,11 +119,11 @@ class Restores : public ::testing::Test {
   }
   // State, rows and error.
   std::string progress() {
-    const test::ApiAnswer shown{200, "", handler_.show().body};
-    EXPECT_EQ(shown.text("id"), kId);
-    EXPECT_EQ(shown.text("by") + " " + shown.text("driven_here") + " " + shown.text("rows_total"),
+    const test::ApiAnswer response{200, "", handler_.show().body};
+    EXPECT_EQ(response.text("id"), kId);
+    EXPECT_EQ(response.text("by") + " " + response.text("driven_here") + " " + response.text("rows_total"),
               "u true 3");
-    return shown.text("state") + " " + shown.text("rows_done") + " " + shown.text("error");
+    return response.text("state") + " " + response.text("rows_done") + " " + response.text("error");
   }
 
   test::ApiNode api_;

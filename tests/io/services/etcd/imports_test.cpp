@@ -169,10 +169,10 @@ TEST_F(EtcdImports, AKeyOnTheOtherApplicationsLeaseShowsAnotherId) {
   for (const char* ns : {"first", "second"})
     import_into(ns, R"({"leases":[{"etcd_id":"0000000000000007","ttl_seconds":60}]})");
   ASSERT_EQ(api_.ask("PUT /api/v1/state/second/a?lease=0000000000000007").status, 201);
-  const int64_t shown = number_in(ask("kv/range", R"({"key":"YQ=="})", second), "lease");
-  EXPECT_NE(shown, 7);
+  const int64_t visible = number_in(ask("kv/range", R"({"key":"YQ=="})", second), "lease");
+  EXPECT_NE(visible, 7);
   const std::string compare =
-      R"({"compare":[{"key":"YQ==","target":"LEASE","lease":")" + std::to_string(shown) + R"("}]})";
+      R"({"compare":[{"key":"YQ==","target":"LEASE","lease":")" + std::to_string(visible) + R"("}]})";
   EXPECT_NE(ask("kv/txn", compare, second).find("succeeded"), std::string::npos);
 }
 

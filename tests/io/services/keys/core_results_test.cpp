@@ -154,11 +154,11 @@ TEST_F(CoreResults, ChangesOfMembersAndOfTheLeaderSayWhatWasDone) {
 TEST_F(CoreResults, TheAgeOfAReadIsRoundedUp) {
   const std::pair<std::optional<Duration>, const char*> ages[] = {
       {{}, ""}, {0ns, "0"}, {1ns, "1"}, {5ms, "5"}, {5ms + 1ns, "6"}};
-  for (const auto& [age, shown] : ages) {
+  for (const auto& [age, formatted] : ages) {
     ReadResult result;
     result.staleness = age;
     for (const std::string path : {"state/app", "sites", "paths", "cluster/history"})
-      EXPECT_EQ(respond(result, "GET /api/v1/" + path).header("X-Patronus-Staleness-Ms"), shown) << path;
+      EXPECT_EQ(respond(result, "GET /api/v1/" + path).header("X-Patronus-Staleness-Ms"), formatted) << path;
   }
 }
 

@@ -58,15 +58,15 @@ class PathsApi : public testing::Test {
 };
 
 TEST_F(PathsApi, APathShowsItsVerdict) {
-  const auto shown = [&] {
+  const auto summary = [&] {
     return members(get("paths?source_site=a").get("items").get(1),
                    {"source_site", "source_endpoint", "destination_site", "destination_endpoint", "status",
                     "latency_ms", "jitter_ms", "packet_loss_pct", "score", "since"});
   };
-  EXPECT_EQ(shown(), "a a:2 b b:1 - - - - - - ");
+  EXPECT_EQ(summary(), "a a:2 b b:1 - - - - - - ");
   judge_paths();
   const int64_t since_ms = (*api_.node).store().base().stamp.wall_ms;
-  EXPECT_EQ(shown(), "a a:2 b b:1 degraded 10 1.5 1.5 70 " + rfc3339(since_ms) + " ");
+  EXPECT_EQ(summary(), "a a:2 b b:1 degraded 10 1.5 1.5 70 " + rfc3339(since_ms) + " ");
   EXPECT_EQ(sources("status=up"), "a:1 a:3 a:4 ");
   EXPECT_EQ(sources("status=down&destination_site=b"), "a:5 ");
   EXPECT_EQ(sources("status=up&source_site=b"), "");
@@ -102,12 +102,12 @@ TEST_F(PathsApi, AFilteredListIsReadInFullPages) {
 }
 
 TEST_F(PathsApi, TheProbeKeyIsThatOfTheSitesGeneration) {
-  const auto shown = [&] {
+  const auto served_key = [&] {
     return sdwan::read_probe_key(api_.ask("GET /api/v1/sites/b/probe-key").body, "b");
   };
-  EXPECT_EQ(shown(), sdwan::probe_key("b", 1, api_.crypto));
+  EXPECT_EQ(served_key(), sdwan::probe_key("b", 1, api_.crypto));
   write(PutSiteOp{"b", false, {"B", {{"b:1", "lte", 0}}, 2}, {}});
-  EXPECT_EQ(shown(), sdwan::probe_key("b", 2, api_.crypto));
+  EXPECT_EQ(served_key(), sdwan::probe_key("b", 2, api_.crypto));
 }
 
 TEST_F(PathsApi, APolicySelectsTheBestPathWithinItsLimits) {
@@ -156,9 +156,9 @@ TEST_F(PathsApi, APolicySelectsTheBestPathWithinItsLimits) {
 
 TEST_F(PathsApi, SitesAndTheSummaryFollowTheVerdicts) {
   const auto site = [&](const std::string& id) {
-    const picojson::value shown = get("sites/" + id);
-    std::string text = members(shown, {"status", "last_seen"});
-    for (const picojson::value& line : json::array_of(shown, "endpoints"))
+    const picojson::value view = get("sites/" + id);
+    std::string text = members(view, {"status", "last_seen"});
+    for (const picojson::value& line : json::array_of(view, "endpoints"))
       text += members(line, {"reachable"});
     return text;
   };
@@ -196,10 +196,10 @@ TEST_F(PathsApi, SamplesAreShownForTheMinutesThatAreAskedFor) {
   static_cast<api::SdwanService&>(*api_.services().bundled).samples = &samples;
   const int64_t now_ms = (*api_.node).cluster_stamp(api_.node.now()).wall_ms;
   for (const auto& [query, minutes] : {std::pair{"", 10}, {"?minutes=1", 1}, {"?minutes=60", 60}}) {
-    const picojson::value shown = get("paths/" + path_id(path(1)) + "/metrics" + query).get("samples");
-    EXPECT_EQ(members(shown.get(0), {"at", "latency_ms", "jitter_ms", "packet_loss_pct", "score"}),
+    const picojson::value view = get("paths/" + path_id(path(1)) + "/metrics" + query).get("samples");
+    EXPECT_EQ(members(view.get(0), {"at", "latency_ms", "jitter_ms", "packet_loss_pct", "score"}),
               rfc3339(now_ms - int64_t{minutes} * 60'000) + " 12.5 0.25 2.5 77 ");
-    EXPECT_EQ(members(shown.get(1), {"latency_ms", "jitter_ms", "packet_loss_pct"}), "- - 100 ");
+    EXPECT_EQ(members(view.get(1), {"latency_ms", "jitter_ms", "packet_loss_pct"}), "- - 100 ");
   }
   static_cast<api::SdwanService&>(*api_.services().bundled).samples = nullptr;
 }

@@ -70,10 +70,10 @@ TEST_F(DatabaseUpkeep, TheHeartbeatIsWrittenAtIntervalsAndAfterTheClockWentBack)
   constexpr int64_t kStart = 1'700'000'000'000;
   const int64_t half = in_ms(limits::kProjectionHeartbeat) / 2;
   Database database = open_database(path);
-  for (const auto& [now, shown] : {std::pair(0, 0), {1, 0}, {2, 2}, {3, 2}, {4, 4}, {-9, -9}}) {
+  for (const auto& [now, expected] : {std::pair(0, 0), {1, 0}, {2, 2}, {3, 2}, {4, 4}, {-9, -9}}) {
     commit(database, {}, kStart + now * half);
     EXPECT_EQ(test::sql(path, "SELECT value FROM meta WHERE key = 'heartbeat_at'"),
-              rfc3339(kStart + shown * half) + "\n");
+              rfc3339(kStart + expected * half) + "\n");
   }
 }
 

@@ -264,11 +264,11 @@ std::optional<tls::ServedInfo> certificate_shown(const Address& listener, const 
   std::string name = host;
   if (tls::is_dns_name(name))
     SSL_ctrl(session.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
-  const X509* shown =
+  const X509* certificate =
       SSL_connect(session.get()) == 1 ? SSL_get0_peer_certificate(session.get()) : nullptr;
-  if (shown != nullptr) SSL_shutdown(session.get());
+  if (certificate != nullptr) SSL_shutdown(session.get());
   ERR_clear_error();
-  return shown == nullptr ? std::nullopt : tls::served_info(tls::to_pem(shown));
+  return certificate == nullptr ? std::nullopt : tls::served_info(tls::to_pem(certificate));
 }
 
 }  // namespace patronus::ctl::balancer

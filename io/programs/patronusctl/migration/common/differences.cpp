@@ -23,12 +23,12 @@ void print_differences(const std::vector<Difference>& differences) {
   std::map<std::string_view, size_t> repeated;  // of the reasons that were shown
   size_t others = 0;
   for (const Difference& difference : differences) {
-    size_t& shown = by_reason[difference.reason];
-    if (shown == kShownPerReason || by_kind[difference.kind] == kShownPerKind) {
-      ++(shown > 0 ? repeated[difference.reason] : others);
+    size_t& printed = by_reason[difference.reason];
+    if (printed == kShownPerReason || by_kind[difference.kind] == kShownPerKind) {
+      ++(printed > 0 ? repeated[difference.reason] : others);
       continue;
     }
-    ++shown;
+    ++printed;
     ++by_kind[difference.kind];
     std::string subject = difference.database ? "database " + std::to_string(*difference.database) : "";
     if (difference.key.text || difference.key.base64)
