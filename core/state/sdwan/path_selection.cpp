@@ -195,27 +195,27 @@ void Selection::set_back(int64_t wall_ms) {
 
 PathScan scan_paths(const Tables& tables, const PolicyPair& pair) {
   const PolicyFields& fields = pair.policy->fields;
-  PathScan survey;
-  if (!fields.enabled) return survey;
+  PathScan scan;
+  if (!fields.enabled) return scan;
   bool is_complete = true;
   Badness of_best;
   for (const Tables::PathRow* row : tables.paths_of(*pair.source, *pair.destination)) {
     is_complete = is_complete && row->second;
     if (!row->second) continue;
     const PathVerdict& path = row->second->verdict;
-    survey.is_any_up = survey.is_any_up || path.status != PathStatus::kDown;
+    scan.is_any_up = scan.is_any_up || path.status != PathStatus::kDown;
     if (obstacle_of(fields, path)) continue;
     const Badness own = badness(pair, path);
-    if (survey.best != nullptr && own >= of_best) continue;
-    survey.best = &path;
+    if (scan.best != nullptr && own >= of_best) continue;
+    scan.best = &path;
     of_best = own;
   }
-  if (survey.best != nullptr) {
-    survey.compliance = Compliance::kWithin;
+  if (scan.best != nullptr) {
+    scan.compliance = Compliance::kWithin;
   } else if (is_complete) {
-    survey.compliance = Compliance::kOutside;
+    scan.compliance = Compliance::kOutside;
   }
-  return survey;
+  return scan;
 }
 
 std::vector<const PathKey*> fallback_order(const Tables& tables, const PolicyPair& pair) {
@@ -248,19 +248,19 @@ std::optional<Selection> next_selection(const Tables& tables, const PolicyPair& 
     before = &next.emplace();
     next->first_wall_ms = next->since_wall_ms = stamp.wall_ms;
   }
-  const PathScan survey = scan_paths(tables, pair);
-  const Decision decision = decide(tables, pair, *before, survey.best, at, stamp.lease_ms);
-  const bool needs_second = survey.best == nullptr && survey.is_any_up && tables.has(protocol::kUplinks);
+  const PathScan scan = scan_paths(tables, pair);
+  const Decision decision = decide(tables, pair, *before, scan.best, at, stamp.lease_ms);
+  const bool needs_second = scan.best == nullptr && scan.is_any_up && tables.has(protocol::kUplinks);
   const uint64_t second = needs_second ? second_choice_of(tables, pair, before->second_choice) : 0;
   if (!decision.leaves && second == before->second_choice && decision.due_lease_ms == before->due_lease_ms &&
-      survey.compliance == before->compliance)
+      scan.compliance == before->compliance)
     return next;
   if (!next) next = *before;
   next->due_lease_ms = decision.due_lease_ms;
   next->second_choice = second;
-  if (survey.compliance != next->compliance) close_period(*next, stamp.wall_ms);
-  next->compliance = survey.compliance;
-  if (decision.leaves) switch_path(*next, survey.best, *decision.leaves, stamp);
+  if (scan.compliance != next->compliance) close_period(*next, stamp.wall_ms);
+  next->compliance = scan.compliance;
+  if (decision.leaves) switch_path(*next, scan.best, *decision.leaves, stamp);
   if (tables.pair_count() > limits::kPairsWithLongHistoryMax) shorten_history(*next, stamp.wall_ms);
   return next;
 }

@@ -160,7 +160,7 @@ class AccessScan {
 constexpr std::string_view kNamespaceCursor = "namespace:";
 constexpr std::string_view kApplicationCursor = "application:";
 
-void add_role(AccessScan& survey, const AccessHolder& holder) {
+void add_role(AccessScan& scan, const AccessHolder& holder) {
   const UserRole role = holder.who.role;
   if (role == UserRole::kMember) return;
   AccessItem item = holder.model;
@@ -168,29 +168,29 @@ void add_role(AccessScan& survey, const AccessHolder& holder) {
   item.resources = {role == UserRole::kAdmin ? "everything" : "the dashboard and all non-private namespaces"};
   item.access = role == UserRole::kAdmin ? "administer" : role == UserRole::kOperator ? "write" : "read";
   item.through = role_words(role);
-  survey.add(std::move(item));
+  scan.add(std::move(item));
 }
 
 // Returns the cursor.
-std::string scan_user(AccessScan& survey, const StateView& store, const User& user, std::string_view after) {
+std::string scan_user(AccessScan& scan, const StateView& store, const User& user, std::string_view after) {
   const Registry& registry = store.registry();
   const AccessHolder holder = holder_for(user);
   const std::string_view last = after.substr(after.find(':') + 1);
-  if (after.empty()) add_role(survey, holder);
+  if (after.empty()) add_role(scan, holder);
   const bool is_at_applications = after.starts_with(kApplicationCursor);
   const auto& settings = registry.configured();
   for (auto at = is_at_applications ? settings.end() : settings.upper_bound(last); at != settings.end();
        ++at) {
-    survey.begin_subject();
+    scan.begin_subject();
     store.meter().add(limits::kLookedKeyWork);
     if (!at->second.grants.empty() && registry.owner_of(at->first).empty())
-      survey.add_namespace(holder.who, holder.model, at->first);
-    if (survey.is_full()) return std::string(kNamespaceCursor) + at->first;
+      scan.add_namespace(holder.who, holder.model, at->first);
+    if (scan.is_full()) return std::string(kNamespaceCursor) + at->first;
   }
   const auto& applications = registry.applications();
   for (auto at = applications.upper_bound(is_at_applications ? last : ""); at != applications.end(); ++at) {
-    survey.add_application(holder, at->first, at->second);
-    if (survey.is_full()) return std::string(kApplicationCursor) + at->first;
+    scan.add_application(holder, at->first, at->second);
+    if (scan.is_full()) return std::string(kApplicationCursor) + at->first;
   }
   return {};
 }
@@ -207,9 +207,9 @@ Step report_user_access(View& node, Call& call, Now) {
     for (const std::string& id : store.registry().tokens_created_by(user->id))
       report.created_tokens.push_back(listed_token(node, id));
   }
-  AccessScan survey(store, paging.limit);
-  if (!user->disabled) report.cursor = scan_user(survey, store, *user, paging.after);
-  report.items = survey.take();
+  AccessScan scan(store, paging.limit);
+  if (!user->disabled) report.cursor = scan_user(scan, store, *user, paging.after);
+  report.items = scan.take();
   return respond_with(report);
 }
 
@@ -217,11 +217,11 @@ Step report_user_access(View& node, Call& call, Now) {
 constexpr std::string_view kTokenCursor = "token:";
 constexpr std::string_view kUserCursor = "user:";
 
-void add_personal_tokens(AccessScan& survey, const StateView& store, const User& user, const std::string& name,
+void add_personal_tokens(AccessScan& scan, const StateView& store, const User& user, const std::string& name,
                          int64_t now_ms) {
   for (const PersonalToken& token : user.access.tokens) {
     if (token.expires_wall_ms <= now_ms || !is_for_application(token, store.registry(), name)) continue;
-    survey.add({.holder_kind = "personal_token",
+    scan.add({.holder_kind = "personal_token",
               .holder_id = token.id,
               .holder = token.name,
               .application = name,
@@ -234,12 +234,12 @@ void add_personal_tokens(AccessScan& survey, const StateView& store, const User&
 }
 
 // Returns the cursor.
-std::string scan_application(AccessScan& survey, View& node, const std::string& name,
+std::string scan_application(AccessScan& scan, View& node, const std::string& name,
                              const Application& application, std::string_view after, Now now) {
   const StateView& store = node.state;
   const Stamp time = node.cluster_stamp(now);
   const std::string_view last = after.substr(after.find(':') + 1);
-  if (after.empty()) survey.add_public_paths(name, application);
+  if (after.empty()) scan.add_public_paths(name, application);
   const bool is_at_users = after.starts_with(kUserCursor);
   const auto& tokens = store.registry().tokens();
   for (auto at = is_at_users ? tokens.end() : tokens.upper_bound(last); at != tokens.end(); ++at) {
@@ -249,14 +249,14 @@ std::string scan_application(AccessScan& survey, View& node, const std::string& 
                            .holder_id = id,
                            .holder = token.name,
                            .last_used_at = {node.gateway.token_uses().last(store, id)}};
-    survey.add_application({{id, token.role, &token}, nullptr, model}, name, application);
-    if (survey.is_full()) return std::string(kTokenCursor) + id;
+    scan.add_application({{id, token.role, &token}, nullptr, model}, name, application);
+    if (scan.is_full()) return std::string(kTokenCursor) + id;
   }
   for (const User* user : store.accounts().users_after(is_at_users ? last : "", limits::kUsersMax)) {
     if (user->disabled) continue;
-    survey.add_application(holder_for(*user), name, application);
-    add_personal_tokens(survey, store, *user, name, time.wall_ms);
-    if (survey.is_full()) return std::string(kUserCursor) + user->id;
+    scan.add_application(holder_for(*user), name, application);
+    add_personal_tokens(scan, store, *user, name, time.wall_ms);
+    if (scan.is_full()) return std::string(kUserCursor) + user->id;
   }
   return {};
 }
@@ -267,10 +267,10 @@ Step report_application_access(View& node, Call& call, Now now) {
   const std::optional<Application> application = find_application(node.state, name);
   if (!application) return no_such_application(name);
   node.state.meter().add(node.state.accounts().user_count());
-  AccessScan survey(node.state, paging.limit);
+  AccessScan scan(node.state, paging.limit);
   contract::Slice<AccessItem> page{.cursor =
-                                       scan_application(survey, node, name, *application, paging.after, now)};
-  page.items = survey.take();
+                                       scan_application(scan, node, name, *application, paging.after, now)};
+  page.items = scan.take();
   return respond_with(page);
 }
 

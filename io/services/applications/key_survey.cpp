@@ -55,37 +55,37 @@ void examine(const std::string& ns, const KeyView& stored, contract::KeyScan& fo
     rank_key(found.queues, [](const contract::SizedKey& k) { return k.length; }, ns, stored, key);
 }
 
-void scan_some(const Keys& keys, Scan& survey) {
-  const std::string& ns = survey.namespaces.back();
+void scan_some(const Keys& keys, Scan& scan) {
+  const std::string& ns = scan.namespaces.back();
   const Space& space = keys.space(ns);
-  auto at = space.items.lower_bound(survey.next_key);
-  const size_t until = std::min(survey.examined_here + kScanStepKeys, survey.examined_max);
-  for (; at != space.items.end() && survey.examined_here < until; ++at, ++survey.examined_here) {
+  auto at = space.items.lower_bound(scan.next_key);
+  const size_t until = std::min(scan.examined_here + kScanStepKeys, scan.examined_max);
+  for (; at != space.items.end() && scan.examined_here < until; ++at, ++scan.examined_here) {
     keys.meter().add(limits::kLookedKeyWork);
-    if (const KeyView stored = at->view(); keys.is_visible(space, stored)) examine(ns, stored, survey.found);
+    if (const KeyView stored = at->view(); keys.is_visible(space, stored)) examine(ns, stored, scan.found);
   }
-  if (at != space.items.end() && survey.examined_here < survey.examined_max) {
-    survey.next_key = at->key();
+  if (at != space.items.end() && scan.examined_here < scan.examined_max) {
+    scan.next_key = at->key();
     return;
   }
-  survey.namespaces.pop_back();
-  survey.next_key.clear();
-  survey.examined_here = 0;
+  scan.namespaces.pop_back();
+  scan.next_key.clear();
+  scan.examined_here = 0;
 }
 
-Step continue_scan(View& node, const std::shared_ptr<Scan>& survey) {
-  if (!survey->namespaces.empty()) scan_some(node.state.kv(), *survey);
-  if (!survey->namespaces.empty()) {
+Step continue_scan(View& node, const std::shared_ptr<Scan>& scan) {
+  if (!scan->namespaces.empty()) scan_some(node.state.kv(), *scan);
+  if (!scan->namespaces.empty()) {
     return Read{ClientRead{{}, ReachedQuery{}, Consistency::kStale, {}, {}},
-                [&node, survey](const ReadResult&, Now) { return continue_scan(node, survey); }};
+                [&node, scan](const ReadResult&, Now) { return continue_scan(node, scan); }};
   }
-  for (auto* list : {&survey->found.largest, &survey->found.queues}) {
+  for (auto* list : {&scan->found.largest, &scan->found.queues}) {
     for (contract::SizedKey& sized : *list) {
-      if (node.gateway.authorize(survey->caller, Action::kRead, sized.ns) != Permission::kGiven)
+      if (node.gateway.authorize(scan->caller, Action::kRead, sized.ns) != Permission::kGiven)
         sized.key.clear();
     }
   }
-  return respond_with(survey->found);
+  return respond_with(scan->found);
 }
 
 Step scan_application(View& node, Call& call, Now) {
@@ -93,14 +93,14 @@ Step scan_application(View& node, Call& call, Now) {
       call.request, ReachedQuery{}, Consistency::kLinearizable,
       [&node, caller = *call.caller, name = call.request.path_param("name")](const ReadResult&, Now) -> Step {
         if (auto problem = check_visible(node.state, caller, name)) return *problem;
-        const auto survey = std::make_shared<Scan>(Scan{caller});
+        const auto scan = std::make_shared<Scan>(Scan{caller});
         for (std::string& ns : find_application(node.state, name)->namespaces(name)) {
           const size_t count = node.state.kv().count(ns);
-          survey->found.keys += count;
-          if (count > 0) survey->namespaces.push_back(std::move(ns));
+          scan->found.keys += count;
+          if (count > 0) scan->namespaces.push_back(std::move(ns));
         }
-        survey->examined_max = kScannedKeysMax / std::max<size_t>(survey->namespaces.size(), 1);
-        return continue_scan(node, survey);
+        scan->examined_max = kScannedKeysMax / std::max<size_t>(scan->namespaces.size(), 1);
+        return continue_scan(node, scan);
       });
 }
 

@@ -162,7 +162,7 @@ void Recorder::follow_problems(const RecordingNode& node, const Scanner& scanner
   });
 }
 
-void Recorder::take(const Scan& survey, SubjectKind whole, Look& look) {
+void Recorder::take(const Scan& scan, SubjectKind whole, Look& look) {
   const auto has_place = [&](const std::string& identity) {
     const auto track = tracks_.find(identity);
     return look.open.contains(identity) || (track != tracks_.end() && track->second.is_due);
@@ -174,9 +174,9 @@ void Recorder::take(const Scan& survey, SubjectKind whole, Look& look) {
     const bool is_of_whole = event.subject.is_of_network() == (whole == SubjectKind::kNetwork);
     if (is_of_whole && has_place(identity) && !event.code.starts_with("more_")) ++places;
   }
-  size_t rest = survey.left_out;
+  size_t rest = scan.left_out;
   EventSeverity severity = EventSeverity::kWarning;
-  for (const ClusterEvent& problem : survey.problems) {
+  for (const ClusterEvent& problem : scan.problems) {
     const std::string identity = identity_of(problem);
     if (look.seen.contains(identity) || look.is_planned(problem)) continue;
     if (!has_place(identity)) {

@@ -55,7 +55,7 @@ class Recorder {
 
   void add_outages(const RecordingNode& node, EventWrite& write);
   void follow_problems(const RecordingNode& node, const Scanner& scanner, EventWrite& write);
-  void take(const Scan& survey, contract::SubjectKind whole, Look& look);
+  void take(const Scan& scan, contract::SubjectKind whole, Look& look);
   void see(const contract::ClusterEvent& problem, Look& look);
   [[nodiscard]] Duration hold_down_of(const contract::ClusterEvent& problem, const Look& look) const;
   void continue_event(StoredEvent stored, Track& track, const Look& look, EventWrite& write) const;

@@ -209,14 +209,14 @@ events::Scan SdwanService::scan_alarms(const events::SubjectIds& subjects, Now n
     return subjects.contains(alarm.site != nullptr ? alarm.site->id : alarm.policies.front()->id) ||
            others++ <= limits::kOpenEventsMax;
   });
-  events::Scan survey{.left_out = present.left_out};
+  events::Scan scan{.left_out = present.left_out};
   for (sdwan::Alarm& alarm : present.all) {
     const contract::EventSubject subject = subject_of_alarm(alarm);
     const std::string command =
         subject.kind == contract::SubjectKind::kSite     ? "patronusctl site show " + subject.id
         : subject.kind == contract::SubjectKind::kPolicy ? "patronusctl policy show " + subject.id
                                                          : "patronusctl alarm list";
-    survey.problems.push_back({.code = std::string(alarm.code),
+    scan.problems.push_back({.code = std::string(alarm.code),
                              .subject = subject,
                              .severity = alarm.is_critical ? contract::EventSeverity::kCritical
                                                            : contract::EventSeverity::kWarning,
@@ -225,7 +225,7 @@ events::Scan SdwanService::scan_alarms(const events::SubjectIds& subjects, Now n
                              .command = command,
                              .began_at = {alarm.code.ends_with("_down") ? alarm.since_wall_ms : 0}});
   }
-  return survey;
+  return scan;
 }
 
 std::unique_ptr<events::AlarmContext> SdwanService::alarm_context(Now now) const {

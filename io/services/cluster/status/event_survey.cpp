@@ -28,14 +28,14 @@ contract::EventSubject subject_of_finding(const findings::Finding& finding) {
 events::Scan scan_findings(const ClusterService& node, Now now) {
   const contract::ClusterStatus status = status_without_advice(node, now);
   const ReportsById reports = all_reports(node, now);
-  events::Scan survey{.is_upgrading = status.upgrade_held};
+  events::Scan scan{.is_upgrading = status.upgrade_held};
   for (findings::Finding& finding : findings_in(node.self, status, reports, now.wall.unix_ms)) {
-    survey.is_upgrading = survey.is_upgrading || finding.code == "mixed_versions";
+    scan.is_upgrading = scan.is_upgrading || finding.code == "mixed_versions";
     if ((finding.severity == findings::Severity::kOk && finding.code != kAdviceWithEvent) ||
         std::ranges::count(kFindingsWithoutEvent, finding.code) > 0)
       continue;
     const bool is_critical = finding.severity == findings::Severity::kCritical;
-    survey.problems.push_back(
+    scan.problems.push_back(
         {.code = finding.code,
          .subject = subject_of_finding(finding),
          .severity = is_critical ? contract::EventSeverity::kCritical : contract::EventSeverity::kWarning,
@@ -46,9 +46,9 @@ events::Scan scan_findings(const ClusterService& node, Now now) {
   }
   for (const contract::NodeView& view : status.nodes) {
     if (view.state != "expected" && (!view.healthy || !reports.contains(view.id)))
-      survey.unheard.insert(view.id);
+      scan.unheard.insert(view.id);
   }
-  return survey;
+  return scan;
 }
 
 }  // namespace

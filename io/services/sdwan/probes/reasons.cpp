@@ -146,9 +146,9 @@ std::string no_path_reason(const Tables& tables, const PolicyPair& pair) {
     if (std::ranges::all_of(site->fields.endpoints, is_down))
       return "all uplinks of site \"" + site->fields.name + "\" are unreachable";
   }
-  const PathScan survey = scan_paths(tables, pair);
-  if (survey.compliance == Compliance::kUnmeasured) return "some of its paths have not been measured yet";
-  return survey.is_any_up ? "no path meets the policy's limits" : "all of its paths are down";
+  const PathScan scan = scan_paths(tables, pair);
+  if (scan.compliance == Compliance::kUnmeasured) return "some of its paths have not been measured yet";
+  return scan.is_any_up ? "no path meets the policy's limits" : "all of its paths are down";
 }
 
 // A line without a cost matters if it would win at the cost 0.

@@ -39,10 +39,10 @@ class Recording : public testing::Test {
   std::optional<BatchOp> look(events::Recorder& recorder) {
     events::Scanner own = api::scanner_of(api_.services().cluster, api_.node.now());
     const auto all_findings = [&] {
-      events::Scan survey = findings_;
+      events::Scan scan = findings_;
       for (contract::ClusterEvent& problem : own.findings().problems)
-        survey.problems.push_back(std::move(problem));
-      return survey;
+        scan.problems.push_back(std::move(problem));
+      return scan;
     };
     return recorder.look({state(), api_.node.now().mono, wall_ms(), std::chrono::seconds(1), true, true},
                          {all_findings, own.alarms, std::move(own.context), own.rows});

@@ -118,11 +118,11 @@ void add_key_rows(const char* heading, const std::vector<contract::SizedKey>& ke
 int show_application(Cluster& cluster, const AppNameOptions& options) {
   const auto application = call(cluster, to(contract::kGetApplication, options.name));
   const auto activity = attempt(cluster, to(contract::kGetApplicationActivity, options.name));
-  const auto survey = attempt(cluster, to(contract::kScanApplication, options.name));
+  const auto scan = attempt(cluster, to(contract::kScanApplication, options.name));
   if (cluster.printer().is_json()) {
     picojson::object all = json_of(application).get<picojson::object>();
     all["activity"] = is_success(activity) ? json_of(activity) : picojson::value();
-    all["keys"] = is_success(survey) ? json_of(survey) : picojson::value();
+    all["keys"] = is_success(scan) ? json_of(scan) : picojson::value();
     print_line(picojson::value(all).serialize());
     return kOk;
   }
@@ -150,8 +150,8 @@ int show_application(Cluster& cluster, const AppNameOptions& options) {
                                                            : ", last used at " + shown(token.last_used_at)));
   }
   if (is_success(activity)) add_activity_rows(*activity, rows);
-  add_key_rows("large key", survey->largest, rows);
-  add_key_rows("queue", survey->queues, rows);
+  add_key_rows("large key", scan->largest, rows);
+  add_key_rows("queue", scan->queues, rows);
   print_rows(rows);
   print_warnings_of(*application);
   warn_of_incomplete_figures(activity, *activity);

@@ -60,90 +60,90 @@ struct Scan {
   bool has_writers = false;
 };
 
-void scan_key(const MovedKey& key, const Side& destination, const Content* present, Scan& survey,
+void scan_key(const MovedKey& key, const Side& destination, const Content* present, Scan& scan,
               CheckReport& report) {
   const Content content(key);
   ++report.keys;
   report.bytes += content.quota_bytes;
-  survey.has_kubernetes = survey.has_kubernetes || is_of_kubernetes(key.key);
+  scan.has_kubernetes = scan.has_kubernetes || is_of_kubernetes(key.key);
   if (const std::string error = destination.check_key(key).value_or(key.error); !error.empty())
-    return survey.not_copied[error].add(key.key);
-  survey.candidates += is_candidate(key) ? 1U : 0U;
-  if (key.ttl_seconds != 0) survey.expiring.add(key.key);
+    return scan.not_copied[error].add(key.key);
+  scan.candidates += is_candidate(key) ? 1U : 0U;
+  if (key.ttl_seconds != 0) scan.expiring.add(key.key);
   if (present != nullptr && present->is_copy_of(content)) return;
-  if (key.key.size() + key.value.size() > kEtcdDefaultRequestBytes) survey.large.add(key.key);
-  ++survey.written_keys;
-  survey.written_bytes += content.quota_bytes;
+  if (key.key.size() + key.value.size() > kEtcdDefaultRequestBytes) scan.large.add(key.key);
+  ++scan.written_keys;
+  scan.written_bytes += content.quota_bytes;
   if (present == nullptr) return;
-  survey.conflicts.add(key.key);
-  survey.replaced_bytes += present->quota_bytes;
+  scan.conflicts.add(key.key);
+  scan.replaced_bytes += present->quota_bytes;
 }
 
 Scan scan_sides(Side& source, Side& destination, const MoveOptions& options, CheckReport& report) {
-  Scan survey;
+  Scan scan;
   KeyProgress progress;
   Contents present = read_contents(destination, options.prefix);
   const auto begin = std::chrono::steady_clock::now();
   std::set<uint64_t> leases;
   source.for_each_key(options.prefix, Side::Read::kSnapshot, [&](MovedKey&& key) {
     const auto there = present.extract(key.key);
-    scan_key(key, destination, there.empty() ? nullptr : &there.mapped(), survey, report);
+    scan_key(key, destination, there.empty() ? nullptr : &there.mapped(), scan, report);
     if (key.lease != 0) leases.insert(key.lease);
     progress.tell(report.keys, "checked");
   });
-  for (const auto& [key, content] : present) survey.extra.add(key);
+  for (const auto& [key, content] : present) scan.extra.add(key);
   if (const auto all = options.prefix.empty() ? source.leases() : std::nullopt)
     leases.insert(all->begin(), all->end());
   for (const uint64_t lease : leases) {
     if (const std::optional<int64_t> seconds = source.lease_seconds(lease))
-      survey.lease_seconds.push_back(*seconds);
+      scan.lease_seconds.push_back(*seconds);
     progress.tell(report.keys, "checked; now checking leases");
   }
   source.for_each_key(options.prefix, Side::Read::kNames, [&](MovedKey&& key) {
-    survey.has_writers = survey.has_writers || key.mod_revision > source.snapshot_revision();
+    scan.has_writers = scan.has_writers || key.mod_revision > source.snapshot_revision();
   });
   // The copy makes the same reads, and reads as much again at the destination.
   const std::chrono::duration<double> reads = std::chrono::steady_clock::now() - begin;
   const size_t writes =
-      survey.written_keys / limits::kBatchOpsMax + survey.candidates + survey.lease_seconds.size();
+      scan.written_keys / limits::kBatchOpsMax + scan.candidates + scan.lease_seconds.size();
   report.estimated_seconds =
       static_cast<uint64_t>(std::ceil(2 * reads.count() + static_cast<double>(writes) * kSecondsPerWrite +
-                                      static_cast<double>(survey.written_bytes) / kWrittenBytesPerSecond));
-  return survey;
+                                      static_cast<double>(scan.written_bytes) / kWrittenBytesPerSecond));
+  return scan;
 }
 
-void judge_scan(const Scan& survey, const Side& source, const MoveOptions& options, CheckReport& report) {
-  for (const auto& [reason, keys] : survey.not_copied)
+void judge_scan(const Scan& scan, const Side& source, const MoveOptions& options, CheckReport& report) {
+  for (const auto& [reason, keys] : scan.not_copied)
     report.problem("not_copied", keys.text() + " can't be copied: " + reason);
   const std::string conflicts =
-      "the destination has " + survey.conflicts.text() + " with a different value or lease";
-  if (survey.conflicts.count > 0 && options.replaces)
+      "the destination has " + scan.conflicts.text() + " with a different value or lease";
+  if (scan.conflicts.count > 0 && options.replaces)
     report.warning("exists", conflicts + ", which the copy will overwrite");
-  if (survey.conflicts.count > 0 && !options.replaces)
+  if (scan.conflicts.count > 0 && !options.replaces)
     report.problem("exists", conflicts + "; use --replace to overwrite");
-  if (report.keys == 0 && options.mirrors && survey.extra.count > 0) {
-    report.problem("mirror", empty_source_text(source, options, survey.extra.count));
+  if (report.keys == 0 && options.mirrors && scan.extra.count > 0) {
+    report.problem("mirror", empty_source_text(source, options, scan.extra.count));
   } else if (report.keys == 0) {
     report.warning("source_empty", options.prefix.empty() ? "the source has no keys"
                                                           : "the source has no keys with this prefix");
-  } else if (survey.extra.count > 0) {
-    report.warning("extra", "found " + survey.extra.text() + " only at the destination" +
+  } else if (scan.extra.count > 0) {
+    report.warning("extra", "found " + scan.extra.text() + " only at the destination" +
                                 (options.mirrors ? ", which --mirror will delete"
                                                  : "; use --mirror to delete extra keys"));
   }
-  if (survey.has_writers)
+  if (scan.has_writers)
     report.warning("writers", "clients are writing to " + source.name() + "; stop them before copying");
   const auto short_leases =
-      static_cast<size_t>(std::ranges::count_if(survey.lease_seconds, [&](int64_t seconds) {
+      static_cast<size_t>(std::ranges::count_if(scan.lease_seconds, [&](int64_t seconds) {
         return std::cmp_less_equal(seconds, report.estimated_seconds);
       }));
   if (short_leases > 0) {
     report.warning("leases", counted(short_leases, "lease") +
                                  " may expire before the copy finishes, deleting any attached keys");
-  } else if (!survey.lease_seconds.empty()) {
-    report.ok("leases", counted(survey.lease_seconds.size(), "lease") +
+  } else if (!scan.lease_seconds.empty()) {
+    report.ok("leases", counted(scan.lease_seconds.size(), "lease") +
                             " will be copied; clients must start renewing within " +
-                            counted(static_cast<uint64_t>(std::ranges::min(survey.lease_seconds)), "second"));
+                            counted(static_cast<uint64_t>(std::ranges::min(scan.lease_seconds)), "second"));
   }
 }
 
@@ -166,14 +166,14 @@ CheckReport check_import(Cluster& cluster, const MoveTarget& target, EtcdSide& e
                          const MoveOptions& options) {
   CheckReport report{{target.finding}};
   ClusterSide ours(cluster, target.ns);
-  const Scan survey = scan_sides(etcd, ours, options, report);
-  judge_scan(survey, etcd, options, report);
-  const uint64_t added = survey.written_bytes + survey.lease_seconds.size() * kLeaseQuotaBytes;
-  check_quotas(cluster, MovedProtocol::kEtcd, {{target.ns, added - std::min(added, survey.replaced_bytes)}},
+  const Scan scan = scan_sides(etcd, ours, options, report);
+  judge_scan(scan, etcd, options, report);
+  const uint64_t added = scan.written_bytes + scan.lease_seconds.size() * kLeaseQuotaBytes;
+  check_quotas(cluster, MovedProtocol::kEtcd, {{target.ns, added - std::min(added, scan.replaced_bytes)}},
                report);
   report.ok("revisions",
             "revisions will be higher than etcd's, so clients that resume a watch will relist their keys");
-  if (survey.has_kubernetes &&
+  if (scan.has_kubernetes &&
       !call(cluster, to(contract::kGetNamespace, target.ns)).result.settings.history_bytes) {
     report.warning("history", "Kubernetes needs a longer history; run patronusctl namespace set " +
                                   target.ns + " --preset kubernetes");
@@ -185,19 +185,19 @@ CheckReport check_export(Cluster& cluster, const MoveTarget& target, EtcdSide& e
                          const MoveOptions& options) {
   CheckReport report{{target.finding}};
   ClusterSide ours(cluster, target.ns);
-  const Scan survey = scan_sides(ours, etcd, options, report);
-  judge_scan(survey, ours, options, report);
+  const Scan scan = scan_sides(ours, etcd, options, report);
+  judge_scan(scan, ours, options, report);
   if (const std::optional<EtcdStatus> status = etcd.status()) {
-    judge_capacity(*status, survey.written_bytes, report);
+    judge_capacity(*status, scan.written_bytes, report);
   } else {
     report.warning("quota_unknown", "cannot read the etcd database size with these credentials");
   }
-  if (survey.large.count > 0)
-    report.warning("large_values", "etcd accepts " + survey.large.text() +
+  if (scan.large.count > 0)
+    report.warning("large_values", "etcd accepts " + scan.large.text() +
                                        " only if --max-request-bytes is raised above its default of 1.5 MiB");
-  if (survey.expiring.count > 0)
-    report.ok("expiry", survey.expiring.text() +
-                            " with a TTL will be attached to a lease that expires at the same time");
+  if (scan.expiring.count > 0)
+    report.ok("expiry",
+              scan.expiring.text() + " with a TTL will be attached to a lease that expires at the same time");
   report.warning("revisions",
                  "revisions will differ in etcd, so clients that watch keys or hold locks must be restarted "
                  "after the export");

@@ -83,50 +83,50 @@ std::string tally_text(const KeyTally& tally, const std::string& before, const s
   return before + counted(tally.count, "key") + after + ": " + tally.examples;
 }
 
-void check_keys(const SourceScan& survey, Copier& copier, CheckReport& report) {
+void check_keys(const SourceScan& scan, Copier& copier, CheckReport& report) {
   const size_t findings = report.findings.size();
   for (const Difference& refused : copier.report().differences)
     report.problem("database", "database " + shown(refused.database) + " can't be copied: " + refused.reason);
-  if (survey.of_modules.count > 0)
-    report.problem("module_types", tally_text(survey.of_modules, "cannot copy ", " with a module data type"));
-  if (survey.refused.count > 0)
-    report.problem("key_limits", tally_text(survey.refused, "the destination can't store ", ""));
-  if (survey.unreadable.count > 0)
-    report.problem("unreadable", tally_text(survey.unreadable, "the source refused to return ", ""));
-  if (survey.with_field_expiry.count > 0 && !copier.context().to.has_field_expiry()) {
-    report.problem("field_expiry", tally_text(survey.with_field_expiry,
+  if (scan.of_modules.count > 0)
+    report.problem("module_types", tally_text(scan.of_modules, "cannot copy ", " with a module data type"));
+  if (scan.refused.count > 0)
+    report.problem("key_limits", tally_text(scan.refused, "the destination can't store ", ""));
+  if (scan.unreadable.count > 0)
+    report.problem("unreadable", tally_text(scan.unreadable, "the source refused to return ", ""));
+  if (scan.with_field_expiry.count > 0 && !copier.context().to.has_field_expiry()) {
+    report.problem("field_expiry", tally_text(scan.with_field_expiry,
                                               "the destination does not support HPEXPIRE, so the fields of ",
                                               " would never expire"));
   }
-  if (survey.shortened.count > 0)
-    report.warning("long_ttl", tally_text(survey.shortened, "the TTL of ", " will be capped at ten years"));
-  if (survey.keys == 0) {
+  if (scan.shortened.count > 0)
+    report.warning("long_ttl", tally_text(scan.shortened, "the TTL of ", " will be capped at ten years"));
+  if (scan.keys == 0) {
     report.warning("source_empty", copier.context().from.name() + " has no keys");
   } else if (report.findings.size() == findings) {
     report.ok("keys", "the destination can store every key");
   }
 }
 
-void check_destination_keys(const SourceScan& survey, Copier& copier, CheckReport& report) {
+void check_destination_keys(const SourceScan& scan, Copier& copier, CheckReport& report) {
   const CopyOptions& options = copier.options();
-  if (survey.existing.count + survey.extra.count == 0)
+  if (scan.existing.count + scan.extra.count == 0)
     return report.ok("destination", "the destination is empty");
   if (options.follows && !options.mirrors)
     return report.problem("destination", "--follow requires an empty destination or --mirror");
-  if (survey.existing.count > 0) {
+  if (scan.existing.count > 0) {
     report.warning("exists",
                    copier.context().replaces
-                       ? tally_text(survey.existing, "the copy will overwrite ", "")
-                       : tally_text(survey.existing,
+                       ? tally_text(scan.existing, "the copy will overwrite ", "")
+                       : tally_text(scan.existing,
                                     "without --replace, the destination keeps its existing value for ", ""));
   }
-  if (survey.extra.count == 0) return;
+  if (scan.extra.count == 0) return;
   if (!options.mirrors)
-    return report.warning("extra", tally_text(survey.extra, "without --mirror, the destination keeps ",
+    return report.warning("extra", tally_text(scan.extra, "without --mirror, the destination keeps ",
                                               " not present in the source"));
-  if (const std::optional<std::string> refusal = copier.mirror_refusal(static_cast<int64_t>(survey.keys)))
+  if (const std::optional<std::string> refusal = copier.mirror_refusal(static_cast<int64_t>(scan.keys)))
     return report.problem("mirror", "--mirror will not delete any keys because " + *refusal);
-  report.warning("extra", tally_text(survey.extra, "--mirror will delete ", " not present in the source"));
+  report.warning("extra", tally_text(scan.extra, "--mirror will delete ", " not present in the source"));
 }
 
 void check_following(Copier& copier, CheckReport& report) {
@@ -142,16 +142,16 @@ void check_following(Copier& copier, CheckReport& report) {
 
 // A check can't measure writes, so it scales the reads that it has timed. The source is read twice. Writing a
 // key to the destination and comparing it costs several short reads, and so does a run of its elements.
-uint64_t estimate_seconds(const SourceScan& survey) {
+uint64_t estimate_seconds(const SourceScan& scan) {
   constexpr double kReadsPerKey = 12;
   constexpr double kReadsPerElement = 1;
   constexpr double kMsPerMiB = 30;
   const double read_ms =
-      static_cast<double>(survey.destination_ms) / static_cast<double>(std::max<uint64_t>(survey.keys, 500));
-  const double ms = 2 * static_cast<double>(survey.source_ms) +
-                    read_ms * (kReadsPerKey * static_cast<double>(survey.keys) +
-                               kReadsPerElement * static_cast<double>(survey.elements)) +
-                    kMsPerMiB * static_cast<double>(survey.bytes) / limits::kMiB;
+      static_cast<double>(scan.destination_ms) / static_cast<double>(std::max<uint64_t>(scan.keys, 500));
+  const double ms = 2 * static_cast<double>(scan.source_ms) +
+                    read_ms * (kReadsPerKey * static_cast<double>(scan.keys) +
+                               kReadsPerElement * static_cast<double>(scan.elements)) +
+                    kMsPerMiB * static_cast<double>(scan.bytes) / limits::kMiB;
   return static_cast<uint64_t>(ms / 1'000) + 1;
 }
 
@@ -168,22 +168,22 @@ CheckReport check_move(Cluster& cluster, const MoveTarget& target, Copier& copie
   if (copier.options().follows) check_following(copier, report);
   Result<> usable = copier.check_servers();
   copier.find_databases();
-  const SourceScan survey = scan_source(copier, imports);
+  const SourceScan scan = scan_source(copier, imports);
   if (usable.ok()) usable = sides.from.check_current();
   if (!usable.ok()) report.problem("replication", usable.message());
-  check_keys(survey, copier, report);
-  check_destination_keys(survey, copier, report);
+  check_keys(scan, copier, report);
+  check_destination_keys(scan, copier, report);
   // What --mirror frees in one database doesn't count for another, which may have a quota of its own.
   AddedBytes added;
   uint64_t all_added = 0;
-  for (const auto& [database, bytes] : survey.added_bytes)
+  for (const auto& [database, bytes] : scan.added_bytes)
     all_added += added[redis_database(target.ns, database)] =
         static_cast<uint64_t>(std::max<int64_t>(bytes, 0));
   imports ? check_quotas(cluster, MovedProtocol::kRedis, added, report)
           : check_server_memory(server, all_added, report);
-  report.keys = survey.keys;
-  report.bytes = survey.bytes;
-  report.estimated_seconds = estimate_seconds(survey);
+  report.keys = scan.keys;
+  report.bytes = scan.bytes;
+  report.estimated_seconds = estimate_seconds(scan);
   return report;
 }
 

@@ -71,8 +71,8 @@ std::string element_refusal(ValueType type, const Element& element) {
 
 class DatabaseScan {
  public:
-  DatabaseScan(Copier& copier, int64_t database, bool imports, SourceScan& survey)
-      : context_(copier.context()), database_(database), imports_(imports), scan_(survey) {}
+  DatabaseScan(Copier& copier, int64_t database, bool imports, SourceScan& scan)
+      : context_(copier.context()), database_(database), imports_(imports), scan_(scan) {}
 
   void read_source() {
     CopyProgress progress("checking", database_, context_.from.key_count());
@@ -178,14 +178,14 @@ void KeyTally::add(int64_t database, const std::string& key, const std::string& 
 }
 
 SourceScan scan_source(Copier& copier, bool imports) {
-  SourceScan survey;
+  SourceScan scan;
   for (auto& [number, database] : copier.databases()) {
     if (!database.select()) continue;
-    DatabaseScan of_database(copier, number, imports, survey);
+    DatabaseScan of_database(copier, number, imports, scan);
     of_database.read_source();
     of_database.note_extra(database.find_extra_keys(), copier.options().mirrors);
   }
-  return survey;
+  return scan;
 }
 
 }  // namespace patronus::ctl::moving
