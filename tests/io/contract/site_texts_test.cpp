@@ -20,9 +20,9 @@ using TextCases = std::vector<std::pair<std::string, std::string>>;
 void expect_read(const auto& read, const auto& describe, const TextCases& cases) {
   for (const auto& [text, expected] : cases) {
     const auto result = read(text);
-    const std::optional<Error> mistake = result.failure();
-    const std::string got = mistake ? "!" + mistake->message : describe(*result);
-    const bool is_wanted_mistake = mistake && expected.starts_with('!') && got.contains(expected.substr(1));
+    const std::optional<Error> error = result.failure();
+    const std::string got = error ? "!" + error->message : describe(*result);
+    const bool is_wanted_mistake = error && expected.starts_with('!') && got.contains(expected.substr(1));
     EXPECT_TRUE(is_wanted_mistake || got == expected) << text << " gives " << got << ", not " << expected;
   }
 }
