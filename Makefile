@@ -177,7 +177,7 @@ test-package: build-dev
 	@$(BUILD) dev manuals
 	@DPKG_DEB_COMPRESSOR_TYPE=none deploy/package/build.sh $(DEV) $(DEV) > /dev/null
 
-surface: build-dev ## record new routes, fields, commands, flags and metrics in tests/fixtures/surface.txt and the reference manual
+surface: build-dev ## record new routes, fields, commands, flags and metrics in tests/fixtures (surface.txt, openapi.json) and the reference manual
 	@deploy/deps.sh unit
 	@$(BUILD) dev -DPATRONUS_TESTS=ON write-reference
 	@$(DEV)/write-reference deploy/docs/reference

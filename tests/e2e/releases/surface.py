@@ -115,10 +115,13 @@ def _tables(root: Path) -> Iterator[str]:
             yield from (f"{subject} {found}" for found in re.findall(pattern, (root / name).read_text()))
 
 
-def surface(patronusd: Path, patronusctl: Path, sources: Path) -> set[str]:
+def openapi_document(patronusd: Path) -> Any:
     with Cluster(1) as cluster:
         cluster.nodes[0].program = patronusd
-        document = cluster.start().nodes[0].ask("GET", "/api/v1/openapi.json").json()
+        return cluster.start().nodes[0].ask("GET", "/api/v1/openapi.json").json()
+
+
+def surface(document: Any, patronusd: Path, patronusctl: Path, sources: Path) -> set[str]:
     return {*_Api(document).lines(), *_command(patronusd), *_command(patronusctl), *_tables(sources)}
 
 

@@ -1,18 +1,26 @@
 """What the latest release offered is still there, and nothing more is required, unless the changelog has the upgrade step.
-`make surface` records the present surface."""
+`make surface` records the present surface, and the OpenAPI document from which `make lint` generates the dashboard's types."""
 
 from __future__ import annotations
 
+import json
 import sys
+from typing import Any
 
 from case import Case, main
 from certificates import patronusctl
 from cluster import ROOT, binary
 from fixtures import FIXTURES
 from releases import LATEST
-from surface import breaks, surface, unexplained, upgrade_steps
+from surface import breaks, openapi_document, surface, unexplained, upgrade_steps
 
 FILE = FIXTURES / "surface.txt"
+OPENAPI_FILE = FIXTURES / "openapi.json"
+
+
+def openapi_text(document: Any) -> str:
+    """The version is replaced, so that raising it doesn't change the fixture."""
+    return json.dumps({**document, "info": {**document["info"], "version": "0"}}, indent=1) + "\n"
 
 
 def recorded() -> set[str]:
@@ -26,8 +34,10 @@ def unexplained_breaks(now: set[str]) -> list[str]:
 
 class Surface(Case):
     def test_all_is_recorded(self) -> None:
-        now = surface(binary(), patronusctl(), ROOT)
+        document = openapi_document(binary())
+        now = surface(document, binary(), patronusctl(), ROOT)
         self.assertEqual(sorted(now ^ recorded()), [], "this has changed; record it with make surface")
+        self.assertTrue(openapi_text(document) == OPENAPI_FILE.read_text(), "the OpenAPI document has changed; record it with make surface")
         self.saw(f"{len(now)} lines")
 
     def test_each_break_since_the_latest_release_has_an_upgrade_step(self) -> None:
@@ -49,11 +59,13 @@ class Surface(Case):
 
 
 def record() -> None:
-    now = surface(binary(), patronusctl(), ROOT)
+    document = openapi_document(binary())
+    now = surface(document, binary(), patronusctl(), ROOT)
     if found := unexplained_breaks(now):
         sys.exit("nothing is recorded, since programs would break and CHANGELOG.md has no upgrade step for them:\n" + "\n".join(found))
     print(f"{len(now - recorded())} lines are new, and {len(recorded() - now)} are gone")
     FILE.write_text("\n".join(sorted(now)) + "\n")
+    OPENAPI_FILE.write_text(openapi_text(document))
 
 
 if __name__ == "__main__":
