@@ -14,12 +14,14 @@ import sys
 import tempfile
 from pathlib import Path
 
+from api_types import generate_api_types
 from new_files import changed_since, has_commit, latest_release, new_files
 from tidy import check_with_tidy
 
 HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[1]
 NODE_TOOLS = PROJECT / "build" / "lint"
+PAGE_TYPES = PROJECT / "io/services/web/types.ts"
 BASE = "20a673b"
 LANGUAGES = {".h": "C++", ".cpp": "C++", ".py": "Python", ".sh": "shell", ".js": "JavaScript", ".mjs": "JavaScript",
              ".cjs": "JavaScript"}
@@ -60,13 +62,17 @@ def has_correct_types(root: Path, names: list[str]) -> bool:
                "module": "preserve", "types": ["node"], "typeRoots": [str(NODE_TOOLS / "node_modules/@types")],
                # The dashboard's modules are served side by side, and import each other that way.
                "rootDirs": [str(folder) for folder in root.glob("io/services/web/pages/**")]}
+    files = [root / name for name in names]
+    if any(name.startswith("io/services/web/") for name in names):
+        files += [generate_api_types(NODE_TOOLS), PAGE_TYPES]
     with tempfile.NamedTemporaryFile("w", suffix=".json") as project:
-        json.dump({"compilerOptions": options, "files": [str(root / name) for name in names]}, project)
+        json.dump({"compilerOptions": options, "files": [str(file) for file in files]}, project)
         project.flush()
         done = subprocess.run([str(NODE_TOOLS / "node_modules/.bin/tsc"), "--pretty", "false", "--project", project.name],
                               cwd=root, stdout=subprocess.PIPE, text=True, check=False)
     findings = re.findall(r"^\S.*\n(?: .*\n)*", done.stdout, re.MULTILINE)
-    ours = [one for one in findings if one.startswith("error") or one.split("(")[0] in names]
+    checked = {file.resolve() for file in files}
+    ours = [finding for finding in findings if finding.startswith("error") or (root / finding.split("(")[0]).resolve() in checked]
     print("".join(ours), end="", flush=True)
     return not ours and (done.returncode == 0 or bool(findings))
 

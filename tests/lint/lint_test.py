@@ -81,6 +81,14 @@ class Lint(unittest.TestCase):
         self.write("tests/a.py", FAULTY["flake8"][1])
         self.assert_findings("flake8")
 
+    def test_pages_are_checked_against_the_api_and_for_vague_names(self):
+        page = "io/services/web/pages/a.js"
+        self.write(page, "/** @param {Api.SitesResponse} page */\nexport const first = page => page.items[0].name;\n"
+                         "/** @type {Api.Path['status']} */\nexport const unmeasured = null;\n")
+        self.assert_clean()
+        self.write(page, "/** @param {Api.Site} one */\nexport const label = one => one.no_such_field;\n")
+        self.assert_findings("eslint, tsc")
+
     def test_old_files_are_exempt_when_moved_rewritten_or_imported(self):
         for name, text in (*FAULTY.values(), ("core/old.h", "inline int* pointer = 0;\n")):
             self.write(name, text)

@@ -3,7 +3,7 @@ import { update } from "./state.js";
 
 /**
  * A value is null where nothing answered, and undefined where nothing was measured.
- * @typedef {{name: any, values: (?number | undefined)[]}} Series
+ * @typedef {{name: unknown, values: (?number | undefined)[]}} Series
  * `times` are the beginnings of the steps, in ms. `marks` are vertical lines. `gap` is the text for an undefined value.
  * @typedef {{title: string, unit: string, times: number[], step: number, series: Series[], limit?: ?number,
  *   marks: {at: number, text: string}[], most?: number, gap?: string}} Plot

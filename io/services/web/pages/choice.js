@@ -16,7 +16,7 @@ export class Choice {
   /** Each change makes a new set, so that counts can be memoized. @type {Set<string>} */
   #ids = new Set();
   #anchor = ""; // the row at which a range begins
-  #among = memoized((/** @type {any[]} */ rows, /** @type {Set<string>} */ ids) => rows.filter(row => ids.has(row.id)));
+  #among = memoized((/** @type {Row[]} */ rows, /** @type {Set<string>} */ ids) => rows.filter(row => ids.has(row.id)));
   #count_chosen = memoized((/** @type {Row[]} */ rows, /** @type {Set<string>} */ ids) => rows.filter(row => ids.has(row.id)).length);
 
   /** @param {string} table the table's id */
@@ -25,7 +25,7 @@ export class Choice {
   }
 
   /** @template {Row} R @param {R[]} rows @returns {R[]} */
-  among = rows => this.#among(rows, this.#ids);
+  among = rows => /** @type {R[]} */ (this.#among(rows, this.#ids));
   /** How many of the chosen rows match the table's filter. */
   shown_count = () => this.#count_chosen(shown_rows(this.table), this.#ids);
 

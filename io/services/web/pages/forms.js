@@ -12,14 +12,14 @@ export function ask_live(options) {
   const values = Object.fromEntries(fields.map(({ name, value }) => [name, value ?? ""]));
   const oninput = (/** @type {{ target: HTMLInputElement }} */ { target }) => {
     values[target.name] = target.type === "checkbox" ? target.checked : target.value;
-    /** @type {any} */ (app).dialog.command = options.command(values);
+    app.dialog.command = options.command(values);
     update();
   };
   ask({ ...options, fields: fields.map(definition => ({ ...definition, oninput })), command: options.command(values) });
 }
 
 // A field outside of a dialog.
-/** @type {(options: any, problem?: any) => any} */
+/** @type {(options: any, problem?: ?RequestError) => object} */
 export const input = field;
 
 /** @type {(field: string, reason: string) => Problem} */
@@ -27,7 +27,7 @@ export const invalid = (field, reason) => new Problem(422, { errors: [{ field, r
 
 /** Shows what a form would destroy, and lets it pass when it is sent again. @param {string[]} losses */
 export function confirm_losses(losses) {
-  const { dialog } = /** @type {any} */ (app);
+  const { dialog } = app;
   if (losses.length === 0 || dialog.confirmed === dialog.command) return;
   dialog.confirmed = dialog.command;
   throw new Problem(409, { detail: `this will ${losses.join(", and ")}. Click ${dialog.label} again to confirm` });

@@ -4,7 +4,8 @@ import { app } from "./state.js";
 import { contact, session } from "./api.js";
 import { as_installed, command, quoted } from "./ui.js";
 
-const status = () => /** @type {any} */ (app).data.status?.value;
+/** @type {() => Api.ClusterStatus | undefined} */
+const status = () => app.data.status?.value;
 /** @type {() => string} */
 const program = () => status()?.ctl_command ?? "";
 const SIGNS = { local: /^build\//, compose: /^docker compose /, kubernetes: /^kubectl / };

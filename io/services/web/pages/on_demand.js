@@ -4,7 +4,7 @@ import { app, update } from "./state.js";
 import { wake } from "./poll.js";
 import { icon, title } from "./ui.js";
 
-/** @typedef {{title: () => string, needs: () => any[], view: () => unknown}} Page */
+/** @typedef {{title: () => string, needs: () => object[], view: () => unknown}} Page */
 
 const TIMEOUT_MS = 4000; // the balancer needs up to three seconds to notice a node that hangs
 const TIMEOUT_FACTOR_MAX = 8; // each attempt waits longer, since a slow line needs more time for the map's land

@@ -6,7 +6,7 @@ import { count, folded } from "./ui.js";
 
 /**
  * `detail` is shown beside the name, and is searched too. The form gets `value`.
- * @typedef {{name: string, detail: string, value: any}} Option
+ * @typedef {{name: string, detail: string, value: unknown}} Option
  */
 
 const OPTIONS_SHOWN = 8;
@@ -99,7 +99,7 @@ export class Picker {
     );
   }
 
-  view = (/** @type {?{errors?: {field: string}[]}} */ problem) => {
+  view = (/** @type {?Partial<RequestError>} */ problem) => {
     const input = h("input", {
       name: this.name,
       value: this.#text,

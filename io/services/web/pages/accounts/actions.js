@@ -2,11 +2,6 @@
 import { app } from "./state.js";
 import { read_all } from "./api.js";
 
-/**
- * @typedef {{revision: number, at: string, user_id: ?string, action: string, object: string, detail: string, user_name?: ?string,
- *   object_name?: ?string}} AuditRecord
- */
-
 /** "{}" stands for the record's object. @type {Record<string, string>} */
 const ACTION_TEXTS = {
   "app.add": "added application {}",
@@ -89,22 +84,22 @@ const names = new WeakMap();
 /** If its user or token is gone, the record's name for it, or else the id. @type {(id: string, recorded?: ?string) => string} */
 function name_of(id, recorded) {
   for (const list of [app.data.users?.value, app.data.tokens?.value].filter(Boolean)) {
-    if (!names.has(list)) names.set(list, new Map(list.items.map((/** @type {Record<string, string>} */ account) => [account.id, account.name || account.email])));
+    if (!names.has(list)) names.set(list, new Map(list.items.map((/** @type {Api.User} */ account) => [account.id, account.name || account.email])));
     const name = names.get(list)?.get(id);
     if (name) return name;
   }
   return recorded ?? id;
 }
 
-/** Who, the words before the object, the object, and the words after it. @param {AuditRecord} record */
+/** Who, the words before the object, the object, and the words after it. @param {Api.AuditRecord} record */
 export function action_parts({ user_id, action, object, user_name, object_name }) {
   // A node of a later release may record an action that this page doesn't know.
   const [before, after] = (ACTION_TEXTS[action] ?? `performed ${action} {}`).split("{}");
   return [user_id ? name_of(user_id, user_name) : "The cluster", ` ${before}`, after === undefined ? "" : name_of(object, object_name), after ?? ""];
 }
 
-/** @param {AuditRecord} record */
+/** @param {Api.AuditRecord} record */
 export const action_text = record => action_parts(record).join("");
 
-/** A stolen session is no ordinary login. @param {AuditRecord} record */
+/** A stolen session is no ordinary login. @param {Api.AuditRecord} record */
 export const is_login = ({ action }) => ["session.open", "session.end", "app.login"].includes(action);

@@ -1,26 +1,24 @@
 // A user's own second factors: passkeys, an authenticator app and recovery codes.
 import { h } from "./view.js";
-import { app as state, notify } from "./state.js";
+import { app, notify } from "./state.js";
 import { Problem, explain, refresh, session, write } from "./api.js";
 import { ask } from "./dialog.js";
 import { expire } from "./poll.js";
 import { button, card, command, count, pending, table } from "./ui.js";
 
-/** @type {any} */
-const app = state;
 const QUIET_ZONE = 4;
 const FRESH = "You must have logged in within the last 10 minutes.";
 
 const has_factors_here = () => session.user && !session.user.provider;
 export const own_factors = () => (has_factors_here() ? [{ name: "factors", path: "auth/factors", every: 5 }] : []);
 
-/** @type {(method: string, path: string, body?: object) => Promise<any>} */
+/** @type {<Response>(method: string, path: string, body?: object) => Promise<Response>} */
 const send = (method, path, body) => write(method, `auth/${path}`, body, { keyed: false });
 
 // Returns the view of new recovery codes, if there are any.
-/** @type {(method: string, path: string, body?: object) => Promise<any>} */
+/** @type {(method: string, path: string, body?: object) => Promise<unknown>} */
 async function change(method, path, body) {
-  const codes = (await send(method, path, body))?.recovery_codes ?? [];
+  const codes = /** @type {?Api.RecoveryCodes} */ (await send(method, path, body))?.recovery_codes ?? [];
   expire("factors", "sessions", "users");
   // The answer says whether the user lacks a factor.
   refresh().catch(() => {});
@@ -32,7 +30,7 @@ async function change(method, path, body) {
   );
 }
 
-/** @type {(rows: string[]) => any} */
+/** @type {(rows: string[]) => object} */
 function qr_code(rows) {
   const size = rows.length + 2 * QUIET_ZONE;
   const squares = rows.flatMap((row, y) => [...row].map((dark, x) => (dark === "1" ? `M${x + QUIET_ZONE} ${y + QUIET_ZONE}h1v1h-1z` : "")));
@@ -44,6 +42,7 @@ function qr_code(rows) {
 }
 
 async function add_app() {
+  /** @type {Api.TotpSecretResponse | undefined} */
   const made = await send("POST", "totp/secret").catch(problem => void notify("critical", explain(problem)));
   if (!made) return;
   ask({
@@ -53,10 +52,10 @@ async function add_app() {
     text: "Scan the QR code with your authenticator app, or enter the key manually.",
     fields: [
       { name: "qr", view: () => qr_code(made.qr_code) },
-      { name: "key", view: () => h("div", { key: "key" }, command(made.secret.match(/.{4}/g).join(" "), { is_elsewhere: true })) },
+      { name: "key", view: () => h("div", { key: "key" }, command(made.secret.match(/.{4}/g)?.join(" "), { is_elsewhere: true })) },
       { name: "code", label: "Verification code", required: true, autocomplete: "one-time-code", inputmode: "numeric" },
     ],
-    run: (/** @type {any} */ { code }) => change("POST", "totp", { challenge: made.challenge, code }),
+    run: (/** @type {{code: string}} */ { code }) => change("POST", "totp", { challenge: made.challenge, code }),
   });
 }
 
@@ -67,7 +66,7 @@ const add_passkey = () =>
     holds_page: session.user.lacks_factor,
     text: "A passkey lets you log in without a password. Once you add one, your password alone is no longer enough to log in.",
     fields: [{ name: "name", label: "Name", required: true, hint: "Describe where the passkey is stored, such as your laptop or a security key." }],
-    run: async (/** @type {any} */ { name }) =>
+    run: async (/** @type {{name: string}} */ { name }) =>
       change("POST", "passkeys", { name, ...(await create_passkey(await send("POST", "passkeys/options"))) }),
   });
 
@@ -82,9 +81,9 @@ const removable = (name, detail, path) => ({
   act: () => ask({ title: `Remove ${name}`, label: "Remove", danger: true, text: FRESH, run: () => change("DELETE", path) }),
 });
 
-/** @type {(factors: any) => Row[]} */
+/** @type {(factors: Api.Factors) => Row[]} */
 function rows_of({ totp, passkeys, recovery_codes }) {
-  const rows = passkeys.map((/** @type {any} */ key) =>
+  const rows = passkeys.map(key =>
     removable(key.name, `passkey, added ${key.created_at.slice(0, 10)}`, `passkeys/${key.id}`),
   );
   if (totp) rows.push(removable("Authenticator app", "six-digit codes", "totp"));
@@ -101,6 +100,7 @@ function rows_of({ totp, passkeys, recovery_codes }) {
 
 export function factors_card() {
   if (!has_factors_here()) return null;
+  /** @type {Api.Factors | undefined} */
   const factors = app.data.factors?.value;
   const rows = factors ? rows_of(factors) : [];
   const role = { role: "member" };
@@ -151,12 +151,12 @@ async function credential(action, publicKey) {
   }
 }
 
-/** @type {(options: any) => Promise<object>} */
+/** The OpenAPI document leaves these options to the WebAuthn standard. @type {(options: With<PublicKeyCredentialCreationOptionsJSON, "excludeCredentials">) => Promise<object>} */
 async function create_passkey(options) {
   const { response } = await credential("create", {
     ...options,
     user: { ...options.user, id: decoded(options.user.id) },
-    excludeCredentials: options.excludeCredentials.map((/** @type {any} */ descriptor) => ({ ...descriptor, id: decoded(descriptor.id) })),
+    excludeCredentials: options.excludeCredentials.map(descriptor => ({ ...descriptor, id: decoded(descriptor.id) })),
   });
   const key = response.getPublicKey?.();
   if (!key) throw new Problem(400, { detail: "this browser or password manager doesn't provide the passkey's public key" });
@@ -168,7 +168,7 @@ async function create_passkey(options) {
 }
 
 // Without a password, the authenticator must ask for a PIN or a fingerprint.
-/** @type {(options: any, is_alone: boolean, ids?: string[]) => Promise<object>} */
+/** @type {(options: Api.PasskeyChallengeResponse, is_alone: boolean, ids?: string[]) => Promise<Api.PasskeyUse>} */
 export async function use_passkey(options, is_alone, ids = []) {
   const allowCredentials = ids.map(id => ({ type: "public-key", id: decoded(id) }));
   const { rawId, response } = await credential("get", { ...options, allowCredentials, userVerification: is_alone ? "required" : "preferred" });

@@ -6,16 +6,13 @@ import { ask } from "./dialog.js";
 import { expire } from "./poll.js";
 import { button, card, count, empty, folded, pending, quoted, table } from "./ui.js";
 
-/** @typedef {{ name: string, users: string[], mod_revision: number }} Group */
-/** @typedef {{ id: string, name: string, email: string }} User */
-
 const USERS_SHOWN = 50;
 
-/** @type {() => User[]} */
+/** @type {() => Api.User[]} */
 const all_users = () => app.data.users?.value?.items ?? [];
-/** @type {(group: Group) => string} */
+/** @type {(group: Api.Group) => string} */
 const group_path = group => `groups/${encodeURIComponent(group.name)}`;
-/** @type {(group: Group) => object} */
+/** @type {(group: Api.Group) => object} */
 const if_unchanged = group => ({ headers: { "If-Match": `"${group.mod_revision}"` } });
 
 // The choice is kept apart from the check boxes, since the filter hides some of them. Present members come first.
@@ -24,7 +21,7 @@ function members_field(members) {
   const chosen = new Set(members);
   const users = [...all_users()].sort((a, b) => Number(chosen.has(b.id)) - Number(chosen.has(a.id)));
   let filter = "";
-  const box = (/** @type {User} */ { id, name, email }) => {
+  const box = (/** @type {Api.User} */ { id, name, email }) => {
     const onchange = () => {
       if (!chosen.delete(id)) chosen.add(id);
       update();
@@ -53,7 +50,7 @@ function members_field(members) {
   return { name: "users", view, read: () => [...chosen] };
 }
 
-/** @type {(group?: Group) => void} */
+/** @type {(group?: Api.Group) => void} */
 const edit_group = group =>
   ask({
     title: group ? `Edit group ${group.name}` : "Add a group",
@@ -68,7 +65,7 @@ const edit_group = group =>
     },
   });
 
-/** @type {(group: Group) => void} */
+/** @type {(group: Api.Group) => void} */
 const remove_group = group =>
   ask({
     title: `Delete group ${group.name}`,
@@ -86,13 +83,13 @@ const remove_group = group =>
 export const all_groups = { name: "groups", every: 5, load: () => read_all("groups") };
 
 const COLUMNS = [
-  { name: "Name", value: (/** @type {Group} */ group) => group.name },
-  { name: "Members", width: "25%", value: (/** @type {Group} */ group) => group.users.length },
+  { name: "Name", value: (/** @type {Api.Group} */ group) => group.name },
+  { name: "Members", width: "25%", value: (/** @type {Api.Group} */ group) => group.users.length },
   {
     name: "Actions",
     class: "end",
     value: () => "",
-    view: (/** @type {Group} */ group) => [
+    view: (/** @type {Api.Group} */ group) => [
       button("Edit", () => edit_group(group), /** @type {any} */ ({ kind: "plain", role: "admin", name: `Edit group ${group.name}` })),
       button("Delete", () => remove_group(group), /** @type {any} */ ({ kind: "plain", role: "admin", name: `Delete group ${group.name}` })),
     ],

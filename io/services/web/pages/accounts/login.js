@@ -1,6 +1,6 @@
 // The login: with a password and perhaps a second factor, with a passkey alone, or at the provider.
 import { h } from "./view.js";
-import { app as state, notify, update } from "./state.js";
+import { app, notify, update } from "./state.js";
 import { explain, finish_login, log_in, log_out, login_step, read, session, write } from "./api.js";
 import { ask } from "./dialog.js";
 import { input } from "./forms.js";
@@ -9,18 +9,16 @@ import { pause } from "./poll.js";
 import { destination } from "./return.js";
 import { icon, title } from "./ui.js";
 
-/** @type {any} */
-const app = state;
 const ASK_AGAIN_MS = 1000;
 const ATTEMPTS = 8;
 const WAY_BACK = "patronus-way-back";
 
-/** @type {{ busy: boolean, problem: any }} */
+/** @type {{ busy: boolean, problem: ?RequestError }} */
 export const form = { busy: false, problem: null };
 // A password that was right, and the fields that can complete it.
 /** @type {?{ email: string, password: string, fields: string[], passkey_ids: string[] }} */
 let half = null;
-/** @type {?{ public_url?: string, passkeys?: boolean, provider?: string }} */
+/** @type {?Partial<Api.LoginMethodsResponse>} */
 let methods = null;
 let is_returning = false;
 
@@ -46,10 +44,10 @@ async function run(step) {
   }
 }
 
-/** @type {(step: (values: any) => Promise<unknown>) => (event: any) => void} */
+/** @type {(step: (values: Record<string, string>) => Promise<unknown>) => (event: Event & {target: HTMLFormElement}) => void} */
 export const submit = step => event => {
   event.preventDefault();
-  const values = Object.fromEntries(new FormData(event.target));
+  const values = /** @type {Record<string, string>} */ (Object.fromEntries(new FormData(event.target)));
   run(() => step(values));
 };
 
@@ -58,7 +56,7 @@ export const fault = () =>
   h("div", { class: "note critical", role: "alert", key: "fault" }, icon("critical"), h("span", {}, explain(form.problem)));
 
 // For a request that does no harm twice, if a node dies.
-/** @type {(request: () => Promise<any>) => Promise<any>} */
+/** @type {<T>(request: () => Promise<T>) => Promise<T>} */
 async function with_retries(request) {
   for (let attempt = 1; ; ++attempt) {
     try {
@@ -76,7 +74,7 @@ export async function begin_with_password(email, password) {
     await log_in(email, password);
   } catch (/** @type {any} */ problem) {
     if (problem.code !== "second_factor_required") throw problem;
-    half = { email, password, fields: problem.errors.map((/** @type {any} */ error) => error.field), passkey_ids: problem.passkey_ids };
+    half = { email, password, fields: problem.errors.map((/** @type {Api.Problem["errors"][number]} */ error) => error.field), passkey_ids: problem.passkey_ids };
   }
 }
 
@@ -90,6 +88,7 @@ const ask_passkey = async (/** @type {boolean} */ is_alone) =>
   use_passkey(await with_retries(() => login_step("passkeys/challenge")), is_alone, half?.passkey_ids);
 
 async function go_to_provider(query = "") {
+  /** @type {Api.BeginSsoLoginResponse} */
   const { location: next } = await with_retries(() => login_step(`sso/begin${query}`));
   try {
     sessionStorage.setItem(WAY_BACK, location.hash);
@@ -124,7 +123,7 @@ async function ask_methods() {
   update();
 }
 
-/** @type {(label: string, step: () => Promise<unknown>, kind?: string) => any} */
+/** @type {(label: string, step: () => Promise<unknown>, kind?: string) => object} */
 const other_way = (label, step, kind = "") =>
   h("button", { type: "button", class: kind, key: label, "aria-disabled": form.busy ? "true" : null, onclick: () => run(step) }, label);
 
@@ -197,14 +196,14 @@ export function login() {
 // Confirms the login of a program such as patronusctl, by the code that it shows.
 
 // The last error, by the id of the session that got it.
-/** @type {Map<string, any>} */
+/** @type {Map<string, RequestError>} */
 const problems = new Map();
 const own_session = () => /** @type {any} */ (session).id;
 
-/** @type {(step: string, code: string) => Promise<any>} */
+/** @type {(step: string, code: string) => Promise<Api.Device>} */
 const send = (step, code) => write("POST", `auth/devices/${step}`, { code }, { keyed: false });
 
-/** @type {(event: any) => Promise<void>} */
+/** @type {(event: Event & {target: {elements: {code: HTMLInputElement}}}) => Promise<void>} */
 async function find(event) {
   event.preventDefault();
   const code = event.target.elements.code.value;
@@ -221,7 +220,7 @@ async function find(event) {
       },
     });
   } catch (why) {
-    problems.set(own_session(), why);
+    problems.set(own_session(), /** @type {RequestError} */ (why));
     update();
   }
 }

@@ -1,23 +1,19 @@
 // The tokens with which a user's own programs, such as git, pass the login of web applications.
 import { h } from "./view.js";
-import { app as state } from "./state.js";
+import { app } from "./state.js";
 import { session, write } from "./api.js";
 import { ask } from "./dialog.js";
 import { expire } from "./poll.js";
 import { expiry, last_use } from "./tokens.js";
 import { button, card, command, count, table, under } from "./ui.js";
 
-/** @typedef {{id: string, name: string, applications: string[], expires_at: string, last_used_at: ?string}} Token */
-
-/** @type {any} */
-const app = state;
 const DAY_SECONDS = 86_400;
 const DAYS = [7, 30, 90, 365];
 const DAYS_WITH_PROVIDER_MAX = 30;
 
 export const own_tokens = () => (session.user ? [{ name: "personal", path: "auth/personal-tokens", every: 5 }] : []);
 
-/** @param {{name: string, host: string}[]} applications */
+/** @param {Api.PersonalTokensResponse["applications"]} applications */
 const add = applications =>
   ask({
     title: "Add a personal token",
@@ -33,9 +29,10 @@ const add = applications =>
       },
       ...applications.map(({ name, host }) => ({ name: `for-${name}`, label: `${name} at ${host}`, type: "checkbox", value: applications.length === 1 })),
     ],
-    run: async (/** @type {Record<string, any>} */ values) => {
+    run: async (/** @type {Record<string, string>} */ values) => {
       const chosen = applications.map(({ name }) => name).filter(name => values[`for-${name}`]);
-      const body = { name: values.name, applications: chosen, ttl_seconds: values.days * DAY_SECONDS };
+      const body = { name: values.name, applications: chosen, ttl_seconds: Number(values.days) * DAY_SECONDS };
+      /** @type {Api.CreatePersonalTokenResponse} */
       const made = await write("POST", "auth/personal-tokens", body, { keyed: false });
       expire("personal");
       return [
@@ -45,7 +42,7 @@ const add = applications =>
     },
   });
 
-/** @param {Token} token */
+/** @param {Api.PersonalToken} token */
 const revoke = token =>
   ask({
     title: `Revoke ${token.name}`,
@@ -59,8 +56,8 @@ const revoke = token =>
     },
   });
 
-const applications_of = (/** @type {Token} */ token) => token.applications.join(", ") || "none";
-/** @type {{name: string, class?: string, value: (token: Token) => string, view?: (token: Token) => unknown}[]} */
+const applications_of = (/** @type {Api.PersonalToken} */ token) => token.applications.join(", ") || "none";
+/** @type {Column<Api.PersonalToken>[]} */
 const COLUMNS = [
   { name: "Name", value: token => token.name, view: token => [h("bdi", {}, token.name), under(applications_of(token))] },
   { name: "Applications", class: "middle", value: applications_of },
@@ -74,9 +71,10 @@ const COLUMNS = [
   },
 ];
 
-export const personal_token_table = (/** @type {Token[]} */ tokens) => table("personal tokens", tokens, COLUMNS);
+export const personal_token_table = (/** @type {Api.PersonalToken[]} */ tokens) => table("personal tokens", tokens, COLUMNS);
 
 export function personal_tokens_card() {
+  /** @type {Partial<Api.PersonalTokensResponse>} */
   const { items = [], applications = [] } = app.data.personal?.value ?? {};
   if (items.length + applications.length === 0) return null;
   return card(

@@ -1,37 +1,30 @@
 // Who can reach what: the page of one user, and the part of an application's page.
 import { h } from "./view.js";
-import { app as state } from "./state.js";
+import { app } from "./state.js";
 import { may, read, read_all } from "./api.js";
 import { personal_token_table } from "./personal_tokens.js";
 import { expiry, last_use, role_of, token_actions } from "./tokens.js";
 import { ago, card, empty, facts, pending, search, table, title, under } from "./ui.js";
 
-/**
- * @typedef {Record<string, any>} Item
- * @typedef {{name: string, class?: string, width?: string, value: (item: Item) => any, view?: (item: Item) => unknown}} Column
- */
-
-/** @type {any} */
-const app = state;
 /** @type {Record<string, string>} */
 const HOLDERS = { token: "API token", personal_token: "personal token" };
 
-const reason_of = (/** @type {Item} */ item) => [item.through, item.conditions].filter(Boolean).join("; ");
-/** @type {(item: Item) => string} */
+const reason_of = (/** @type {Api.AccessItem} */ item) => [item.through, item.conditions].filter(Boolean).join("; ");
+/** @type {(item: Api.AccessItem) => string} */
 function right_of({ access, resource_kind, resources }) {
   if (resource_kind !== "namespace") return `${access} ${resources.join(", ")}`;
   return `${access} namespace ${resources[0]}${resources.length > 1 ? ` and ${resources.length - 1} more` : ""}`;
 }
-const key_of = (/** @type {Item} */ item) => [item.holder_id, item.access, reason_of(item), item.resources[0]].join(" ");
+const key_of = (/** @type {Api.AccessItem} */ item) => [item.holder_id, item.access, reason_of(item), item.resources[0]].join(" ");
 
-/** @type {Column} */
+/** @type {Column<Api.AccessItem>} */
 const WHO = {
   name: "Principal",
   class: "wrap",
   value: item => item.holder ?? "everyone",
   view: item => [h("bdi", {}, item.holder ?? "everyone"), HOLDERS[item.holder_kind] && [" ", h("span", { class: "badge" }, HOLDERS[item.holder_kind])]],
 };
-/** @type {Column[]} */
+/** @type {Column<Api.AccessItem>[]} */
 const ACCESS_COLUMNS = [
   {
     name: "Permission",
@@ -42,7 +35,7 @@ const ACCESS_COLUMNS = [
   { name: "Granted by", class: "middle wrap", value: reason_of },
   { name: "Last used", class: "middle", width: "16%", value: item => item.last_used_at ?? "", view: item => (item.last_used_at ? ago(item.last_used_at) : "–") },
 ];
-/** @type {Column[]} */
+/** @type {Column<import("./tokens.js").Token>[]} */
 const CREATED_COLUMNS = [
   { name: "Name", value: token => token.name },
   { name: "Role", class: "middle", value: role_of },
@@ -58,7 +51,7 @@ const CREATED_COLUMNS = [
 
 const only_for_admins = () => card("Access", h("p", { class: "body soft" }, "Only administrators can see who has access."));
 
-/** @type {(id: string) => Promise<Item>} */
+/** @type {(id: string) => Promise<Api.UserAccessResponse>} */
 async function read_user(id) {
   const path = `users/${encodeURIComponent(id)}/access`;
   const first = await read(`${path}?limit=1000`);
@@ -69,6 +62,7 @@ export const user_needs = () => (may("admin") ? [{ name: "reach", of: app.id, ev
 
 export function user_view() {
   const up = h("p", { key: "up" }, h("a", { href: "#/access" }, "Access"));
+  /** @type {Api.UserAccessResponse | undefined} */
   const report = app.data.reach?.value;
   if (!may("admin")) return [up, title("User"), only_for_admins()];
   if (app.data.reach?.problem?.status === 404)

@@ -5,14 +5,11 @@ import { ask } from "./dialog.js";
 import { expire } from "./poll.js";
 import { ago, button, duration, state, time_of } from "./ui.js";
 
-/**
- * @typedef {{id: string, name: string, role: string, expires_at?: ?string, last_used_at?: ?string, capped_from?: string,
- *   suspended?: boolean, unconfirmed?: string}} Token
- */
+/** @typedef {Api.TokensResponse["items"][number]} Token */
 
 const SOON_MS = 7 * 86_400_000;
 
-/** @param {Partial<Token>} token */
+/** @param {Pick<Token, "expires_at">} token */
 export function expiry({ expires_at: time }) {
   if (!time) return "never";
   const left = Date.parse(time) - Date.now() - contact.ahead_ms;
@@ -21,13 +18,13 @@ export function expiry({ expires_at: time }) {
   return h("time", { datetime: time, title: time_of(time) }, time.slice(0, 10));
 }
 
-/** @param {Partial<Token>} token */
+/** @param {Pick<Token, "last_used_at">} token */
 export const last_use = token => ago(token.last_used_at);
 
-/** @param {Partial<Token>} token */
+/** @param {Token} token */
 export const role_of = token => (token.suspended ? "suspended" : `${token.role}${token.capped_from ? ` (capped from ${token.capped_from})` : ""}`);
 
-/** @param {Partial<Token>} token */
+/** @param {Token} token */
 const confirm = token =>
   ask({
     title: `Confirm ${token.name}`,
@@ -40,7 +37,7 @@ const confirm = token =>
     },
   });
 
-/** @param {Partial<Token>} token */
+/** @param {Token} token */
 const revoke = token =>
   ask({
     title: `Revoke ${token.name}`,
@@ -55,8 +52,8 @@ const revoke = token =>
     },
   });
 
-/** @type {(label: string, token: Partial<Token>, act: (token: Partial<Token>) => void) => unknown} */
+/** @type {(label: string, token: Token, act: (token: Token) => void) => unknown} */
 const action = (label, token, act) => button(label, () => act(token), /** @type {any} */ ({ role: "admin", kind: "plain", name: `${label} ${token.name}` }));
 
-/** @param {Partial<Token>} token */
+/** @param {Token} token */
 export const token_actions = token => [token.unconfirmed && action("Confirm", token, confirm), action("Revoke", token, revoke)];

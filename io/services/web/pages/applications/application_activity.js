@@ -7,7 +7,7 @@ import { plot_view } from "./plot.js";
 import { chosen_range } from "./range.js";
 import { bytes, card, count, icon, pending, sentence } from "./ui.js";
 
-/** @typedef {import("./application_list.js").Values} Values */
+/** @typedef {import("./application_list.js").Figures} Figures */
 
 const BUCKETS_MIN = 30; // of a chart
 
@@ -19,23 +19,23 @@ export const activity_needs = () =>
     ["survey", "keys", scan_interval(known("application")?.usage.keys ?? 0)],
   ]).map(([name, part, every]) => ({ name, path: `${path_of(app.id)}/${part}`, every, of: app.id }));
 
-/** @type {(rows: Values[] | undefined, member: string) => Values | undefined} */
+/** @type {<Row>(rows: Row[] | undefined, member: NumberField<Row>) => Row | undefined} */
 const highest = (rows, member) => rows?.reduce((best, row) => (row[member] > best[member] ? row : best), rows[0]);
 
-/** The cause of each kind of sign, if the data at hand show it. @type {Record<string, (application: Values, activity: Values) => unknown>} */
+/** The cause of each kind of sign, if the data at hand show it. @type {Record<string, (application: Application, activity?: Api.ApplicationActivity) => unknown>} */
 const CAUSES = {
   full: application => `Writes are rejected once usage reaches ${bytes(application.usage.limit_bytes)}. Delete keys or increase the quota.`,
   errors(_, activity) {
-    const worst = highest(activity.commands, "errors");
-    return worst?.errors > 0 && ["Most errors come from ", h("code", {}, worst?.command), "."];
+    const worst = highest(activity?.commands, "errors");
+    return worst && worst.errors > 0 && ["Most errors come from ", h("code", {}, worst.command), "."];
   },
   slow(_, activity) {
-    const worst = highest(known("slow")?.items.slice(0, activity.recent.slow), "work_ms");
+    const worst = highest(known("slow")?.items.slice(0, activity?.recent.slow), "work_ms");
     return worst && [command_text(worst), ` from ${worst.address}${worst.client_name && ` (${worst.client_name})`} took ${latency(worst.duration_ms)}.`];
   },
   key() {
-    const [key] = known("survey").largest;
-    return ["The largest key is the ", key.type, " ", key_name(key), key.length != null && ` with ${count(key.length, "element")}`, ` in ${key.namespace}.`];
+    const key = known("survey")?.largest[0];
+    return key && ["The largest key is the ", key.type, " ", key_name(key), key.length != null && ` with ${count(key.length, "element")}`, ` in ${key.namespace}.`];
   },
   message() {
     const worst = highest(known("slow")?.items, "bytes");
@@ -49,20 +49,20 @@ const CAUSES = {
   },
 };
 
-/** @type {(application: Values, activity: Values | undefined, figures: Values) => unknown} */
+/** @type {(application: Application, activity: Api.ApplicationActivity | undefined, figures: Figures) => unknown} */
 const sign_notes = (application, activity, figures) =>
   signs_of(application, figures, known("survey")).map(({ code, kind, text }) =>
     h(
       "div",
       { class: `note sign ${kind}`, key: `sign ${code}` },
       icon(kind),
-      h("span", {}, h("b", {}, `${sentence(text)}. `), CAUSES[code](application, activity ?? {})),
+      h("span", {}, h("b", {}, `${sentence(text)}. `), CAUSES[code](application, activity)),
     ),
   );
 
-/** @type {(application: Values, activity: Values | undefined, figures: Values) => unknown} */
+/** @type {(application: Application, activity: Api.ApplicationActivity | undefined, figures: Figures) => unknown} */
 function figure_card(application, activity, figures) {
-  /** @type {(member: string, text?: (value: number) => string) => string} */
+  /** @type {(member: keyof Figures, text?: (value: number) => string) => string} */
   const formatted = (member, text = number) => (figures[member] == null ? "–" : text(figures[member]));
   const reads = (figures.hits ?? 0) + (figures.misses ?? 0);
   const pairs = [
@@ -81,22 +81,21 @@ function figure_card(application, activity, figures) {
   );
 }
 
-/** @type {(application: Values, activity: Values) => unknown} */
+/** @type {(application: Application, activity: Api.ApplicationActivity) => unknown} */
 function charts(application, activity) {
   const step = activity.bucket_seconds * 1000;
   const range = chosen_range();
-  /** @type {Values[]} */
-  const all = activity.buckets.map((/** @type {Values} */ bucket) => ({ ...certain(bucket, activity), at: Date.parse(bucket.time) }));
+  const all = activity.buckets.map(bucket => ({ ...certain(bucket, activity), at: Date.parse(bucket.time) }));
   // A node forgets its figures when it stops, so nothing is known of the time before the first request or connection.
   const first = all.findIndex(bucket => bucket.requests || bucket.connections);
   if (first < 0) return h("p", { class: "soft", key: "idle" }, "No requests or connections recorded in the last 15 minutes.");
   const zoomed = range.id ? [] : all.filter(({ at }) => at + step > range.from && at < range.to);
   const buckets = zoomed.length > 0 ? zoomed : all.slice(Math.max(0, Math.min(first, all.length - BUCKETS_MIN)));
-  /** @type {(title: string, unit: string, members: Record<string, string>, gap?: string) => object} */
+  /** @type {(title: string, unit: string, members: {[Member in keyof Figures]: string}, gap?: string) => object} */
   const chart = (title, unit, members, gap = "unknown") => {
     const series = Object.entries(members).map(([member, name]) => ({
       name,
-      values: buckets.map(bucket => (bucket.at < all[first].at ? undefined : value_of(bucket, member))),
+      values: buckets.map(bucket => (bucket.at < all[first].at ? undefined : value_of(bucket, /** @type {keyof Figures} */ (member)))),
     }));
     return card(title, plot_view({ title, unit, step, series, gap, times: buckets.map(({ at }) => at), marks: [] }));
   };
@@ -113,15 +112,15 @@ function charts(application, activity) {
     ),
   ];
 
-  /** Counts become rates. The last bucket is shorter, which its own rate tells. @type {(bucket: Values, member: string) => number | undefined} */
+  /** Counts become rates. The last bucket is shorter, which its own rate tells. @type {(bucket: Figures, member: keyof Figures) => number | undefined} */
   function value_of(bucket, member) {
     const value = bucket[member] ?? undefined;
     if (value === undefined || member === "connections" || member.startsWith("latency")) return value;
-    return value * (bucket.requests ? bucket.requests_per_second / bucket.requests : 1000 / step);
+    return value * (bucket.requests ? Number(bucket.requests_per_second) / bucket.requests : 1000 / step);
   }
 }
 
-/** @type {(application: Values) => unknown} */
+/** @type {(application: Application) => unknown} */
 export function activity_view(application) {
   const activity = known("application_activity");
   const figures = certain(activity?.recent, activity);
@@ -129,7 +128,7 @@ export function activity_view(application) {
     sign_notes(application, activity, figures),
     missing_note(activity, known("clients"), known("slow")),
     figure_card(application, activity, figures),
-    pending("application_activity") ?? charts(application, activity),
+    pending("application_activity") ?? (activity && charts(application, activity)),
     client_card(),
     slow_card(),
     h("div", { class: "columns", key: "keys" }, key_cards(), command_card()),

@@ -6,19 +6,16 @@ import { known } from "./application_list.js";
 import { completed } from "./installation.js";
 import { card, command, icon, pending, quoted } from "./ui.js";
 
-/**
- * @typedef {import("./application_list.js").Values} Values
- * @typedef {{user: string, url: string, host: string, port: string, tls: boolean}} Redis
- */
+/** @typedef {{user: string, url: string, host: string, port: string, tls: boolean}} Redis */
 
 const TOKEN = "TOKEN";
 const literal = JSON.stringify; // also a string of Python, and of Ruby for a URL, which has no "#"
 
 export const connect_needs = () => [{ name: "access_points", path: "access-points", every: 10 }];
 
-/** @type {(point: Values, user: string, token: string) => Redis} */
+/** @type {(point: Api.AccessPoint, user: string, token: string) => Redis} */
 function redis_of({ url, tls }, user, token) {
-  const { protocol, hostname: host, port } = new URL(url);
+  const { protocol, hostname: host, port } = new URL(/** @type {string} */ (url)); // null only if the port is off
   return { user, host, tls, port: port || "6379", url: `${protocol}//${encodeURIComponent(user)}:${token}@${host}:${port || 6379}` };
 }
 
@@ -76,11 +73,11 @@ session.save_handler = redis
 session.save_path = "${tls ? "tls" : "tcp"}://${host}:${port}?auth[user]=${encodeURIComponent(user)}&auth[pass]=${TOKEN}"${tls ? "\nopenssl.cafile = ca.crt" : ""}`,
 };
 
-/** @type {(point: Values, user: string, token: string) => string} */
+/** @type {(point: Api.AccessPoint, user: string, token: string) => string} */
 const etcdctl = ({ endpoints, tls }, user, token) =>
   `etcdctl --endpoints ${quoted(endpoints.join(","))}${tls ? " --cacert ca.crt" : ""} --user ${quoted(`${user}:${token}`)} put greeting hello`;
 
-/** @type {(point: Values, name: string, token: string) => unknown} */
+/** @type {(point: Api.AccessPoint, name: string, token: string) => unknown} */
 const kubernetes = ({ endpoints }, name, token) => [
   h("p", {}, "The API server authenticates with a client certificate. Create the certificate and its key:"),
   command(`patronusctl token certificate ${quoted(token)} --out ${quoted(name)}`),
@@ -97,13 +94,13 @@ const kubernetes = ({ endpoints }, name, token) => [
 const snippet = text => command(text, { is_elsewhere: true });
 /** @type {(kind: string, text: string) => object} */
 const note = (kind, text) => h("div", { class: `note ${kind}` }, icon(kind), h("span", {}, completed(text)));
-/** What is still to be done for a port. @type {(name: string, point: Values) => unknown} */
+/** What is still to be done for a port. @type {(name: string, point: Api.AccessPoint) => unknown} */
 const port_notes = (name, { on, how_to_turn_on, advice }) => [
   !on && note("warning", `The ${name} port is disabled. ${how_to_turn_on}`),
   advice && note("advice", advice),
 ];
 
-/** For a dialog. `points` is null if they couldn't be loaded. @type {(made: Values, application: Values, points: ?Values) => unknown} */
+/** For a dialog. `points` is null if they couldn't be loaded. @type {(made: Api.ApplicationToken, application: Api.ApplicationSettings, points: ?Api.AccessPointsResponse) => unknown} */
 export const secret_view = ({ user, token }, application, points) => [
   h("p", {}, "Copy the token now. It won't be shown again. The username is ", h("b", {}, h("bdi", {}, user)), "."),
   snippet(token),
@@ -115,7 +112,7 @@ export const secret_view = ({ user, token }, application, points) => [
 /** The chosen snippet of each card. @type {Record<string, string>} */
 const chosen = {};
 
-/** @type {(title: string, point: Values, snippets: Record<string, () => unknown>) => object} */
+/** @type {(title: string, point: Api.AccessPoint, snippets: Record<string, () => unknown>) => object} */
 function port_card(title, point, snippets) {
   const names = point.on ? Object.keys(snippets) : [];
   const current = chosen[title] ?? names[0];
@@ -138,11 +135,11 @@ function port_card(title, point, snippets) {
   );
 }
 
-/** @type {(application: Values) => unknown} */
+/** @type {(application: Application) => unknown} */
 export function connect_view(application) {
-  const points = known("access_points");
+  const points = /** @type {Api.AccessPointsResponse} */ (known("access_points")); // read only after pending()
   // The newest token that may write. Only administrators see tokens.
-  const [token] = /** @type {Values[]} */ (application.tokens ?? [])
+  const [token] = (application.tokens ?? [])
     .filter(({ role }) => role !== "viewer")
     .sort((a, b) => Date.parse(b.created_at) - Date.parse(a.created_at));
   const user = token?.name ?? (application.adopted ? application.name : "USER");

@@ -10,12 +10,10 @@ import { WHEN_FULL, parse_size, size_text } from "./namespaces.js";
 import { expire } from "./poll.js";
 import { button, bytes, count, list, quoted, time_of } from "./ui.js";
 
-/** @typedef {import("./application_list.js").Values} Values */
-
 const HOUR_SECONDS = 3600;
 const OVERLAPS = [["24", "in 1 day"], ["1", "in 1 hour"], ["168", "in 7 days"], ["0", "immediately"]];
 const KUBERNETES_HISTORY_BYTES = 256 * 1_048_576;
-/** What `app add` makes of its options, by use. @type {Record<string, {text: string, options: string, settings: Values}>} */
+/** What `app add` makes of its options, by use. @type {Record<string, {text: string, options: string, settings: Api.ApplicationSettings}>} */
 const USES = {
   redis: { text: "Redis: sessions, queues, locks", options: "--redis", settings: { redis: true } },
   cache: { text: "Redis: cache (evicts old keys)", options: "--redis --cache", settings: { redis: true, eviction: "oldest", history_bytes: 0 } },
@@ -31,18 +29,18 @@ function line(verb, name, ...options) {
 }
 const word = (/** @type {string} */ text) => quoted(text.replaceAll(" ", "") || "none");
 
-/** @type {(method: string, path: string, body?: object, options?: object) => Promise<any>} */
+/** @type {<Response>(method: string, path: string, body?: object, options?: object) => Promise<Response>} */
 const send = (method, path, body, options) =>
   write(method, path, body, options).finally(() => expire("applications", "application", "namespaces", "tokens"));
-/** @type {(application: Values) => object} */
+/** @type {(application: Application) => object} */
 const if_unchanged = application => ({ headers: { "If-Match": `"${application.mod_revision}"` } });
 
-/** An application is replaced as a whole, unless somebody has changed it meanwhile. @type {(application: Values, changes: Values) => Promise<void>} */
+/** An application is replaced as a whole, unless somebody has changed it meanwhile. @type {(application: Application, changes: Api.ApplicationSettings) => Promise<void>} */
 export async function change(application, changes) {
   await send("PUT", path_of(application.name), { ...application, usage: undefined, tokens: undefined, warnings: undefined, ...changes }, if_unchanged(application));
 }
 
-/** @type {(made: Values, application: Values) => Promise<unknown>} */
+/** @type {(made: Api.ApplicationToken, application: Api.ApplicationSettings) => Promise<unknown>} */
 const made_view = async (made, application) => secret_view(made, application, await read("access-points").catch(() => null));
 
 const add = () =>
@@ -70,16 +68,17 @@ const add = () =>
       if (!host && (group || upstream)) throw invalid("host", "is required when a group or upstream server is set");
       const hosts = host ? [{ host, upstreams: upstream ? [upstream] : [], rules: group ? [{ path: "/", groups: [group] }] : [] }] : [];
       const body = { name, ...USES[values.use].settings, quota_bytes: parse_size("quota_bytes", values.quota_bytes), hosts };
+      /** @type {Api.ApplicationToken} */
       const made = await send("POST", "applications", body, { keyed: false });
       location.hash = `#/${path_of(made.name)}?show=connect`;
       return made_view(made, body);
     },
   });
 
-/** What these settings destroy or refuse. @type {(application: Values, body: Values) => string[]} */
+/** What these settings destroy or refuse. @type {(application: Application, settings: Api.ApplicationSettings) => string[]} */
 function losses_of(application, { quota_bytes, eviction, history_bytes }) {
   const used = application.usage.counted_bytes;
-  const limit = quota_bytes ?? (eviction === "none" ? Infinity : known("status")?.state_quota_bytes / 2);
+  const limit = quota_bytes ?? (eviction === "none" ? Infinity : Number(known("status")?.state_quota_bytes) / 2);
   const is_new_limit = quota_bytes !== application.quota_bytes || eviction !== application.eviction;
   const when_over = eviction === "none" ? `block new keys, because ${application.name} already uses ${bytes(used)}` : `evict keys from ${application.name} (currently ${bytes(used)}) until it fits the quota`;
   return [
@@ -88,7 +87,7 @@ function losses_of(application, { quota_bytes, eviction, history_bytes }) {
   ].filter(Boolean);
 }
 
-/** @type {(application: Values) => void} */
+/** @type {(application: Application) => void} */
 const edit = application =>
   ask_live({
     title: `Limits for ${application.name}`,
@@ -110,14 +109,14 @@ const edit = application =>
         `--connections-max ${word(`${values.connections_max}`)} --work-percent ${word(`${values.work_percent}`)}`,
         `--script-seconds ${word(`${values.script_seconds}`)}`,
       ),
-    run: async (/** @type {Values} */ values) => {
+    run: async (/** @type {import("./forms.js").Values} */ values) => {
       for (const field of ["quota_bytes", "history_bytes"]) values[field] = parse_size(field, values[field]);
       confirm_losses(losses_of(application, values));
       await change(application, values);
     },
   });
 
-/** @type {(application: Values) => void} */
+/** @type {(application: Application) => void} */
 const rotate = application =>
   ask_live({
     title: `Rotate the token for ${application.name}`,
@@ -125,11 +124,12 @@ const rotate = application =>
     text: "This creates a new token with the same permissions. Update the application before the old token expires.",
     fields: [{ name: "hours", label: "Old token expires", value: OVERLAPS[0][0], options: OVERLAPS }],
     command: ({ hours }) => line("rotate", application.name, `--overlap ${hours}h`),
-    run: async (/** @type {Values} */ { hours }) => {
-      const made = await send("POST", `${path_of(application.name)}/rotate`, { overlap_seconds: hours * HOUR_SECONDS }, { keyed: false });
+    run: async (/** @type {{hours: string}} */ { hours }) => {
+      /** @type {Api.ApplicationToken} */
+      const made = await send("POST", `${path_of(application.name)}/rotate`, { overlap_seconds: Number(hours) * HOUR_SECONDS }, { keyed: false });
       return [
         await made_view(made, application),
-        made.replaced.map((/** @type {Values} */ { name, expires_at }) =>
+        made.replaced.map(({ name, expires_at }) =>
           h("p", {}, "The old token ", h("bdi", {}, name), Number(hours) ? ` expires on ${time_of(expires_at)}.` : " is no longer valid."),
         ),
         made.lost_grants.length > 0 && h("p", {}, `The old token's grants for ${list(made.lost_grants)} were not carried over to the new token. Add them on the Keys page.`),
@@ -137,7 +137,7 @@ const rotate = application =>
     },
   });
 
-/** @type {(application: Values) => void} */
+/** @type {(application: Application) => void} */
 const adopt = application =>
   ask({
     title: `Adopt ${application.name}`,
@@ -151,7 +151,7 @@ const adopt = application =>
     },
   });
 
-/** @type {(application: Values) => void} */
+/** @type {(application: Application) => void} */
 const remove = application =>
   ask({
     title: `Remove ${application.name}`,
@@ -161,12 +161,13 @@ const remove = application =>
     text: "This deletes the application's keys, tokens and login rules. Its clients will lose access immediately. The keys can be recovered only from a backup.",
     effects: [
       ["Keys", `${number(application.usage.keys)} (${bytes(application.usage.bytes)})`, "deleted"],
-      ["Namespaces in use", list(application.usage.namespaces.map((/** @type {Values} */ { name }) => name)) || "none", "deleted"],
+      ["Namespaces in use", list(application.usage.namespaces.map(({ name }) => name)) || "none", "deleted"],
       ["Tokens", application.tokens?.length ?? "unknown", "revoked"],
-      ...(application.hosts.length ? [["Login rules", list(application.hosts.map((/** @type {Values} */ { host }) => host)), "deleted"]] : []),
+      ...(application.hosts.length ? [["Login rules", list(application.hosts.map(({ host }) => host)), "deleted"]] : []),
     ],
     command: line("remove", application.name),
     run: async () => {
+      /** @type {Api.RemoveApplicationResponse} */
       const done = await send("DELETE", path_of(application.name), undefined, if_unchanged(application));
       if (app.id === application.name) location.hash = "#/applications";
       return h("p", {}, `Removed ${application.name} and deleted ${count(done.deleted_keys, "key")}.`);
@@ -175,7 +176,7 @@ const remove = application =>
 
 export const add_button = () => button("Add application", add, { role: "admin", kind: "main" });
 
-/** @type {(application: Values) => object[]} */
+/** @type {(application: Application) => object[]} */
 export const application_buttons = application =>
   application.adopted
     ? [

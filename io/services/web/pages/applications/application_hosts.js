@@ -5,13 +5,6 @@ import { change } from "./application_forms.js";
 import { ask, field } from "./dialog.js";
 import { button, card, table } from "./ui.js";
 
-/**
- * @typedef {import("./application_list.js").Values} Values
- * @typedef {{path: string, public: boolean, role: string, groups: string[], methods?: string[], networks?: string[],
- *   second_factor?: boolean}} Rule
- * @typedef {{host: string, upstreams: string[], rules: Rule[]}} Host
- */
-
 /** @type {Record<string, string>} */
 const AUDIENCES = {
   public: "everyone (no login)",
@@ -20,21 +13,21 @@ const AUDIENCES = {
   operator: "operators and above",
   admin: "administrators",
 };
-/** @type {Rule} */
+/** @type {LoginRule} */
 const DEFAULT_RULE = { path: "/", public: false, role: "member", groups: [] };
 
-const audience_of = (/** @type {Rule} */ rule) => (rule.public ? "public" : rule.role);
+const audience_of = (/** @type {LoginRule} */ rule) => (rule.public ? "public" : rule.role);
 const split = (/** @type {string} */ text) => text.split(/[\s,]+/).filter(Boolean);
 
 const AS_ENCLOSING = "as the enclosing rule";
 
-/** @type {(rule: Rule) => string} */
+/** @type {(rule: LoginRule) => string} */
 const conditions_of = ({ methods, networks, second_factor }) =>
   [methods?.length && ` using ${methods.join(" or ")}`, networks?.length && ` from ${networks.join(" or ")}`, second_factor && " with a second factor"]
     .filter(Boolean)
     .join("");
 
-/** A field of a dialog, with a row for each rule. The nodes fill in what a new row leaves empty. @param {Rule[]} rules */
+/** A field of a dialog, with a row for each rule. The nodes fill in what a new row leaves empty. @param {LoginRule[]} rules */
 function rule_rows(rules) {
   let rows = rules.map((rule, key) => ({ ...rule, key }));
   let next_key = rows.length;
@@ -71,7 +64,7 @@ function rule_rows(rules) {
   };
   return {
     name: "rules",
-    view: (/** @type {?{code?: string}} */ problem) =>
+    view: (/** @type {?Partial<RequestError>} */ problem) =>
       h(
         "fieldset",
         { class: "endpoints rules", key: "rules" },
@@ -102,7 +95,7 @@ function rule_rows(rules) {
   };
 }
 
-/** Without a host, it adds one that is like the first. @type {(application: Values, host?: Host) => void} */
+/** Without a host, it adds one that is like the first. @type {(application: Application, host?: LoginHost) => void} */
 const edit_host = (application, host) =>
   ask({
     title: host ? `Login rules for ${host.host}` : `Add a host to ${application.name}`,
@@ -118,13 +111,13 @@ const edit_host = (application, host) =>
       },
       rule_rows((host ?? application.hosts[0])?.rules ?? [DEFAULT_RULE]),
     ],
-    run: async (/** @type {Values} */ values) => {
+    run: async (/** @type {{host: string, upstreams: string, rules: Api.LoginRule[]}} */ values) => {
       const edited = { host: values.host.trim(), upstreams: split(values.upstreams), rules: values.rules };
-      await change(application, { hosts: host ? application.hosts.map((/** @type {Host} */ each) => (each === host ? edited : each)) : [...application.hosts, edited] });
+      await change(application, { hosts: host ? application.hosts.map(each => (each === host ? edited : each)) : [...application.hosts, edited] });
     },
   });
 
-/** @type {(application: Values, host: Host) => void} */
+/** @type {(application: Application, host: LoginHost) => void} */
 const remove_host = (application, host) =>
   ask({
     title: `Remove ${host.host}`,
@@ -132,10 +125,10 @@ const remove_host = (application, host) =>
     label: "Remove host",
     confirm: host.host,
     text: "The host's rules and upstream servers will be deleted. If it remains in the app_hosts setting, it is protected only by the load balancer's own rules.",
-    run: () => change(application, { hosts: application.hosts.filter((/** @type {Host} */ each) => each !== host) }),
+    run: () => change(application, { hosts: application.hosts.filter(each => each !== host) }),
   });
 
-/** @type {{name: string, class?: string, width?: string, value: (rule: Rule) => string}[]} */
+/** @type {Column<LoginRule>[]} */
 const COLUMNS = [
   { name: "Path", width: "33%", value: rule => rule.path },
   {
@@ -145,7 +138,7 @@ const COLUMNS = [
   },
 ];
 
-/** @type {(application: Values, host: Host) => object} */
+/** @type {(application: Application, host: LoginHost) => object} */
 function host_card(application, host) {
   const rules = host.rules.some(rule => rule.path === "/") ? host.rules : [DEFAULT_RULE, ...host.rules];
   return card(
@@ -157,10 +150,10 @@ function host_card(application, host) {
   );
 }
 
-/** @type {(application: Values) => unknown} */
+/** @type {(application: Application) => unknown} */
 export function host_cards(application) {
   const add = button("Add host", () => edit_host(application), { role: "admin" });
   return application.hosts.length
-    ? [application.hosts.map((/** @type {Host} */ host) => host_card(application, host)), h("div", { key: "add host" }, add)]
+    ? [application.hosts.map(host => host_card(application, host)), h("div", { key: "add host" }, add)]
     : card("Login", h("p", { class: "body soft" }, "Add a host to have the load balancer restrict the application's pages to this cluster's users."), add);
 }

@@ -5,9 +5,9 @@ import { read, read_all } from "./api.js";
 import { bytes, card, count, duration, icon, list, state, table } from "./ui.js";
 
 /**
- * @typedef {Record<string, any>} Values A body of the API.
+ * @typedef {Partial<Api.ActivityFigures>} Figures A figure is missing if it is unknown.
  * @typedef {{code: string, kind: string, text: string}} Sign
- * @typedef {Values & {figures: Values, signs: Sign[]}} Row
+ * @typedef {Application & {figures: Figures, signs: Sign[]}} Row
  */
 
 const ROWS_IN_OVERVIEW = 5;
@@ -21,7 +21,7 @@ const ERRORS_MIN = 5;
 const ERROR_SHARE = 0.05;
 const NEARLY_FULL = 0.9;
 
-/** @type {(name: string) => any} */
+/** @type {<Name extends keyof ApplicationData>(name: Name) => ApplicationData[Name] | undefined} */
 export const known = name => app.data[name]?.value;
 /** @type {(name: string) => string} */
 export const path_of = name => `applications/${encodeURIComponent(name)}`;
@@ -36,14 +36,15 @@ export const scan_interval = keys => 10 + keys / SCANNED_KEYS_PER_SECOND;
 
 /** @type {(every: number) => object[]} */
 export function list_needs(every) {
-  if (!known("applications")?.length) return [all_applications(every)];
-  const large = /** @type {Values[]} */ (known("applications"))
+  const all = known("applications");
+  if (!all?.length) return [all_applications(every)];
+  const large = all
     .filter(application => application.usage.bytes >= HUGE_KEY_BYTES)
     .sort((a, b) => b.usage.bytes - a.usage.bytes)
     .slice(0, SCANNED_APPLICATIONS);
   const names = large.map(application => application.name).sort();
   const keys = large.reduce((sum, application) => sum + application.usage.keys, 0);
-  const scan_keys = async (/** @type {string} */ name) => [name, await read(`${path_of(name)}/keys`).catch(() => null)];
+  const scan_keys = async (/** @type {string} */ name) => /** @type {const} */ ([name, await read(`${path_of(name)}/keys`).catch(() => null)]);
   return [
     all_applications(every),
     { name: "activity", path: "activity", every: 3 },
@@ -51,7 +52,7 @@ export function list_needs(every) {
       name: "surveys",
       path: `${names}`,
       every: Math.max(every, scan_interval(keys)),
-      load: async () => new Map(/** @type {any} */ (await Promise.all(names.map(scan_keys)))),
+      load: async () => new Map(await Promise.all(names.map(scan_keys))),
     },
   ];
 }
@@ -63,7 +64,7 @@ export const latency = ms => (ms < 10_000 ? `${number(ms)} ms` : duration(ms));
 
 /**
  * The figures that are certain. If a node is missing, a zero says nothing, and is left out like everything that hasn't arrived.
- * @type {(figures: Values | undefined, response: Values | undefined) => Values}
+ * @type {(figures: Figures | undefined, response: Api.Gathered | undefined) => Figures}
  */
 export function certain(figures, response) {
   if (!response) return {};
@@ -71,7 +72,7 @@ export function certain(figures, response) {
   return response.missing_nodes.length ? Object.fromEntries(Object.entries(all).filter(([, value]) => value !== 0)) : all;
 }
 
-/** Names the nodes that one of these responses lacks. @type {(...responses: (Values | undefined)[]) => unknown} */
+/** Names the nodes that one of these responses lacks. @type {(...responses: (Api.Gathered | undefined)[]) => unknown} */
 export function missing_note(...responses) {
   const nodes = [...new Set(responses.flatMap(response => response?.missing_nodes ?? []))];
   return (
@@ -85,15 +86,15 @@ export function missing_note(...responses) {
   );
 }
 
-/** @type {(application: Values) => boolean} */
+/** @type {(application: Application) => boolean} */
 const is_nearly_full = ({ usage, eviction }) => eviction === "none" && usage.counted_bytes > NEARLY_FULL * (usage.limit_bytes ?? Infinity);
 
-/** Why an application stands out. @type {(application: Values, figures: Values, key_scan?: Values) => Sign[]} */
-export function signs_of(application, { requests, requests_per_second = 0, errors, slow, largest_bytes, connections }, key_scan) {
-  const key_bytes = key_scan?.largest[0]?.bytes;
+/** Why an application stands out. @type {(application: Application, figures: Figures, key_scan?: ?Api.KeySurvey) => Sign[]} */
+export function signs_of(application, { requests = 0, requests_per_second = 0, errors = 0, slow = 0, largest_bytes = 0, connections = 0 }, key_scan) {
+  const key_bytes = key_scan?.largest[0]?.bytes ?? 0;
   const is_leaking = connections >= MANY_CONNECTIONS && requests_per_second < connections / IDLE_SECONDS;
   return [
-    is_nearly_full(application) && ["full", "critical", `${Math.round((100 * application.usage.counted_bytes) / application.usage.limit_bytes)} % of quota used`],
+    is_nearly_full(application) && ["full", "critical", `${Math.round((100 * application.usage.counted_bytes) / Number(application.usage.limit_bytes))} % of quota used`],
     errors >= ERRORS_MIN && errors >= ERROR_SHARE * requests && ["errors", "critical", `${count(errors, "request")} failed`],
     slow > 0 && ["slow", "warning", count(slow, "slow or large command")],
     key_bytes >= HUGE_KEY_BYTES
@@ -103,16 +104,16 @@ export function signs_of(application, { requests, requests_per_second = 0, error
   ].flatMap(sign => (sign ? [{ code: sign[0], kind: sign[1], text: sign[2] }] : []));
 }
 
-/** @type {{sources: unknown[], rows: Row[]}} */
+/** @type {{sources: readonly unknown[], rows: Row[]}} */
 let latest = { sources: [], rows: [] };
 /** Those that stand out come first, then the busiest. Tables sort again only if they get another array. */
 export function application_rows() {
-  const sources = ["applications", "activity", "surveys"].map(known);
+  const sources = /** @type {const} */ ([known("applications"), known("activity"), known("surveys")]);
   if (sources.every((source, at) => source === latest.sources[at])) return latest.rows;
   const [all = [], activity, key_scans] = sources;
-  const active = new Map(activity?.items.map((/** @type {Values} */ row) => [row.name, row]));
+  const active = new Map(activity?.items.map(row => [row.name, row]));
   /** @type {Row[]} */
-  const rows = all.map((/** @type {Values} */ application) => {
+  const rows = all.map(application => {
     const figures = certain(active.get(application.name), activity);
     return { ...application, figures, signs: signs_of(application, figures, key_scans?.get(application.name)) };
   });
@@ -121,7 +122,7 @@ export function application_rows() {
   return rows;
 }
 
-/** @type {(application: Values) => unknown} */
+/** @type {(application: Application) => unknown} */
 export function memory_of(application) {
   const { bytes: all, counted_bytes, limit_bytes } = application.usage;
   if (!limit_bytes) return bytes(all);
@@ -132,37 +133,37 @@ export function memory_of(application) {
   ];
 }
 
-/** @type {(application: Values) => unknown} */
+/** @type {(application: Application) => unknown} */
 export const badges_of = application =>
   [application.redis && "Redis", application.etcd && "etcd", application.hosts.length > 0 && "login", application.eviction !== "none" && "eviction", !application.adopted && "not adopted"].map(
     word => word && [" ", h("span", { class: "badge" }, word)],
   );
 
-/** @type {(name: string, member: string, text: (value: number) => string, more: object) => Values} */
+/** @type {(name: string, member: keyof Figures, text: (value: number) => string, more: object) => Column<Row>} */
 const figure_column = (name, member, text, more) => ({
   name,
   starts_down: true,
-  value: (/** @type {Row} */ row) => row.figures[member] ?? -1,
-  view: (/** @type {Row} */ { figures }) => (figures[member] == null ? "–" : text(figures[member])),
+  value: row => row.figures[member] ?? -1,
+  view: ({ figures }) => (figures[member] == null ? "–" : text(figures[member])),
   ...more,
 });
 const signs_view = (/** @type {Row} */ { signs }) => signs.map(({ kind, text }) => [state(kind, text), " "]);
-/** @type {Values[]} */
+/** @type {Column<Row>[]} */
 export const COLUMNS = [
   {
     name: "Application",
-    value: (/** @type {Row} */ row) => [row.name, ...row.hosts.map((/** @type {Values} */ login) => login.host)].join(" "),
-    view: (/** @type {Row} */ row) => [application_link(row.name), badges_of(row), h("div", { class: "signs small" }, signs_view(row))],
+    value: row => [row.name, ...row.hosts.map(login => login.host)].join(" "),
+    view: row => [application_link(row.name), badges_of(row), h("div", { class: "signs small" }, signs_view(row))],
   },
   figure_column("Requests", "requests_per_second", value => `${number(value)} /s`, { class: "end tight", width: "10%" }),
   figure_column("Load share", "work_percent", value => `${Math.round(value)} %`, { class: "end middle", width: "9%" }),
   figure_column("Errors", "errors", number, { class: "end middle", width: "9%" }),
   figure_column("Latency p99", "latency_p99_ms", latency, { class: "end wide", width: "11%" }),
   figure_column("Connections", "connections", number, { class: "end middle", width: "116px" }),
-  { name: "Memory", class: "end middle", width: "240px", starts_down: true, value: (/** @type {Row} */ row) => row.usage.bytes, view: memory_of },
+  { name: "Memory", class: "end middle", width: "240px", starts_down: true, value: row => row.usage.bytes, view: memory_of },
 ];
 
-/** The window grows and shrinks by a few seconds. @type {(activity: Values) => string} */
+/** The window grows and shrinks by a few seconds. @type {(activity: Api.ActivitySummary | Api.ApplicationActivity) => string} */
 export const window_text = ({ window_seconds }) => `last ${count(Math.ceil(window_seconds / 60), "minute").replace(/^1 /, "")}`;
 
 /** Says what the figures cover. */

@@ -7,12 +7,7 @@ import { number } from "./application_list.js";
 import { expiry, last_use, role_of, token_actions } from "./tokens.js";
 import { ago, bytes, card, facts, table, under } from "./ui.js";
 
-/**
- * @typedef {import("./application_list.js").Values} Values
- * @typedef {import("./application_tables.js").Column} Column
- */
-
-/** @type {(application: Values) => object} */
+/** @type {(application: Application) => object} */
 const limit_card = application =>
   card(
     "Limits",
@@ -33,7 +28,7 @@ const limit_card = application =>
     ),
   );
 
-/** @type {Column[]} */
+/** @type {Column<Api.OwnedNamespace>[]} */
 const NAMESPACE_COLUMNS = [
   {
     name: "Namespace",
@@ -55,7 +50,7 @@ const NAMESPACE_COLUMNS = [
   { name: "Keys", class: "end tight", width: "100px", value: row => row.keys, view: row => number(row.keys) },
 ];
 
-/** @type {(application: Values) => object} */
+/** @type {(application: Application) => object} */
 const namespace_card = ({ usage, redis, name }) =>
   card(
     redis ? "Databases" : "Namespaces",
@@ -65,7 +60,7 @@ const namespace_card = ({ usage, redis, name }) =>
     redis && h("span", { class: "soft small" }, `database 0 is ${name}, database 15 is ${name}-15; empty databases are hidden`),
   );
 
-/** @type {Column[]} */
+/** @type {Column<import("./tokens.js").Token>[]} */
 const TOKEN_COLUMNS = [
   { name: "Token", value: row => row.name, view: row => [h("bdi", {}, row.name), under(["expires ", expiry(row)])] },
   { name: "Role", class: "wide", value: role_of },
@@ -80,7 +75,7 @@ const TOKEN_COLUMNS = [
   },
 ];
 
-/** @type {(application: Values) => object} */
+/** @type {(application: Application) => object} */
 const token_card = ({ tokens }) =>
   card(
     "Tokens",
@@ -89,7 +84,7 @@ const token_card = ({ tokens }) =>
       : h("p", { class: "body soft" }, may("admin") ? "No tokens. Click “Rotate token” to create one." : "Only administrators can view tokens."),
   );
 
-/** @type {(application: Values) => unknown} */
+/** @type {(application: Application) => unknown} */
 export const settings_view = application => [
   h("div", { class: "columns", key: "limits" }, limit_card(application), namespace_card(application)),
   token_card(application),

@@ -5,11 +5,7 @@ import { known, latency, number } from "./application_list.js";
 import { grouped } from "./network.js";
 import { ago, bytes, card, count, duration, pending, search, table, under } from "./ui.js";
 
-/**
- * @typedef {import("./application_list.js").Values} Values
- * @typedef {{name: string, class?: string, width?: string, starts_down?: boolean, value: (row: Values) => unknown,
- *   view?: (row: Values) => unknown}} Column
- */
+/** @typedef {Api.ClientSource & ReturnType<typeof clients_at>} Source */
 
 const ROWS_SHOWN = 8;
 const KINDS_SHOWN = 3;
@@ -32,11 +28,10 @@ const loading = name => pending(name) && h("div", { class: "body", key: "loading
 
 /**
  * A card with the first rows of a table, and all of them on request. `name` is that of the data that have the rows.
- * @type {(title: string, name: string, member: string, columns: Column[], texts: {none: string, note?: unknown}) => object}
+ * @type {<Row>(title: string, name: keyof ApplicationData, items: Row[] | undefined, columns: Column<Row>[], texts: {none: string, note?: unknown}) => object}
  */
-function table_card(title, name, member, columns, { none, note }) {
-  /** @type {Values[]} */
-  const rows = (known(name)?.[member] ?? []).map((/** @type {Values} */ row, /** @type {number} */ at) => ({ ...row, id: at }));
+function table_card(title, name, items, columns, { none, note }) {
+  const rows = (items ?? []).map((row, at) => ({ ...row, id: at }));
   const id = title.toLowerCase();
   return card(
     title,
@@ -46,7 +41,7 @@ function table_card(title, name, member, columns, { none, note }) {
   );
 }
 
-/** @type {(name: string, member: string, text: (value: number) => string, classes?: string, width?: string) => Column} */
+/** @type {<Member extends string>(name: string, member: Member, text: (value: number) => string, classes?: string, width?: string) => Column<Record<Member, ?number>>} */
 const figure = (name, member, text, classes = "tight", width = "112px") => ({
   name,
   class: `end ${classes}`,
@@ -69,12 +64,11 @@ function most_frequent(texts) {
   return [...first, ...(groups.length > KINDS_SHOWN ? ["…"] : [])].join(", ");
 }
 
-const kind_of = (/** @type {Values} */ client) => client.name || client.library;
+const kind_of = (/** @type {Api.ConnectedClient} */ client) => client.name || client.library;
 
-/** What the listed connections from one address have in common. @type {(address: string) => Values} */
+/** What the listed connections from one address have in common. @param {string} address */
 export function clients_at(address) {
-  /** @type {Values[]} */
-  const clients = known("clients").items.filter((/** @type {Values} */ client) => without_port(client.address) === without_port(address));
+  const clients = (known("clients")?.items ?? []).filter(client => without_port(client.address) === without_port(address));
   return {
     kinds: most_frequent(clients.map(kind_of)),
     commands: most_frequent(clients.map(client => client.last_command)),
@@ -83,7 +77,7 @@ export function clients_at(address) {
   };
 }
 
-/** @type {(total: number) => Column[]} */
+/** @type {(total: number) => Column<Source>[]} */
 const source_columns = total => [
   { name: "Address", width: "20%", value: row => row.address, view: row => [row.address, under(row.kinds)] },
   {
@@ -98,7 +92,7 @@ const source_columns = total => [
   figure("Median idle", "idle_seconds", seconds, "middle", "124px"),
   figure("Oldest", "age_seconds", seconds, "wide"),
 ];
-/** @type {Column[]} */
+/** @type {Column<Api.ConnectedClient>[]} */
 const CONNECTION_COLUMNS = [
   { name: "Client", value: row => row.address, view: row => [row.address, under(`${kind_of(row)} ${row.last_command}`)] },
   { name: "Name or library", class: "middle", value: row => kind_of(row) || null },
@@ -110,15 +104,15 @@ const CONNECTION_COLUMNS = [
   figure("Age", "age_seconds", seconds, "middle"),
 ];
 
-/** @type {WeakMap<object, Values[]>} */
+/** @type {WeakMap<object, Source[]>} */
 const source_rows = new WeakMap(); // by response, since a page is drawn far more often than it loads
 
 export function client_card() {
   const clients = known("clients");
   if (!clients?.total)
-    return card("Clients", loading("clients") ?? remark(`No clients are connected${clients.missing_nodes.length ? " to the nodes that responded" : ""}.`));
+    return card("Clients", loading("clients") ?? remark(`No clients are connected${clients?.missing_nodes.length ? " to the nodes that responded" : ""}.`));
   if (!source_rows.has(clients))
-    source_rows.set(clients, clients.sources.map((/** @type {Values} */ source) => ({ ...source, ...clients_at(source.address) })));
+    source_rows.set(clients, clients.sources.map(source => ({ ...source, ...clients_at(source.address) })));
   const is_open = opened.has("connections");
   const is_cut = clients.items.length < clients.total;
   return card(
@@ -134,16 +128,16 @@ export function client_card() {
 
 // Commands.
 
-/** @type {(slow: Values) => string} */
+/** @type {(slow: Api.SlowCommand) => string} */
 const command_line = slow => [slow.command, ...(slow.arguments ?? [])].join(" ");
-/** @type {(slow: Values) => unknown} */
+/** @type {(slow: Api.SlowCommand) => unknown} */
 export function command_text(slow) {
   const line = command_line(slow);
   const text = line.length > COMMAND_CHARACTERS_MAX ? `${line.slice(0, COMMAND_CHARACTERS_MAX)}…` : line;
   return [h("code", { title: line }, h("bdi", {}, text)), !slow.arguments && h("span", { class: "soft" }, " (arguments hidden)")];
 }
 
-/** @type {Column[]} */
+/** @type {Column<Api.SlowCommand>[]} */
 const SLOW_COLUMNS = [
   { name: "Command", value: command_line, view: row => [command_text(row), under([ago(row.time), ` from ${row.address}`])] },
   { name: "Client", class: "wide", width: "20%", value: row => `${row.address} ${row.client_name}` },
@@ -152,11 +146,11 @@ const SLOW_COLUMNS = [
   figure("CPU (est.)", "work_ms", latency, "wide"),
   figure("Duration", "duration_ms", latency),
 ];
-export const slow_card = () => table_card("Slow commands", "slow", "items", SLOW_COLUMNS, { none: "No slow commands recorded." });
+export const slow_card = () => table_card("Slow commands", "slow", known("slow")?.items, SLOW_COLUMNS, { none: "No slow commands recorded." });
 
 // Commands that wait by design, or that need no keys, aren't timed.
-const mean_of = (/** @type {Values} */ { total_ms, calls }) => (total_ms ? latency(total_ms / calls) : "–");
-/** @type {Column[]} */
+const mean_of = (/** @type {Api.CommandActivity} */ { total_ms, calls }) => (total_ms ? latency(total_ms / calls) : "–");
+/** @type {Column<Api.CommandActivity>[]} */
 const COMMAND_COLUMNS = [
   { name: "Command", value: row => row.command, view: row => [h("code", {}, row.command), row.protocol !== "redis" && ` (${row.protocol})`] },
   figure("Calls", "calls", number),
@@ -164,39 +158,39 @@ const COMMAND_COLUMNS = [
   { name: "Mean", class: "end middle", width: "112px", value: row => row.total_ms / row.calls, view: mean_of },
 ];
 export const command_card = () =>
-  table_card("Commands", "application_activity", "commands", COMMAND_COLUMNS, { none: "No commands recorded.", note: "since each node started" });
+  table_card("Commands", "application_activity", known("application_activity")?.commands, COMMAND_COLUMNS, { none: "No commands recorded.", note: "since each node started" });
 
 // Keys.
 
 // A name with an escape, or a long one that may have been shortened, leads to no key.
 const LINKABLE = /^(?!\.\.?$)[^\\]{1,100}$/;
-/** @type {(row: Values) => unknown} */
+/** @type {(row: Api.SizedKey | Api.BusyKey) => unknown} */
 export function key_name({ namespace, key }) {
   if (key == null) return h("span", { class: "soft", title: "You don't have permission to read this namespace." }, "(name hidden)");
   const text = h("code", { title: key }, h("bdi", {}, key));
   return LINKABLE.test(key) ? h("a", { href: `#/state/${encodeURIComponent(namespace)}/${encodeURIComponent(key)}` }, text) : text;
 }
 
-/** @type {Column} */
+/** @type {Column<Api.SizedKey | Api.BusyKey>} */
 const KEY = {
   name: "Key",
   value: row => row.key,
   view: row => [key_name(row), row.namespace !== app.id && h("span", { class: "soft" }, ` in ${row.namespace}`)],
 };
-/** @type {Column} */
+/** @type {Column<Api.SizedKey>} */
 const TYPE = { name: "Type", class: "middle", width: "88px", value: row => row.type };
 
 export function key_cards() {
   const key_scan = known("survey");
-  const note = key_scan?.examined < key_scan?.keys && `scanned ${number(key_scan.examined)} of ${count(key_scan.keys, "key")}`;
-  const is_hidden = known("application_activity")?.keys_hidden;
+  const note = key_scan && key_scan.examined < key_scan.keys && `scanned ${number(key_scan.examined)} of ${count(key_scan.keys, "key")}`;
+  const activity = known("application_activity");
   return [
-    table_card("Largest keys", "survey", "largest", [KEY, TYPE, figure("Size", "bytes", bytes)], { none: "This application has no keys.", note }),
-    table_card("Busiest keys", "application_activity", "busiest_keys", [KEY, figure("Requests", "requests", number)], {
-      none: is_hidden ? "You don't have permission to read this application's keys." : "No key accesses were sampled in the last few minutes.",
+    table_card("Largest keys", "survey", key_scan?.largest, [KEY, TYPE, figure("Size", "bytes", bytes)], { none: "This application has no keys.", note }),
+    table_card("Busiest keys", "application_activity", activity?.busiest_keys, [KEY, figure("Requests", "requests", number)], {
+      none: activity?.keys_hidden ? "You don't have permission to read this application's keys." : "No key accesses were sampled in the last few minutes.",
       note: "estimated",
     }),
-    table_card("Queues", "survey", "queues", [KEY, TYPE, figure("Length", "length", number)], {
+    table_card("Queues", "survey", key_scan?.queues, [KEY, TYPE, figure("Length", "length", number)], {
       none: "No lists, sorted sets or streams found.",
       note,
     }),

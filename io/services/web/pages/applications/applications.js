@@ -10,14 +10,12 @@ import { login_help } from "./installation.js";
 import { holder_needs, holder_view } from "./reach.js";
 import { command, count, empty, icon, pending, search, table, title } from "./ui.js";
 
-/** @typedef {import("./application_list.js").Values} Values */
-
 // A narrow window has room for one figure, which is the one that the list is sorted by.
 const chosen_column = () => COLUMNS.slice(1).find(({ name }) => name === app.tables.applications?.by);
 function columns() {
   const sort_column = chosen_column() ?? COLUMNS[1];
   const sort_class = sort_column.name === "Memory" || sort_column.name === "Connections" ? "end" : "end tight";
-  return COLUMNS.map((column, at) => (at ? { ...column, class: column === sort_column ? sort_class : column.class.replace("tight", "middle") } : column));
+  return COLUMNS.map((column, at) => (at ? { ...column, class: column === sort_column ? sort_class : column.class?.replace("tight", "middle") } : column));
 }
 const sort_choice = () =>
   h(
@@ -66,7 +64,7 @@ function list_view() {
   ];
 }
 
-/** The parts of an application's page, chosen by ?show=. @type {{id: string, name: string, needs: () => object[], view: (application: Values) => unknown}[]} */
+/** The parts of an application's page, chosen by ?show=. @type {{id: string, name: string, needs: () => object[], view: (application: Application) => unknown}[]} */
 const PARTS = [
   { id: "activity", name: "Activity", needs: activity_needs, view: activity_view },
   { id: "settings", name: "Settings", needs: () => [], view: settings_view },
@@ -84,7 +82,7 @@ function application_view() {
   return [
     up,
     title([application.name, badges_of(application)], ...application_buttons(application)),
-    (application.warnings ?? []).map((/** @type {string} */ text) => h("div", { class: "note warning", key: text }, icon("warning"), h("span", {}, text))),
+    (application.warnings ?? []).map(text => h("div", { class: "note warning", key: text }, icon("warning"), h("span", {}, text))),
     h(
       "div",
       { class: "tabs", key: "parts", role: "navigation", "aria-label": "Application sections" },

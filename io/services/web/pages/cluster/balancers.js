@@ -9,22 +9,12 @@ import { cluster_now, named } from "./network.js";
 import { expire } from "./poll.js";
 import { button, card, command, count, duration, empty, facts, isolated, list, pending, quoted, state, table, time_of, under } from "./ui.js";
 
-/**
- * @typedef {{fingerprint: string, issuer: string, names?: string[], not_before: string, not_after: string}} Certificate
- * @typedef {{name: string, address: string, node: ?string, enrolled: boolean, state: string, silent_ms: ?number, checks: boolean,
- *   haproxy_runs: ?boolean, ready_nodes: ?number, holds_address: ?boolean, error?: string, certificate: ?Certificate,
- *   certificate_current: ?boolean, certificate_overdue?: boolean, reach?: {state: string}, without_vrrp?: string[]}} Balancer
- * @typedef {{due: boolean, renewing: ?string, error: ?string, retry_at: ?string}} Acme
- * @typedef {{items: Balancer[], host: ?string, names: string[], virtual_address: ?string, settling?: boolean,
- *   certificate: ?Certificate, uncovered_names?: string[], acme: ?Acme}} Balancers
- */
-
 // Certificates are renewed when a third of their life is left, so with a sixth something has gone wrong.
 const LIFE_LEFT_MIN = 1 / 6;
 
 export const balancer_need = { name: "balancers", path: "cluster/balancers", every: 2 };
 
-/** @type {(balancer: Balancer) => [string, string]} */
+/** @type {(balancer: Api.Balancer) => [string, string]} */
 function condition(balancer) {
   if (balancer.state === "down") return ["critical", balancer.silent_ms == null ? "down" : `down for ${duration(balancer.silent_ms)}`];
   if (!balancer.enrolled) return ["advice", "sending health checks"];
@@ -36,7 +26,7 @@ function condition(balancer) {
   return balancer.error ? ["warning", "up, with an error"] : ["ok", "up"];
 }
 
-/** @param {Certificate} certificate */
+/** @param {Api.BalancerCertificate} certificate */
 function expiry({ not_before, not_after }) {
   const left = Date.parse(not_after) - cluster_now();
   if (left <= 0) return state("critical", "expired", time_of(not_after));
@@ -45,7 +35,7 @@ function expiry({ not_before, not_after }) {
   return is_late ? state("warning", text, time_of(not_after)) : h("time", { datetime: not_after, title: time_of(not_after) }, text);
 }
 
-/** @param {Balancer} balancer */
+/** @param {Api.Balancer} balancer */
 function certificate_view({ certificate, certificate_current, certificate_overdue }) {
   if (!certificate) return "–";
   return [
@@ -55,7 +45,7 @@ function certificate_view({ certificate, certificate_current, certificate_overdu
   ];
 }
 
-/** @type {(all: Balancers, balancer: Balancer) => void} */
+/** @type {(all: Api.Balancers, balancer: Api.Balancer) => void} */
 function remove(all, balancer) {
   const working = all.items.filter(each => ["ok", "warning", "advice"].includes(condition(each)[0]));
   ask({
@@ -73,10 +63,10 @@ function remove(all, balancer) {
   });
 }
 
-/** @param {Balancer} balancer */
+/** @param {Api.Balancer} balancer */
 const state_view = balancer => [state(...condition(balancer), undefined), balancer.error && h("span", { class: "soft small line" }, isolated(balancer.error))];
 
-/** @type {(all: Balancers) => {name: string, class?: string, width?: string, value: (row: Balancer) => unknown, view?: (row: Balancer) => unknown}[]} */
+/** @type {(all: Api.Balancers) => Column<Api.Balancer>[]} */
 const columns = all => [
   {
     name: "Load balancer",
@@ -110,14 +100,14 @@ const columns = all => [
           class: "end tight",
           width: "112px",
           value: () => "",
-          view: (/** @type {Balancer} */ balancer) =>
+          view: (/** @type {Api.Balancer} */ balancer) =>
             balancer.enrolled && button("Remove", () => remove(all, balancer), /** @type {any} */ ({ role: "admin", kind: "plain", name: `Remove ${balancer.name}` })),
         },
       ]
     : []),
 ];
 
-/** @param {Balancers} all */
+/** @param {Api.Balancers} all */
 function holder_of({ items, settling }) {
   const holders = items.filter(balancer => balancer.holds_address).map(balancer => balancer.name);
   if (holders.length === 1) return state("ok", `held by ${holders[0]}`, undefined);
@@ -125,7 +115,7 @@ function holder_of({ items, settling }) {
   return state("critical", holders.length ? `held by ${list(holders)} at the same time` : "not reported by any load balancer", undefined);
 }
 
-/** @param {Acme} acme */
+/** @param {NonNullable<Api.Balancers["acme"]>} acme */
 function renewal_of({ due, renewing, error, retry_at }) {
   if (renewing) return state("advice", `${renewing} is requesting a certificate`, undefined);
   if (!error) return due ? state("advice", "automatic (ACME), due now", undefined) : "automatic (ACME)";
@@ -135,7 +125,7 @@ function renewal_of({ due, renewing, error, retry_at }) {
   ];
 }
 
-/** What the enrolled ones share. @param {Balancers} all */
+/** What the enrolled ones share. @param {Api.Balancers} all */
 function shared_facts(all) {
   const { host, names, virtual_address, certificate, uncovered_names = [], acme } = all;
   const own = ["Each load balancer has its own certificate, signed by the cluster. Use ", h("code", {}, "patronusctl balancer certificate"), " to install a browser-trusted certificate."];
@@ -170,7 +160,7 @@ const none_yet = () =>
     }),
   );
 
-/** @param {Balancers} all */
+/** @param {Api.Balancers} all */
 function content(all) {
   if (all.items.length === 0) return none_yet();
   const enrol = installed({

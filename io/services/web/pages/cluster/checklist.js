@@ -8,7 +8,7 @@ import { manual_link } from "./manual_links.js";
 import { finding_text } from "./status.js";
 import { button, card, command, empty, icon, pending, title } from "./ui.js";
 
-/** @typedef {{ item: string, done: boolean | null, text: string, command: string | null }} Item */
+/** @typedef {Api.ChecklistResponse["items"][number]} Item */
 
 /** The heading of each item, and its place in the manual. @type {Record<string, [string, string]>} */
 const ITEMS = {

@@ -8,13 +8,6 @@ import { expire } from "./poll.js";
 import { finding_text, help_for } from "./status.js";
 import { button, card, command, count, duration, icon, pending, sentence, state, time_of } from "./ui.js";
 
-/**
- * @typedef {{kind: string, id: ?string, name: ?string}} Subject
- * @typedef {{id: string, code: string, subject: Subject, severity: string, text: string, remedy: string, command: ?string,
- *   last_resort?: boolean, began_at: string, ended_at: ?string, flaps: number, in_maintenance: boolean,
- *   acknowledged: ?{name: string, at: string}}} ClusterEvent
- */
-
 const OPEN_SHOWN = 5;
 /** The page that has a subject's id in its address, by the subject's kind. @type {Record<string, string>} */
 const SUBJECT_PAGES = { node: "nodes", application: "applications", namespace: "state", site: "sites", policy: "policies" };
@@ -27,7 +20,7 @@ export const event_needs = () => [
   ...(linked_id() ? [{ name: "event", path: path_of(linked_id()), every: 2 }] : []),
 ];
 
-/** @type {(event: ClusterEvent, row: ?HTMLElement) => Promise<void>} */
+/** @type {(event: Api.ClusterEvent, row: ?HTMLElement) => Promise<void>} */
 async function acknowledge(event, row) {
   try {
     Object.assign(event, await write("POST", `${path_of(event.id)}/acknowledge`, undefined, { keyed: false }));
@@ -39,26 +32,26 @@ async function acknowledge(event, row) {
   update();
 }
 
-/** @param {ClusterEvent} event */
+/** @param {Api.ClusterEvent} event */
 export const severity_of = ({ severity }) => h("b", { class: severity }, icon(severity), " ", sentence(severity));
 
-/** @param {ClusterEvent} event */
+/** @param {Api.ClusterEvent} event */
 export const text_of = ({ text, subject }) => finding_text(text, subject.name);
 
-/** @param {ClusterEvent} event */
+/** @param {Api.ClusterEvent} event */
 export function length_of({ began_at, ended_at }) {
   const length = duration((ended_at ? Date.parse(ended_at) : cluster_now()) - Date.parse(began_at));
   return ended_at ? `lasted ${length}` : `open for ${length}`;
 }
 
-/** @param {Subject} subject */
+/** @param {Api.EventSubject} subject */
 function subject_link({ kind, id, name }) {
   if (kind === "balancer") return h("a", { href: "#/nodes" }, "Load balancers");
   if (!id || !SUBJECT_PAGES[kind]) return null;
   return h("a", { href: `#/${SUBJECT_PAGES[kind]}/${encodeURIComponent(id)}` }, `${sentence(kind)} `, named(name ?? id));
 }
 
-/** The line below an event's text. `times` says when it began or ended. @type {(event: ClusterEvent, times: ?string) => object} */
+/** The line below an event's text. `times` says when it began or ended. @type {(event: Api.ClusterEvent, times: ?string) => object} */
 export function facts_of({ subject, flaps, in_maintenance, acknowledged }, times) {
   const parts = [
     times,
@@ -70,13 +63,13 @@ export function facts_of({ subject, flaps, in_maintenance, acknowledged }, times
   return h("p", { class: "soft small" }, parts.filter(Boolean).map((part, at) => [at > 0 && " · ", part]));
 }
 
-/** The command of a dead node's finding is a last resort, so the one that starts the node comes first. @param {ClusterEvent} event */
+/** The command of a dead node's finding is a last resort, so the one that starts the node comes first. @param {Api.ClusterEvent} event */
 export const help_of = event => [
   event.code === "silent" && event.subject.id && command(start_command([event.subject.id])),
   help_for(event),
 ];
 
-/** @param {ClusterEvent} event */
+/** @param {Api.ClusterEvent} event */
 function event_row(event) {
   const { id, began_at, ended_at, acknowledged } = event;
   const onclick = (/** @type {{target: HTMLElement}} */ { target }) => acknowledge(event, target.closest("li"));
@@ -100,12 +93,12 @@ function event_row(event) {
   );
 }
 
-/** @param {ClusterEvent[]} events */
+/** @param {Api.ClusterEvent[]} events */
 const event_list = events => h("ul", { class: "alarms events", role: "list" }, events.map(event_row));
 /** @param {unknown} content */
 const body = content => h("div", { class: "body" }, content);
 
-/** Null until it has arrived: the data may still be those of another link. @returns {?{value?: ClusterEvent, problem?: {status: number}}} */
+/** Null until it has arrived: the data may still be those of another link. @returns {?{value?: Api.ClusterEvent, problem?: RequestError}} */
 const linked = () => (linked_id() && app.data.event?.path === path_of(linked_id()) ? app.data.event : null);
 
 export function linked_event_card() {
@@ -122,7 +115,7 @@ export function linked_event_card() {
   );
 }
 
-/** @type {(a: ClusterEvent, b: ClusterEvent) => number} */
+/** @type {(a: Api.ClusterEvent, b: Api.ClusterEvent) => number} */
 const by_urgency = (a, b) =>
   Number(b.severity === "critical") - Number(a.severity === "critical") || Date.parse(b.began_at) - Date.parse(a.began_at);
 
@@ -132,7 +125,7 @@ export function open_events_card() {
   /** @type {(content: unknown) => object} */
   const only = content => card("Open events", body(content));
   if (!value) return only(pending("open_events"));
-  const others = value.filter((/** @type {ClusterEvent} */ event) => event.id !== linked()?.value?.id).sort(by_urgency);
+  const others = value.filter((/** @type {Api.ClusterEvent} */ event) => event.id !== linked()?.value?.id).sort(by_urgency);
   const is_blind = status?.healthy === false;
   const blind = ["Events are not updated while writes are unavailable. See the ", h("a", { href: "#/overview" }, "Overview"), " for details."];
   if (others.length === 0) {

@@ -10,9 +10,6 @@ import { CAUSES, pause_of } from "./timeline.js";
 import { card, duration, isolated, matches, pending, search, sentence, time_of } from "./ui.js";
 
 /**
- * @typedef {import("./actions.js").AuditRecord} AuditRecord
- * @typedef {import("./events.js").ClusterEvent} ClusterEvent
- * @typedef {{index: number, term: number, leader: string, cause: string, time: string, estimated?: boolean}} LeaderChange
  * @typedef {{key: string, kind: string, ms: number, filter_text: () => string, cells: () => unknown[]}} Entry `filter_text` are for the filter.
  */
 
@@ -58,7 +55,7 @@ export const entry_needs = () => [
   ...(may("admin") ? [need("audit", "audit", entry_limit * LOADED_PER_SHOWN), ...name_needs] : []),
 ];
 
-/** @type {(event: ClusterEvent) => Entry} */
+/** @type {(event: Api.ClusterEvent) => Entry} */
 function event_entry(event) {
   const { id, code, severity, text, subject, began_at, ended_at, acknowledged } = event;
   const end = () => {
@@ -85,7 +82,7 @@ function event_entry(event) {
   };
 }
 
-/** @type {(change: LeaderChange) => Entry} */
+/** @type {(change: Api.ClusterHistoryResponse["changes"][number]) => Entry} */
 function leader_entry(change) {
   const cause = `${sentence(/** @type {Record<string, string>} */ (CAUSES)[change.cause] ?? change.cause)} · term ${change.term}`;
   return {
@@ -104,7 +101,7 @@ function leader_entry(change) {
   };
 }
 
-/** @type {(record: AuditRecord) => Entry} */
+/** @type {(record: Api.AuditRecord) => Entry} */
 const action_entry = record => ({
   key: `action ${record.revision}`,
   kind: is_login(record) ? "logins" : "actions",
@@ -131,19 +128,19 @@ const action_entry = record => ({
  */
 function loaded_entries() {
   const kinds = chosen_kinds();
-  /** @type {[boolean, {items: any[], has_more?: boolean} | undefined, (item: any) => Entry][]} */
-  const sources = [
-    [kinds.includes("events"), app.data.events?.value, event_entry],
-    [kinds.includes("leaders"), { items: app.data.history?.value?.changes ?? [] }, leader_entry],
-    [kinds.includes("actions") || kinds.includes("logins"), app.data.audit?.value, action_entry],
-  ];
   let complete_from = 0;
-  const all = sources.flatMap(([is_chosen, list, entry_of]) => {
+  /** @type {<Item>(is_chosen: boolean, list: {items: Item[], has_more?: boolean} | undefined, entry_of: (item: Item) => Entry) => Entry[]} */
+  const entries_of = (is_chosen, list, entry_of) => {
     if (!is_chosen || !list) return [];
     const entries = list.items.map(entry_of);
     if (list.has_more) complete_from = Math.max(complete_from, entries.at(-1)?.ms ?? 0);
     return entries;
-  });
+  };
+  const all = [
+    ...entries_of(kinds.includes("events"), app.data.events?.value, event_entry),
+    ...entries_of(kinds.includes("leaders"), { items: app.data.history?.value?.changes ?? [] }, leader_entry),
+    ...entries_of(kinds.includes("actions") || kinds.includes("logins"), app.data.audit?.value, action_entry),
+  ];
   const is_filtered = Boolean(app.tables.timeline?.filter);
   const entries = all.filter(({ kind, ms, filter_text }) => kinds.includes(kind) && ms >= complete_from && (!is_filtered || matches("timeline", filter_text())));
   return { entries: entries.sort((a, b) => b.ms - a.ms), complete_from };

@@ -8,8 +8,6 @@ import { cluster_now } from "./network.js";
 import { expire } from "./poll.js";
 import { button, card, command, count, duration, quoted, table, time_of, under } from "./ui.js";
 
-/** @typedef {{id: string, kind: string, count: number, used_by: string[], expires_at: string}} Invitation */
-
 const PATH = "cluster/join-tokens";
 /** @type {Record<string, string>} */
 const KINDS = { node: "Node", balancer: "Load balancer" };
@@ -26,12 +24,13 @@ export const invitation_needs = () => (may("admin") ? [{ name: "invitations", pa
 /** A new machine is set up like the others: with a load balancer if they have one. @type {(kind: string, token: string) => string} */
 function join_command(kind, token) {
   if (kind === "balancer") return `patronusctl balancer setup --join '${token}'`;
-  const has_balancers = app.data.balancers?.value?.items.some((/** @type {{node: ?string}} */ balancer) => balancer.node);
+  const has_balancers = app.data.balancers?.value?.items.some((/** @type {Api.Balancer} */ balancer) => balancer.node);
   return `patronusctl setup --yes ${has_balancers ? "--balancer" : "--start"} --join '${token}'`;
 }
 
-/** @param {object} body */
+/** @param {Api.CreateJoinTokenData["body"]} body */
 async function create(body) {
+  /** @type {Api.CreateJoinTokenResponse} */
   const { token, expires_at, kind, count: machines } = await write("POST", PATH, body, { keyed: false });
   expire("invitations");
   const where = machines === 1 ? "the new machine" : `each of the ${machines} machines`;
@@ -61,12 +60,12 @@ export function invite(kind) {
       ]
         .filter(Boolean)
         .join(" "),
-    run: (/** @type {Record<string, any>} */ values) =>
+    run: (/** @type {{kind: Api.JoinToken["kind"], count: number, expires: string}} */ values) =>
       create({ kind: values.kind, count: values.count, expires_in_seconds: LIFETIMES[values.expires].seconds }),
   });
 }
 
-/** @param {Invitation} invitation */
+/** @param {Api.JoinToken} invitation */
 const revoke = ({ id }) =>
   ask({
     title: "Revoke invitation",
@@ -80,17 +79,17 @@ const revoke = ({ id }) =>
     },
   });
 
-/** @param {Invitation} invitation */
+/** @param {Api.JoinToken} invitation */
 function use_of({ count: machines, used_by }) {
   const names = used_by.filter(Boolean).join(", ");
   return `${used_by.length} of ${count(machines, "machine")}${names && `: ${names}`}`;
 }
 
-/** @param {Invitation} invitation */
+/** @param {Api.JoinToken} invitation */
 const expiry = ({ expires_at }) =>
   h("time", { datetime: expires_at, title: time_of(expires_at) }, `in ${duration(Date.parse(expires_at) - cluster_now())}`);
 
-/** @type {{name: string, class?: string, width?: string, value: (row: Invitation) => unknown, view?: (row: Invitation) => unknown}[]} */
+/** @type {Column<Api.JoinToken>[]} */
 const COLUMNS = [
   {
     name: "Invitation",

@@ -2,16 +2,10 @@
 import { h } from "./view.js";
 import { card, state, table } from "./ui.js";
 
-/**
- * @typedef {{peer: string, state: string, round_trip_us?: number, stalled_percent?: number}} Link
- * @typedef {{node: string, sync_us?: number, links: Link[]}} Row
- * @typedef {{id: string, role: string}} Member
- */
-
 /** @param {number} us */
 const in_ms = us => `${(Math.ceil(us / 100) / 10).toFixed(1)} ms`;
 
-/** @param {Link | undefined} link */
+/** @param {Api.Link | undefined} link */
 function link_view(link) {
   if (!link || link.state === "unknown") return state("unknown", "unknown");
   if (link.state === "down") return state("critical", "down");
@@ -19,19 +13,19 @@ function link_view(link) {
   return link.state === "slow" ? state("warning", `${time}, ${link.stalled_percent} % stalled`) : state("ok", time);
 }
 
-/** @param {{nodes: Member[], network?: Row[]}} status */
+/** @param {With<Api.ClusterStatus, "nodes">} status */
 export function link_card({ nodes, network }) {
   const members = nodes.filter(node => node.role !== "replica" && node.role !== "expected");
   if (!network || members.length < 2) return null;
-  /** @type {(from: Member, to: Member) => Link | undefined} */
+  /** @type {(from: Api.Node, to: Api.Node) => Api.Link | undefined} */
   const link = (from, to) => network.find(row => row.node === from.id)?.links.find(candidate => candidate.peer === to.id);
   const columns = members.map(to => ({
     name: `To ${to.id}`,
-    value: (/** @type {Member} */ from) => link(from, to)?.round_trip_us ?? 0,
-    view: (/** @type {Member} */ from) => (from === to ? "–" : link_view(link(from, to))),
+    value: (/** @type {Api.Node} */ from) => link(from, to)?.round_trip_us ?? 0,
+    view: (/** @type {Api.Node} */ from) => (from === to ? "–" : link_view(link(from, to))),
   }));
   return card("Links between nodes", [
-    table("links", members, [{ name: "From", value: (/** @type {Member} */ from) => from.id }, ...columns]),
+    table("links", members, [{ name: "From", value: (/** @type {Api.Node} */ from) => from.id }, ...columns]),
     h("p", { class: "body soft small" }, "Mean round-trip time over the last 30 probes. Links between followers are required for leader elections."),
   ]);
 }

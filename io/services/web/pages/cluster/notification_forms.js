@@ -7,11 +7,6 @@ import { ask_live } from "./forms.js";
 import { expire } from "./poll.js";
 import { command, icon, isolated, list, quoted } from "./ui.js";
 
-/**
- * @typedef {import("./notifications.js").Target} Target
- * @typedef {Record<string, any>} Values
- */
-
 const TEST_TIMEOUT_MS = 20_000; // the node waits for the target, and then writes the result
 const PAUSES = [
   { id: "30m", name: "30 minutes", seconds: 1800 },
@@ -26,7 +21,7 @@ const LOGIN = [
   { name: "user", label: "Username (optional)", autocomplete: "off", class: "half" },
   { ...SECRET, label: "Password or token", class: "half" },
 ];
-/** `fields` are those that only some kinds have. @type {Record<string, {name: string, example: string, hint: string, fields: Values[]}>} */
+/** `fields` are those that only some kinds have. @type {Record<string, {name: string, example: string, hint: string, fields: object[]}>} */
 export const KINDS = {
   webhook: {
     name: "Webhook",
@@ -60,12 +55,13 @@ export const KINDS = {
 const path_of = (/** @type {string} */ name) => `notifications/targets/${encodeURIComponent(name)}`;
 const addresses = (/** @type {string} */ text = "") => text.split(/[\s,;]+/).filter(Boolean);
 
-/** @type {(method: string, path: string, body?: object, options?: object) => Promise<any>} */
+/** @type {<Response>(method: string, path: string, body?: object, options?: object) => Promise<Response>} */
 const change = (method, path, body, options) => write(method, path, body, { keyed: false, ...options }).finally(() => expire("notifications"));
 
 /** Never throws, since a new secret is shown with the result. @type {(name: string) => Promise<[string, string]>} */
 async function send_test(name) {
   try {
+    /** @type {Api.NotificationTest} */
     const { delivered, node, error } = await change("POST", `${path_of(name)}/test`, undefined, { timeout_ms: TEST_TIMEOUT_MS });
     return delivered ? ["ok", `Delivered a test notification from ${node} to ${name}.`] : ["critical", `Failed to deliver a test notification from ${node} to ${name}: ${error}`];
   } catch (problem) {
@@ -73,14 +69,14 @@ async function send_test(name) {
   }
 }
 
-/** @param {Target} target */
+/** @param {Api.NotificationTarget} target */
 export async function test_target({ name }) {
   notify("advice", `Sending a test notification to ${name}…`, 0, `test ${name}`);
   const [kind, text] = await send_test(name);
   notify(kind, text, kind === "ok" ? 8 : 30, `test ${name}`);
 }
 
-/** The URL and the secret stay out of it, as they should stay out of a shell's history. @param {Values} values */
+/** The URL and the secret stay out of it, as they should stay out of a shell's history. @param {Record<string, string | undefined>} values */
 const add_command = ({ name, kind, to, from, user, secret, authority, test }) =>
   [
     `patronusctl notify add ${name ? quoted(name) : "NAME"} URL --kind ${kind}`,
@@ -123,7 +119,7 @@ function fields_of(kind) {
     { name: "kind", label: "Type", value: kind, options: Object.entries(KINDS).map(([id, { name }]) => [id, name]), class: "half" },
     { name: "url", label: "URL", required: true, placeholder: example, autocomplete: "off", spellcheck: "false", hint: `${hint} Only the host name is displayed after saving.` },
     ...fields,
-    { name: "wanted", view: () => authority, read: entered },
+    { name: "entered", view: () => authority, read: entered },
     { name: "test", label: "Send a test notification", type: "checkbox", value: true },
   ].map(field => ({ ...field, oninput }));
 }
@@ -133,8 +129,9 @@ export const add_target = () =>
     title: "Add a target",
     label: "Add target",
     fields: fields_of("webhook"),
-    command: add_command({ kind: "webhook", test: true }),
-    run: async (/** @type {Values} */ { wanted: { test, to, ...target } }, /** @type {(text: string) => void} */ progress) => {
+    command: add_command({ kind: "webhook", test: "on" }),
+    run: async (/** @type {{entered: Record<string, string>}} */ { entered: { test, to, ...target } }, /** @type {(text: string) => void} */ progress) => {
+      /** @type {Api.NotificationTarget} */
       const { name, secret } = await change("POST", "notifications/targets", { ...target, ...(to && { to: addresses(to) }) });
       if (test) progress("Sending a test notification…");
       const [kind, text] = test ? await send_test(name) : [];
@@ -146,7 +143,7 @@ export const add_target = () =>
     },
   });
 
-/** @param {Target} target */
+/** @param {Api.NotificationTarget} target */
 export const remove_target = ({ name }) =>
   ask({
     title: `Remove target ${name}`,
@@ -165,7 +162,7 @@ export const pause = () =>
     text: "Pause notifications during planned maintenance. Heartbeats continue. When the pause ends, targets are notified of any unresolved problems.",
     fields: [{ name: "duration", label: "Duration", value: "2h", options: PAUSES.map(({ id, name }) => [id, name]) }],
     command: ({ duration }) => `patronusctl notify pause ${duration}`,
-    run: async (/** @type {Values} */ { duration }) =>
+    run: async (/** @type {{duration: string}} */ { duration }) =>
       void (await change("PUT", "notifications/pause", { seconds: PAUSES.find(({ id }) => id === duration)?.seconds })),
   });
 
@@ -175,7 +172,7 @@ export const resume = () =>
     problem => notify("critical", explain(problem, true)),
   );
 
-/** @param {import("./notifications.js").Notifications} all */
+/** @param {Api.Notifications} all */
 export const confirm_targets = ({ targets, paused_until }) =>
   ask({
     title: "Confirm targets",

@@ -6,16 +6,10 @@ import { named } from "./network.js";
 import { KINDS, add_target, confirm_targets, pause, remove_target, resume, test_target } from "./notification_forms.js";
 import { ago, button, card, command, count, empty, icon, isolated, pending, since, state, table, time_of, title, under } from "./ui.js";
 
-/**
- * @typedef {{name: string, kind: string, host: string, to?: string[], delivered_at: ?string, failing_since: ?string,
- *   error: ?string, error_at: ?string, waiting: number, needs_confirmation: boolean}} Target
- * @typedef {{targets: Target[], paused_until: ?string, paused_by: ?string, needs_confirmation: boolean}} Notifications
- */
-
 /** @type {(label: string, onclick: () => unknown, more?: object) => object} */
 const admin_button = (label, onclick, more) => button(label, onclick, { role: "admin", ...more });
 
-/** @type {(all: Notifications, target: Target) => [string, unknown]} */
+/** @type {(all: Api.Notifications, target: Api.NotificationTarget) => [string, unknown]} */
 function condition(all, target) {
   if (target.needs_confirmation) return ["warning", "awaiting confirmation"];
   if (target.failing_since) return ["critical", ["failing for ", since(target.failing_since)]];
@@ -24,19 +18,19 @@ function condition(all, target) {
   return target.delivered_at ? ["ok", "healthy"] : ["unknown", "not tested yet"];
 }
 
-/** @type {(all: Notifications, target: Target) => unknown} */
+/** @type {(all: Api.Notifications, target: Api.NotificationTarget) => unknown} */
 const state_view = (all, target) => [
   state(...condition(all, target), undefined),
   target.waiting > 0 && ` · ${count(target.waiting, "notification")} queued`,
   target.error && h("span", { class: "soft small line", title: target.error_at && `Since ${time_of(target.error_at)}` }, isolated(target.error)),
 ];
 
-const kind_of = (/** @type {Target} */ { kind }) => KINDS[kind]?.name ?? kind;
-const destination_of = (/** @type {Target} */ { host, to }) => (to?.length ? `${to.join(", ")} via ${host}` : host);
+const kind_of = (/** @type {Api.NotificationTarget} */ { kind }) => KINDS[kind]?.name ?? kind;
+const destination_of = (/** @type {Api.NotificationTarget} */ { host, to }) => (to?.length ? `${to.join(", ")} via ${host}` : host);
 // The cluster doesn't record each call of a heartbeat.
-const delivery_of = (/** @type {Target} */ { kind, delivered_at }) => (kind === "heartbeat" && delivered_at ? "not recorded" : ago(delivered_at));
+const delivery_of = (/** @type {Api.NotificationTarget} */ { kind, delivered_at }) => (kind === "heartbeat" && delivered_at ? "not recorded" : ago(delivered_at));
 
-/** @type {(all: Notifications) => {name: string, class?: string, width?: string, value: (row: Target) => unknown, view?: (row: Target) => unknown}[]} */
+/** @type {(all: Api.Notifications) => Column<Api.NotificationTarget>[]} */
 const columns = all => [
   {
     name: "Target",
@@ -68,7 +62,7 @@ const columns = all => [
   },
 ];
 
-/** One request ends the pause and confirms the targets, so there is never a button for only one of them. @param {Notifications} all */
+/** One request ends the pause and confirms the targets, so there is never a button for only one of them. @param {Api.Notifications} all */
 function notices(all) {
   /** @type {(key: string, text: unknown, action: unknown) => object} */
   const note = (key, text, action) => h("div", { class: "note warning", key }, icon("warning"), h("span", {}, text), action);
@@ -95,7 +89,7 @@ export const notifications = {
   title: () => "Notifications",
   needs: () => (may("admin") ? [{ name: "notifications", path: "notifications", every: 2 }] : []),
   view() {
-    /** @type {Notifications | undefined} */
+    /** @type {Api.Notifications | undefined} */
     const all = app.data.notifications?.value;
     if (!may("admin"))
       return [title("Notifications"), only("Only administrators can view notification targets", "The events that trigger notifications are listed on the History page.", h("a", { href: "#/history" }, "History"))];

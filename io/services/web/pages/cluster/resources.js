@@ -4,14 +4,13 @@ import { app } from "./state.js";
 import { read } from "./api.js";
 import { bytes, card, duration, pending, state, table, under } from "./ui.js";
 
-/** @typedef {Record<string, any>} Report */
-/** @typedef {{ id: string, healthy: boolean, role: string, version?: string }} Node */
-/** @typedef {Node & { report?: Report }} Row */
+/** @typedef {Api.NodeResponse["report"]} Report */
+/** @typedef {Api.Node & { report?: Report }} Row */
 
 const MEMORY_WARNING = 0.9; // as for the finding memory_full
 
 /** A node that is down has no report. @type {() => string[]} */
-const reporting = () => (app.data.status?.value?.nodes ?? []).filter((/** @type {Node} */ node) => node.healthy).map((/** @type {Node} */ node) => node.id);
+const reporting = () => (app.data.status?.value?.nodes ?? []).filter((/** @type {Api.Node} */ node) => node.healthy).map((/** @type {Api.Node} */ node) => node.id);
 
 export function resource_need() {
   const ids = reporting();
@@ -20,14 +19,14 @@ export function resource_need() {
 }
 
 /** @type {(report?: Report) => number | undefined} */
-const memory_used = report => report?.memory && Object.values(report.memory.pools).reduce((sum, size) => sum + size, 0);
+const memory_used = report => report?.memory && Object.values(report.memory.pools).map(Number).reduce((sum, size) => sum + size, 0);
 
 /** @type {(report?: Report) => unknown} */
 function memory_of(report) {
   const used = memory_used(report);
   if (!report || used == null) return null;
   const text = `${bytes(used)} of ${bytes(report.memory_bytes)}`;
-  return used > MEMORY_WARNING * report.memory_bytes ? state("warning", text) : text;
+  return used > MEMORY_WARNING * (report.memory_bytes ?? Infinity) ? state("warning", text) : text;
 }
 
 /** @type {(report?: Report) => string | null} */
@@ -41,7 +40,7 @@ export const resource_facts = report => [
   ["Free disk space", disk_of(report)],
 ];
 
-/** @type {{ name: string, class?: string, width?: string, value: (row: Row) => unknown, view?: (row: Row) => unknown }[]} */
+/** @type {Column<Row>[]} */
 const COLUMNS = [
   { name: "Node", width: "20%", value: row => row.id, view: row => [row.id, row.report && under(`up ${uptime_of(row.report) ?? "–"} · ${row.version}`)] },
   {
@@ -53,16 +52,14 @@ const COLUMNS = [
   { name: "Uptime", class: "middle end", width: "12%", value: row => row.report?.uptime_seconds, view: row => uptime_of(row.report) ?? "–" },
   ];
 
-/** @typedef {{ nodes: Node[], state_bytes: number, state_quota_bytes: number, configured_quota_bytes?: number }} Status */
-
-/** @type {(status: Status) => unknown} */
+/** @type {(status: With<Api.ClusterStatus, "nodes">) => unknown} */
 function quota_note({ state_bytes, state_quota_bytes, configured_quota_bytes }) {
   if (!configured_quota_bytes) return null;
   const text = `Memory limits the quota to ${bytes(state_quota_bytes)} (${bytes(configured_quota_bytes)} configured); ${bytes(state_bytes)} in use.`;
   return h("div", { class: "body" }, text);
 }
 
-/** @type {(status: Status) => unknown} */
+/** @type {(status: With<Api.ClusterStatus, "nodes">) => unknown} */
 export function resource_card(status) {
   const reports = app.data.resources?.value;
   if (!reports) return card("Resources", h("div", { class: "body" }, pending("resources")));

@@ -9,11 +9,9 @@ import { expire } from "./poll.js";
 import { ago, button, bytes, card, pending, quoted, table, title, under } from "./ui.js";
 
 /**
- * @typedef {string | number | null} Value
- * @typedef {{ node: string, name: string, value: string }} Override
- * @typedef {{ defaults: Record<string, Value>, overrides: Override[], mod_revision: number } & Record<string, Value>} Config
- * @typedef {{ name: string, before: Value, after: Value }} Edit
- * @typedef {{ version: number, time: string, user: string, user_name: string | null, edits: Edit[] }} Change
+ * @typedef {Api.ClusterSettings[Name]} Value
+ * @typedef {keyof Api.ClusterSettings} Name
+ * @typedef {Api.ClusterConfigHistoryResponse["changes"][number]} Change
  */
 
 /** @type {Record<string, string>} */
@@ -43,7 +41,7 @@ const MEANINGS = {
 /** @type {(name: string, value: Value) => string} */
 const formatted = (name, value) => (name === "quota_bytes" && value ? bytes(Number(value)) : String(value || "none"));
 
-/** @type {(config: Config, method: string, path: string, body: object) => Promise<void>} */
+/** @type {(config: Api.ClusterConfig, method: string, path: string, body: object) => Promise<void>} */
 async function save(config, method, path, body) {
   try {
     await write(method, path, body, { headers: { "If-Match": `"${config.mod_revision}"` } });
@@ -52,14 +50,14 @@ async function save(config, method, path, body) {
   }
 }
 
-/** Namespaces that evict may have half of the quota. @type {(config: Config, value: Value) => Promise<void>} */
+/** Namespaces that evict may have half of the quota. @type {(config: Api.ClusterConfig, value: Value) => Promise<void>} */
 async function confirm_quota(config, value) {
   const quota = parse_size("quota_bytes", String(value ?? "")) ?? Number(config.defaults.quota_bytes);
   const items = await read_all("namespaces");
-  confirm_losses(items.flatMap((/** @type {object} */ namespace) => losses_of(namespace, quota)));
+  confirm_losses(items.flatMap((/** @type {Api.Namespace} */ namespace) => losses_of(namespace, quota)));
 }
 
-/** @type {(config: Config, name: string) => void} */
+/** @type {(config: Api.ClusterConfig, name: Name) => void} */
 const edit = (config, name) =>
   ask_live({
     title: `Change ${name}`,
@@ -73,11 +71,11 @@ const edit = (config, name) =>
     },
   });
 
-/** @type {(config: Config, version: number) => void} */
+/** @type {(config: Api.ClusterConfig, version: number) => void} */
 function roll_back(config, version) {
   /** @type {Change[]} The latest first. */
-  const changes = /** @type {any} */ (app).data.changes.value.changes;
-  const values = new Map(changes.filter(change => change.version > version).flatMap(change => change.edits.map(({ name, before }) => [name, before])));
+  const changes = app.data.changes.value.changes;
+  const values = new Map(changes.filter(change => change.version > version).flatMap(change => change.edits.map(({ name, before }) => [/** @type {Name} */ (name), before])));
   ask({
     title: "Undo changes",
     text: "This reverts the selected change and all later changes. The rollback is recorded as a new change.",
@@ -91,11 +89,11 @@ function roll_back(config, version) {
   });
 }
 
-/** @type {(config: Config, name: string) => unknown[]} */
+/** @type {(config: Api.ClusterConfig, name: Name) => unknown[]} */
 function value_view(config, name) {
   const shared = config[name] ?? config.defaults[name];
   const others = config.overrides.filter(override => override.name === name && override.value !== shared);
-  /** @type {{ id: string, healthy: boolean }[]} */
+  /** @type {Api.Node[]} */
   const nodes = app.data.status?.value?.nodes ?? [];
   const details = others.map(override => ` · ${override.node} uses ${override.value || "none"}`).join("");
   const soft = (/** @type {string} */ text) => h("span", { class: "soft", title: text }, text);
@@ -111,12 +109,12 @@ function value_view(config, name) {
 const edits_of = change =>
   change.edits.map(({ name, after }) => `${name}: ${after === null ? "default" : formatted(name, after)}`).join("; ");
 
-/** @type {(config: Config) => unknown} */
+/** @type {(config: Api.ClusterConfig) => unknown} */
 const values_table = config =>
   table(
     "settings",
     Object.keys({ ...MEANINGS, ...config.defaults }).map(id => ({ id })),
-    /** @type {{ name: string, class?: string, width?: string, value: (row: { id: string }) => unknown, view?: (row: { id: string }) => unknown }[]} */ ([
+    /** @type {Column<{ id: Name }>[]} */ ([
       { name: "Setting", width: "16%", value: ({ id }) => id },
       { name: "Value", value: ({ id }) => config[id], view: ({ id }) => value_view(config, id) },
       { name: "Description", class: "wide", width: "32%", value: ({ id }) => MEANINGS[id] ?? "" },
@@ -130,12 +128,12 @@ const values_table = config =>
     ]),
   );
 
-/** @type {(config: Config, changes: Change[]) => unknown} */
+/** @type {(config: Api.ClusterConfig, changes: Change[]) => unknown} */
 const changes_table = (config, changes) =>
   table(
     "changes",
     changes,
-    /** @type {{ name: string, class?: string, width?: string, value: (row: Change) => unknown, view?: (row: Change) => unknown }[]} */ ([
+    /** @type {Column<Change>[]} */ ([
       { name: "Change", width: "45%", value: edits_of, view: change => [edits_of(change), under(change.user_name ?? change.user)] },
       { name: "Changed by", class: "middle", value: change => change.user_name ?? change.user },
       { name: "When", value: change => change.time, view: change => ago(change.time) },
@@ -157,7 +155,7 @@ export const settings = {
     ...(may("admin") ? [{ name: "changes", path: "cluster/config/history", every: 5 }] : []),
   ],
   view() {
-    const data = /** @type {{ config?: { value?: Config }, changes?: { value?: { changes: Change[] } } }} */ (app.data);
+    const data = /** @type {{ config?: { value?: Api.ClusterConfig }, changes?: { value?: Api.ClusterConfigHistoryResponse } }} */ (app.data);
     const config = data.config?.value;
     const changes = data.changes?.value?.changes ?? [];
     if (!config) return [title("Settings"), pending("config")];

@@ -28,7 +28,7 @@ async function with_retries(transfer) {
   }
 }
 
-/** @type {(snapshot: { id: string, node: string, bytes: number }) => void} */
+/** @type {(snapshot: Api.Snapshot & { node: string }) => void} */
 export const download = ({ id, node, bytes: size }) =>
   ask({
     title: "Download a snapshot",

@@ -4,7 +4,7 @@ import { app } from "./state.js";
 import { write } from "./api.js";
 import { ask } from "./dialog.js";
 
-/** @param {{failure_tolerance: number, nodes: {voter: boolean}[]}} status */
+/** @param {With<Api.ClusterStatus, "nodes">} status */
 export const tolerance = status =>
   `${status.failure_tolerance} of ${status.nodes.filter(node => node.voter).length} voting nodes`;
 
@@ -21,6 +21,7 @@ export function transfer(target) {
     command: `patronusctl leader transfer${target ? ` --to ${target}` : ""}`,
     label: "Transfer leadership",
     run: async () => {
+      /** @type {Api.ForceElectionResponse} */
       const done = await write("POST", "admin/force-election", target ? { target } : {}, { keyed: false });
       return h("p", {}, `Transferred leadership from ${done.old_leader} to ${done.new_leader} in ${done.took_ms} ms.`);
     },

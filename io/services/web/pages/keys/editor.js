@@ -80,8 +80,8 @@ function changes(before, after) {
 }
 
 /**
- * @typedef {{ item: any, text: string, problem?: any, checked?: { item: any, text: string, fault: string, view: unknown } }} Draft
- * @type {(draft: Draft, latest: any, actions: { save: () => void, close: () => void, line: string | null }) => unknown}
+ * @typedef {{ item: With<Api.Item, "value">, text: string, problem?: ?RequestError, checked?: { item: Api.Item, text: string, fault: string, view: unknown } }} Draft
+ * @type {(draft: Draft, latest: Api.Item, actions: { save: () => void, close: () => void, line: string | null }) => unknown}
  */
 export function editor(draft, latest, { save, close, line }) {
   const { item, text } = draft;
@@ -106,7 +106,7 @@ export function editor(draft, latest, { save, close, line }) {
     rows: 14,
     value: text,
     mounted: (/** @type {HTMLElement} */ node) => node.focus(),
-    oninput: (/** @type {any} */ event) => change({ text: event.target.value }),
+    oninput: (/** @type {{target: HTMLTextAreaElement}} */ event) => change({ text: event.target.value }),
   });
   const notes = h(
     "div",
@@ -118,7 +118,7 @@ export function editor(draft, latest, { save, close, line }) {
         "div",
         { class: "row" },
         state("warning", why_not),
-        latest.value != null && button("Compare with the new value", () => change({ item: latest })),
+        latest.value != null && button("Compare with the new value", () => change({ item: /** @type {Draft["item"]} */ (latest) })),
       ),
   );
   return h(

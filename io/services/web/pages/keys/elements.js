@@ -13,20 +13,20 @@ const KINDS = {
 };
 
 // Bytes as one line of text. If they are no UTF-8, all but printable ASCII appear as codes.
-/** @type {(text: string | undefined, base64: string) => string} */
+/** @type {(text: string | undefined, base64: string | undefined) => string} */
 export const line_of = (text, base64) =>
   text == null
-    ? atob(base64).replace(/[^ -[\]-~]/g, byte => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`)
+    ? atob(base64 ?? "").replace(/[^ -[\]-~]/g, byte => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`)
     : visible(text).replaceAll("\n", "\\u{a}").replaceAll("\t", "\\u{9}");
 
-/** @type {(item: { type: string, size?: number }) => string} */
+/** @type {(item: With<Api.Item, "type">) => string} */
 export function summary({ type, size }) {
   if (type === "string") return `string of ${bytes(size ?? 0)}`;
   const [name, singular, many] = KINDS[type];
   return size == null ? name : `${name} with ${count(size, singular, many)}`;
 }
 
-/** @typedef {{ folder?: boolean, keys?: number, type?: string, size?: number }} Row */
+/** @typedef {Api.ListKeysResponse["items"][number]} Row */
 /** @type {(row: Row) => string} */
 export const type_of = ({ folder, type = "string" }) => (folder ? "folder" : (KINDS[type]?.[0] ?? type));
 
@@ -37,22 +37,24 @@ export function size_of({ keys, type = "string", size }) {
   return type in KINDS ? count(size, KINDS[type][1], KINDS[type][2]) : bytes(size);
 }
 
-/** @type {(element: any, name: string) => string} */
+/** @typedef {NonNullable<Api.GetKeyResponse["elements"]>[number]} Entry */
+/** @type {(element: Entry, name: string) => string} */
 function part(element, name) {
+  const texts = /** @type {Record<string, string | undefined>} */ (element);
   const text =
     name === "fields"
-      ? element.fields.map((/** @type {any} */ pair) => `${part(pair, "field")}: ${part(pair, "value")}`).join(", ")
-      : line_of(element[name]?.slice(0, TEXT_MAX + 1), element[`${name}_base64`]?.slice(0, 2 * TEXT_MAX));
+      ? (element.fields ?? []).map(pair => `${part(pair, "field")}: ${part(pair, "value")}`).join(", ")
+      : line_of(texts[name]?.slice(0, TEXT_MAX + 1), texts[`${name}_base64`]?.slice(0, 2 * TEXT_MAX));
   return text.length > TEXT_MAX ? `${text.slice(0, TEXT_MAX)}…` : text;
 }
 
-/** @type {(item: { type: string, elements: any[] }) => unknown} */
+/** @type {(item: With<Api.Item, "type"> & { elements: Entry[] }) => unknown} */
 export const elements_table = ({ type, elements }) =>
   table(
     `elements-${type}`,
     elements.map((element, id) => ({ id, element })),
     KINDS[type][3].map(name => {
-      const value = (/** @type {any} */ row) => part(row.element, name.toLowerCase());
-      return { name, value, view: (/** @type {any} */ row) => h("code", { title: value(row) }, h("bdi", {}, value(row))) };
+      const value = (/** @type {{element: Entry}} */ row) => part(row.element, name.toLowerCase());
+      return { name, value, view: (/** @type {{element: Entry}} */ row) => h("code", { title: value(row) }, h("bdi", {}, value(row))) };
     }),
   );

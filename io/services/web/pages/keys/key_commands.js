@@ -33,7 +33,7 @@ function parse_reply(bytes) {
   return next();
 }
 
-/** @type {(namespace: string, kind: "read" | "write", ...args: string[]) => Promise<any>} */
+/** @type {(namespace: string, kind: "read" | "write", ...args: string[]) => Promise<Reply>} */
 async function run(namespace, kind, ...args) {
   const body = `*${args.length}\r\n${args.map(word => `$${new TextEncoder().encode(word).length}\r\n${word}\r\n`).join("")}`;
   const options = { body, keyed: false, headers: { "Content-Type": "application/x-resp" } };
@@ -52,7 +52,7 @@ export function ttl_seconds(typed) {
 
 export const TTL_FIELD = { name: "ttl", label: "TTL", hint: "In seconds, or with a unit: 15m, 12h, 7d. Leave empty for no expiry." };
 
-/** @type {(namespace: string, item: { key: string, ttl_seconds?: number }) => void} */
+/** @type {(namespace: string, item: Api.GetKeyResponse) => void} */
 export const change_ttl = (namespace, item) =>
   ask({
     title: `Change the TTL of ${item.key}`,
@@ -67,7 +67,7 @@ export const change_ttl = (namespace, item) =>
     },
   });
 
-/** @type {(pairs: any[]) => Record<string, any>} */
+/** @type {(pairs: Reply[]) => Record<string, Reply>} */
 const fields_of = pairs => Object.fromEntries(pairs.flatMap((name, at) => (at % 2 ? [] : [[name, pairs[at + 1]]])));
 
 /** @type {(namespace: string, key: string) => object} */
@@ -76,7 +76,7 @@ export const groups_need = (namespace, key) => ({
   path: `groups of ${namespace}/${key}`,
   of: app.id,
   every: 2,
-  load: async () => (await run(namespace, "read", "XINFO", "GROUPS", key)).map(fields_of),
+  load: async () => /** @type {Reply[][]} */ (await run(namespace, "read", "XINFO", "GROUPS", key)).map(fields_of),
 });
 
 const GROUP_COLUMNS = [

@@ -2,7 +2,6 @@
 import { read } from "./api.js";
 
 /** @typedef {{ namespace: string, folder: string, filter: string }} Search The filter applies to what follows the folder's name. */
-/** @typedef {{ items: any[], cursor?: string, examined?: number, matches?: number, revision: number }} KeyPage */
 
 const ROWS = 200;
 const PREVIEW_BYTES = 200;
@@ -14,7 +13,7 @@ const literal = text => text.replace(/[*?[\]\\]/g, "\\$&");
 /** The pattern for all keys that the search finds, also in subfolders. @type {(search: Search) => string} */
 export const pattern_of = ({ folder, filter }) => (is_pattern(filter) ? literal(folder) + filter : `${literal(folder + filter)}*`);
 
-/** @type {(namespace: string, query: Record<string, string | number | undefined>) => Promise<KeyPage>} */
+/** @type {(namespace: string, query: Record<string, string | number | null | undefined>) => Promise<Api.ListKeysResponse>} */
 function read_page(namespace, query) {
   const parameters = Object.entries(query).flatMap(([name, value]) => (value ? `${name}=${encodeURIComponent(value)}` : []));
   return read(`state/${encodeURIComponent(namespace)}?${parameters.join("&")}`);
@@ -23,8 +22,8 @@ function read_page(namespace, query) {
 /**
  * All pages of the keys that match. A node examines only some keys for each request, so a page may be empty.
  * @param {Search} search
- * @param {Record<string, string | number | undefined>} query
- * @returns {AsyncGenerator<KeyPage>}
+ * @param {Record<string, string | number | null | undefined>} query
+ * @returns {AsyncGenerator<Api.ListKeysResponse>}
  */
 export async function* matching_pages(search, query) {
   let { cursor } = query;
@@ -37,7 +36,7 @@ export async function* matching_pages(search, query) {
 
 /**
  * One page of rows. `goes_on` hears how many keys were examined so far, and returns false if nobody wants the result any more.
- * @type {(search: Search, cursor: string | undefined, goes_on: (examined: number) => boolean) => Promise<{ rows: any[], cursor?: string }>}
+ * @type {(search: Search, cursor: string | undefined, goes_on: (examined: number) => boolean) => Promise<{ rows: Api.ListKeysResponse["items"], cursor?: ?string }>}
  */
 export async function find_keys(search, cursor, goes_on) {
   const { namespace, folder, filter } = search;

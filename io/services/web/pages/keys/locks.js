@@ -9,27 +9,27 @@ import { expire } from "./poll.js";
 import { button, card, command, duration, empty, pending, quoted, search, table, title, under } from "./ui.js";
 
 /**
- * @typedef {Record<string, any>} Row
- * @typedef {{ name: string, class?: string, width?: string, value: (row: Row) => unknown, view?: (row: Row) => unknown }} Column
+ * Only administrators get the holder and the waiters of a lock.
+ * @typedef {Api.ListLocksResponse["items"][number] & With<Partial<Api.AllLocksResponse["items"][number]>, "namespace">} LockRow
+ * @typedef {Api.AllLeasesResponse["items"][number]} Lease
  */
 const HOLDINGS_SHOWN = 20; // by the API
 const WAIT = "patronusctl state watch demo"; // the image has no sleep
-/** @type {(name: string) => any} */
-const data = name => /** @type {any} */ (app).data[name];
+const data = (/** @type {string} */ name) => app.data[name];
 
 // Only administrators see all namespaces.
 const sees_all = () => may("admin");
 const namespace = () => app.id || "locks";
 
-/** @type {(lease: Row) => string} */
+/** @type {(lease: Api.LeaseHolder) => string} */
 const creator = lease => lease.created_by_name ?? lease.created_by ?? "unknown";
-/** @type {(lease: Row) => string} */
+/** @type {(lease: Api.LeaseHolder) => string} */
 const time_left = lease => `in ${duration(Math.max(1000, Date.parse(lease.expires_at) - Date.now() - contact.ahead_ms))}`;
-/** @type {(entry: Row) => string} */
+/** @type {(entry: LockRow | Lease["holds"][number]) => string} */
 const full_name = entry => `${entry.namespace}/${entry.name}`;
 /** @type {(views: unknown[]) => unknown[]} */
 const listed = views => views.map((view, at) => [at > 0 && ", ", h("bdi", {}, view)]);
-/** @type {(lock: Row) => unknown} */
+/** @type {(lock: LockRow) => unknown} */
 const holder = lock =>
   lock.holder
     ? [h("bdi", {}, creator(lock.holder)), " ", h("code", { class: "soft" }, lock.holder.lease)]
@@ -40,7 +40,7 @@ const holder = lock =>
 /** @type {(path: string) => Promise<void>} */
 const remove = path => write("DELETE", path).finally(() => expire("locks", "some_locks", "leases"));
 
-/** @type {(lock: Row) => void} */
+/** @type {(lock: LockRow) => void} */
 const release = lock =>
   ask({
     title: `Release ${full_name(lock)}`,
@@ -57,13 +57,13 @@ const release = lock =>
     run: () => remove(`locks/${lock.namespace}/${encodeURIComponent(lock.name)}?fencing_token=${lock.fencing_token}`),
   });
 
-/** @type {(lease: Row) => unknown} */
+/** @type {(lease: Lease) => unknown} */
 const holdings = ({ holds }) =>
   holds.length
-    ? [listed(holds.map((/** @type {Row} */ holding) => `${holding.is_lock ? "lock" : "key"} ${full_name(holding)}`)), holds.length >= HOLDINGS_SHOWN && ", …"]
+    ? [listed(holds.map(holding => `${holding.is_lock ? "lock" : "key"} ${full_name(holding)}`)), holds.length >= HOLDINGS_SHOWN && ", …"]
     : "nothing";
 
-/** @type {(lease: Row) => void} */
+/** @type {(lease: Lease) => void} */
 const end = lease =>
   ask({
     title: `Revoke lease ${lease.lease}`,
@@ -75,7 +75,7 @@ const end = lease =>
     run: () => remove(`leases/${lease.lease}`),
   });
 
-/** @type {(label: string, act: (row: Row) => void, options: (row: Row) => object) => Column} */
+/** @type {<Row>(label: string, act: (row: Row) => void, options: (row: Row) => object) => Column<Row>} */
 const action = (label, act, options) => ({
   name: "Actions",
   class: "end tight",
@@ -84,7 +84,7 @@ const action = (label, act, options) => ({
   view: row => button(label, () => act(row), { kind: "plain", ...options(row) }),
 });
 
-/** @type {Column[]} */
+/** @type {Column<LockRow>[]} */
 const LOCKS = [
   {
     name: "Lock",
@@ -107,7 +107,7 @@ const LOCKS = [
   action("Release", release, lock => ({ name: `Release ${full_name(lock)}`, why_not: lock.fencing_token ? "" : "This lock is not currently held." })),
 ];
 
-/** @type {Column[]} */
+/** @type {Column<Lease>[]} */
 const LEASES = [
   { name: "Lease", class: "middle", width: "180px", value: lease => lease.lease, view: lease => h("code", {}, lease.lease) },
   { name: "Created by", width: "20%", value: creator, view: lease => [h("bdi", {}, creator(lease)), under([`${time_left(lease)}: `, holdings(lease)])] },
@@ -122,7 +122,7 @@ const LEASES = [
   action("Revoke", end, lease => ({ name: `Revoke lease ${lease.lease}` })),
 ];
 
-/** @type {(name: string, heading: string, columns: Column[], key: (row: Row) => string, none: unknown) => unknown} */
+/** @type {<Row>(name: string, heading: string, columns: Column<Row>[], key: (row: Row) => string, none: unknown) => unknown} */
 function list_card(name, heading, columns, key, none) {
   const rows = data(name)?.value;
   if (!rows?.length) return card(heading, rows ? none : h("div", { class: "body" }, pending(name)));
@@ -141,10 +141,10 @@ const chooser = () => [
       class: "search",
       list: "namespaces",
       value: namespace(),
-      onchange: (/** @type {any} */ event) => (location.hash = `#/locks/${encodeURIComponent(event.target.value)}`),
+      onchange: (/** @type {{target: HTMLInputElement}} */ event) => (location.hash = `#/locks/${encodeURIComponent(event.target.value)}`),
     }),
   ),
-  h("datalist", { id: "namespaces" }, data("namespaces")?.value?.map((/** @type {Row} */ entry) => h("option", { value: entry.name }))),
+  h("datalist", { id: "namespaces" }, data("namespaces")?.value?.map((/** @type {Api.Namespace} */ entry) => h("option", { value: entry.name }))),
 ];
 
 // A list that takes long to load is loaded less often.

@@ -9,14 +9,10 @@ import { login_help } from "./installation.js";
 import { expire } from "./poll.js";
 import { button, bytes, card, command, count, empty, facts, pending, quoted, search, state, table, title, under } from "./ui.js";
 
-/**
- * @typedef {Record<string, any>} Namespace
- * @typedef {Record<string, string>} Grant
- */
-/** @type {(name: string) => any} */
-const known = name => /** @type {any} */ (app).data[name]?.value;
+/** @typedef {Api.Namespace & {owner?: string}} Row */
+const known = (/** @type {string} */ name) => app.data[name]?.value;
 
-const evicts = (/** @type {Namespace} */ namespace) => (namespace.eviction ?? "none") !== "none";
+const evicts = (/** @type {Partial<Api.Namespace>} */ namespace) => (namespace.eviction ?? "none") !== "none";
 
 export const all_namespaces = { name: "namespaces", every: 3, load: () => read_all("namespaces") };
 export const namespace_list_needs = () => [all_namespaces, all_applications(5)];
@@ -33,7 +29,7 @@ export const namespace_needs = name => [
     : []),
 ];
 
-/** @type {(namespace: Namespace) => unknown} */
+/** @type {(namespace: Api.Namespace) => unknown} */
 function size_of({ usage, quota_bytes, eviction }) {
   if (!quota_bytes) return bytes(usage.bytes);
   const text = `${bytes(usage.bytes)} of ${bytes(quota_bytes)}`;
@@ -43,10 +39,10 @@ function size_of({ usage, quota_bytes, eviction }) {
     is_tight ? state("warning", text, "Nearly full") : text,
   ];
 }
-/** @type {(namespace: Namespace) => unknown} */
+/** @type {(namespace: Api.Namespace) => unknown} */
 const badges_of = namespace =>
   [namespace.private && "private", evicts(namespace) && "eviction"].map(word => word && [" ", h("span", { class: "badge" }, word)]);
-/** @type {(namespace: Namespace) => string} */
+/** @type {(namespace: Api.Namespace) => string} */
 const history_of = ({ usage, history_bytes: budget }) =>
   budget === 0 ? "none" : usage.history_bytes == null ? "–" : `${bytes(usage.history_bytes)}${budget ? ` of ${bytes(budget)}` : ""}`;
 
@@ -57,12 +53,12 @@ const open = () =>
     label: "Open",
     text: "A namespace is created automatically when you add its first key or setting.",
     fields: [{ name: "namespace", label: "Namespace", required: true, autocomplete: "off", spellcheck: "false" }],
-    run: async (/** @type {Grant} */ { namespace }) => {
+    run: async (/** @type {{namespace: string}} */ { namespace }) => {
       location.hash = `#/state/${encodeURIComponent(namespace)}`;
     },
   });
 
-/** @type {{ name: string, class?: string, width?: string, value: (namespace: Namespace) => unknown, view?: (namespace: Namespace) => unknown }[]} */
+/** @type {Column<Row>[]} */
 const COLUMNS = [
   {
     name: "Namespace",
@@ -82,19 +78,19 @@ const COLUMNS = [
   { name: "Keys", class: "end tight", width: "12%", value: namespace => namespace.usage.keys, view: namespace => namespace.usage.keys.toLocaleString("en") },
 ];
 
-/** @type {{sources: unknown[], rows?: Namespace[]}} */
+/** @type {{sources: unknown[], rows?: Row[]}} */
 let listed = { sources: [] };
 // The namespaces with their applications. Of an application's numbered databases, only those in use are listed.
 function listed_namespaces() {
+  /** @type {[Api.Namespace[]?, Application[]?]} */
   const sources = [known("namespaces"), known("applications")];
   if (sources.every((source, at) => source === listed.sources[at])) return listed.rows;
-  /** @type {Namespace[][]} */
   const [all, applications = []] = sources;
   const owners = new Map(applications.flatMap(application => [application.name, application.etcd_namespace].map(name => [name, application])));
   const rows = all?.flatMap(namespace => {
     const numbered = owners.get(/^(.*)-(?:[1-9]|1[0-5])$/.exec(namespace.name)?.[1] ?? "");
     const owner = owners.get(namespace.name) ?? (numbered?.redis ? numbered : undefined);
-    const is_unused = owner && owner === numbered && !namespace.usage.keys && !owner.usage.namespaces.some((/** @type {Namespace} */ { name }) => name === namespace.name);
+    const is_unused = owner && owner === numbered && !namespace.usage.keys && !owner.usage.namespaces.some(({ name }) => name === namespace.name);
     return is_unused ? [] : [{ ...namespace, owner: owner?.name }];
   });
   listed = { sources, rows };
@@ -130,9 +126,9 @@ export function parse_size(field, text) {
   return Math.round(Number(number) * (decimal ? 1000 : 1024) ** (prefix ? "KMG".indexOf(prefix.toUpperCase()) + 1 : 0));
 }
 
-/** @type {(namespace: Namespace, verb: string, options?: string) => string} */
+/** @type {(namespace: Api.Namespace, verb: string, options?: string) => string} */
 const line = ({ name }, verb, options = "") => `patronusctl namespace ${verb} ${options}${name.startsWith("-") ? "-- " : ""}${name}`;
-/** @type {(namespace: Namespace, method: string, body?: object, more?: string) => Promise<void>} */
+/** @type {(namespace: Api.Namespace, method: string, body?: object, more?: string) => Promise<void>} */
 async function send(namespace, method, body, more = "") {
   const condition = namespace.mod_revision ? { "If-Match": `"${namespace.mod_revision}"` } : { "If-None-Match": "*" };
   try {
@@ -142,7 +138,7 @@ async function send(namespace, method, body, more = "") {
   }
 }
 
-/** What a namespace loses with these settings. @type {(namespace: Namespace, cluster_quota: number) => string[]} */
+/** What a namespace loses with these settings. @type {(namespace: Api.Namespace, cluster_quota: number) => string[]} */
 export function losses_of(namespace, cluster_quota) {
   const quota = namespace.quota_bytes ?? cluster_quota / 2;
   return [
@@ -151,9 +147,9 @@ export function losses_of(namespace, cluster_quota) {
   ].filter(Boolean);
 }
 
-/** @type {(namespace: Namespace) => string} */
+/** @type {(namespace: Api.Namespace) => string} */
 const quota_hint = namespace => (namespace.application ? "the application's quota" : "the cluster quota (half of it if eviction is enabled)");
-/** @type {(namespace: Namespace) => void} */
+/** @type {(namespace: Api.Namespace) => void} */
 const edit = namespace =>
   ask_live({
     title: `Settings for ${namespace.name}`,
@@ -169,7 +165,7 @@ const edit = namespace =>
       const [quota, history] = [values.quota_bytes, values.history_bytes].map(text => quoted(text.replaceAll(" ", "") || "none"));
       return line(namespace, "set", `--quota ${quota} --eviction ${values.eviction} --history ${history} --${values.private ? "private" : "public"} `);
     },
-    run: async (/** @type {Namespace} */ values) => {
+    run: async (/** @type {import("./forms.js").Values} */ values) => {
       for (const field of ["quota_bytes", "history_bytes"]) values[field] = parse_size(field, values[field]);
       const losses = losses_of({ ...namespace, ...values }, known("status")?.state_quota_bytes);
       if (!evicts(values) && values.quota_bytes !== namespace.quota_bytes && namespace.usage.bytes > (values.quota_bytes ?? Infinity))
@@ -179,7 +175,7 @@ const edit = namespace =>
       await send(namespace, "PUT", { ...values, earlier_tokens: values.earlier_tokens || undefined });
     },
   });
-/** @type {Grant} */
+/** @type {Record<Api.Namespace["eviction"], string>} */
 export const WHEN_FULL = {
   none: "reject writes",
   oldest: "evict the least recently written keys",
@@ -188,7 +184,7 @@ export const WHEN_FULL = {
 const PRIVATE = "administrators, grantees and tokens scoped to this namespace";
 const EARLIER = "unrestricted API tokens from before the upgrade";
 
-/** @type {(namespace: Namespace, is_all: boolean) => void} */
+/** @type {(namespace: Api.Namespace, is_all: boolean) => void} */
 const remove = (namespace, is_all) =>
   ask({
     title: `${is_all ? "Delete" : "Clear"} ${namespace.name}`,
@@ -205,17 +201,17 @@ const remove = (namespace, is_all) =>
   });
 
 // "group shop", "user ID" or "token ID".
-/** @type {(grant: Grant) => string} */
-const grantee = grant => ["group", "user", "token"].flatMap(kind => (grant[kind] ? [kind, grant[kind]] : [])).join(" ");
+/** @type {(grant: Api.Grant) => string} */
+const grantee = grant => /** @type {const} */ (["group", "user", "token"]).flatMap(kind => (grant[kind] ? [kind, grant[kind]] : [])).join(" ");
 /** @type {() => [string, string][]} */
 const accounts = () =>
   ["user", "token"].flatMap(
-    kind => known(`${kind}s`)?.items.map((/** @type {Grant} */ account) => [`${kind} ${account.id}`, `${kind} ${account.email ?? account.name}`]) ?? [],
+    kind => known(`${kind}s`)?.items.map((/** @type {Partial<Api.User>} */ account) => [`${kind} ${account.id}`, `${kind} ${account.email ?? account.name}`]) ?? [],
   );
-/** @type {(namespace: Namespace, who: string) => Grant[]} */
-const without = (namespace, who) => namespace.grants.filter((/** @type {Grant} */ grant) => grantee(grant) !== who);
+/** @type {(namespace: Api.Namespace, who: string) => Api.Grant[]} */
+const without = (namespace, who) => /** @type {Api.Grant[]} */ (namespace.grants).filter(grant => grantee(grant) !== who);
 
-/** @type {(namespace: Namespace) => void} */
+/** @type {(namespace: Api.Namespace) => void} */
 const grant = namespace =>
   ask_live({
     title: `Grant access to ${namespace.name}`,
@@ -226,14 +222,14 @@ const grant = namespace =>
       { name: "access", label: "Access", value: "read", options: [["read", "read"], ["write", "read and write"]] },
     ],
     command: ({ who, group, access }) => line(namespace, "grant", `--${who || `group ${quoted(group || "NAME")}`} --access ${access} `),
-    run: async (/** @type {Grant} */ { who, group, access }) => {
+    run: async (/** @type {Record<string, string>} */ { who, group, access }) => {
       if (!who && !group) throw invalid("group", "name is required");
       const [kind, name] = who ? who.split(" ") : ["group", group];
       await send(namespace, "PUT", { grants: [...without(namespace, `${kind} ${name}`), { [kind]: name, access }] });
     },
   });
 
-/** @type {(namespace: Namespace, grant: Grant, names: Map<string, string>) => unknown} */
+/** @type {(namespace: Api.Namespace, grant: Api.Grant, names: Map<string, string>) => unknown} */
 function grant_row(namespace, grant, names) {
   const who = grantee(grant);
   const name = names.get(who) ?? who;
@@ -254,7 +250,7 @@ function grant_row(namespace, grant, names) {
   );
 }
 
-/** @type {(namespace: Namespace) => string} */
+/** @type {(namespace: Api.Namespace) => string} */
 function quota_of(namespace) {
   if (namespace.shares_quota) return "shared application quota";
   return namespace.quota_bytes ? bytes(namespace.quota_bytes) : evicts(namespace) ? "half of the cluster quota" : "cluster quota only";
@@ -262,6 +258,7 @@ function quota_of(namespace) {
 
 // The usage in one line, and on request the settings and grants.
 export function namespace_summary() {
+  /** @type {Api.Namespace | undefined} */
   const namespace = known("namespace");
   if (!namespace) return null;
   const toggle = () => {
@@ -303,7 +300,7 @@ export function namespace_summary() {
           card(
             "Grants",
             namespace.grants.length
-              ? h("ul", { class: "body stack" }, namespace.grants.map((/** @type {Grant} */ each) => grant_row(namespace, each, names)))
+              ? h("ul", { class: "body stack" }, namespace.grants.map(each => grant_row(namespace, each, names)))
               : h("p", { class: "body soft" }, "No grants. A grant gives a group, user or token access regardless of role."),
             button("Add grant", () => grant(namespace), for_admin),
           ),

@@ -5,23 +5,19 @@ import { app, update } from "./state.js";
 import { link, pair_link } from "./network.js";
 import { card, count, icon, isolated, sentence, since } from "./ui.js";
 
-/**
- * @typedef {{id: string, name: string}} Named
- * @typedef {{code: string, severity: string, text: string, remedy: string, since?: ?string, site?: ?Named,
- *   endpoint?: ?string, policies: Named[], policy_count: number}} Alarm
- */
+/** @typedef {Api.Alarm["policies"][number]} Named */
 
 const ALARMS_SHOWN = 5;
 const POLICIES_SHOWN = 4;
 export const all_alarms = { name: "alarms", path: "alarms?limit=1000", every: 3 };
 
-/** Null until they are loaded. @returns {?Alarm[]} */
+/** Null until they are loaded. @returns {?Api.Alarm[]} */
 export const known_alarms = () => app.data.alarms?.value?.items ?? null;
 
-/** With the alarm's site, a policy from a tag shows the pair that fails. @type {(alarm: Alarm, policy: Named) => object} */
+/** With the alarm's site, a policy from a tag shows the pair that fails. @type {(alarm: Api.Alarm, policy: Named) => object} */
 const policy_link = ({ site }, policy) => (site ? pair_link(policy, site.id) : link("policies", policy));
 
-/** The alarm's text, in which the names of its site and its only policy are links. @param {Alarm} alarm */
+/** The alarm's text, in which the names of its site and its only policy are links. @param {Api.Alarm} alarm */
 function linked_text(alarm) {
   const text = sentence(alarm.text);
   const names = [alarm.site, alarm.policy_count === 1 && alarm.policies[0]]
@@ -45,7 +41,7 @@ const OVERVIEWS = {
   agent_silent: ["sites?state=agent_silent", "Sites"],
 };
 
-/** @param {Alarm} alarm */
+/** @param {Api.Alarm} alarm */
 function further_links(alarm) {
   const { code, text, site, policies, policy_count } = alarm;
   if (!site && OVERVIEWS[code]) return h("a", { href: `#/${OVERVIEWS[code][0]}` }, OVERVIEWS[code][1]);
@@ -57,7 +53,7 @@ function further_links(alarm) {
   ];
 }
 
-/** @param {Alarm} alarm */
+/** @param {Api.Alarm} alarm */
 const alarm_row = alarm =>
   h(
     "li",
@@ -73,7 +69,7 @@ const alarm_row = alarm =>
     alarm.since && h("span", { class: "soft" }, "for ", since(alarm.since)),
   );
 
-/** Nothing if there are none. @type {(alarms: ?Alarm[] | undefined, total?: number, ...actions: object[]) => ?object} */
+/** Nothing if there are none. @type {(alarms: ?Api.Alarm[] | undefined, total?: number, ...actions: object[]) => ?object} */
 export function alarm_card(alarms, total = alarms?.length ?? 0, ...actions) {
   if (!alarms?.length) return null;
   const is_open = app.open_alarms === location.hash;
@@ -97,14 +93,14 @@ export function alarm_card(alarms, total = alarms?.length ?? 0, ...actions) {
 /** Those that have their cause at a site, or that concern its policies. @type {(id: string, policies: Named[]) => ?object} */
 export function site_alarms(id, policies) {
   const ids = new Set(policies.map(policy => policy.id));
-  const is_own = (/** @type {Alarm} */ alarm) => alarm.site?.id === id;
+  const is_own = (/** @type {Api.Alarm} */ alarm) => alarm.site?.id === id;
   const all = known_alarms() ?? [];
   return alarm_card([...all.filter(is_own), ...all.filter(alarm => !is_own(alarm) && alarm.policies.some(policy => ids.has(policy.id)))]);
 }
 
 /**
  * Those that list the policy, and failures at its sites. With a source site, only that pair counts.
- * @param {import("./network.js").Policy} policy
+ * @param {Api.Policy} policy
  * @param {string[]} astray the ids of the pair's sites that don't route as selected
  */
 export const policy_alarms = (policy, astray = []) =>

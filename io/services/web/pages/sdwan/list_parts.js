@@ -8,11 +8,9 @@ import { ago, filter_of, search } from "./ui.js";
 const EXCERPT = 200; // items of one request
 const FILTERED_FROM = 10; // rows
 
-/** @typedef {{items: any[], is_complete: boolean}} Excerpt */
-
 /**
  * The beginning of a list. If the list is longer, also the beginning of what each filter finds, so that failures are among the items.
- * @type {(path: string, filters: string[], key_of: (item: any) => string) => Promise<Excerpt>}
+ * @type {<Item>(path: string, filters: string[], key_of: (item: Item) => string) => Promise<{items: Item[], is_complete: boolean}>}
  */
 export async function read_excerpt(path, filters, key_of) {
   const page = (/** @type {string} */ filter) =>
@@ -26,7 +24,7 @@ export async function read_excerpt(path, filters, key_of) {
 /** The seconds between two polls of the excerpt with this name. @param {string} name */
 export const excerpt_interval = name => (app.data[name]?.value?.is_complete === false ? 15 : 2);
 
-/** The filter of a card's table, if the table is long enough to need one. @type {(id: string, what: string, rows: any[]) => any} */
+/** The filter of a card's table, if the table is long enough to need one. @type {(id: string, what: string, rows: unknown[]) => unknown} */
 export const card_search = (id, what, rows) => (rows.length > FILTERED_FROM || filter_of(id) !== "") && search(id, what);
 
 /** Says how old the first of these lists is, if it is too long to be polled. @param {string[]} names */

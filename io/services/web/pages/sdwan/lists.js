@@ -29,7 +29,7 @@ export function reload(...names) {
   expire(...names);
 }
 
-/** @type {(name: string, items: any[], ids: string[]) => Promise<any[]>} */
+/** @type {<Item extends {id: string}>(name: string, items: Item[], ids: string[]) => Promise<Item[]>} */
 async function with_changed(name, items, ids) {
   const read_item = (/** @type {string} */ id) =>
     read(`${name}/${encodeURIComponent(id)}`).catch(problem => (problem.status === 404 ? [] : Promise.reject(problem)));
@@ -38,7 +38,7 @@ async function with_changed(name, items, ids) {
   return [...new Set([...kept, ...fresh.values()])];
 }
 
-/** What a page polls. `name` is also the route. @type {(name: string, every: number, arrange?: (all: any[]) => any[]) => any} */
+/** What a page polls. `name` is also the route. @type {<Item>(name: string, every: number, arrange?: (all: Item[]) => Item[]) => object} */
 export const whole_list = (name, every, arrange = all => all) => ({
   name,
   every,
@@ -63,7 +63,7 @@ export const whole_list = (name, every, arrange = all => all) => ({
 
 /**
  * Calls `make` again only if an argument differs. Pages are drawn in each frame while they scroll.
- * @template {any[]} A
+ * @template {unknown[]} A
  * @template R
  * @param {(...inputs: A) => R} make
  * @returns {(...inputs: A) => R}

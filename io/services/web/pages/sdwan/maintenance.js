@@ -8,10 +8,8 @@ import { local_text, typed_time } from "./range.js";
 import { change_sites, set_command, subject } from "./site_forms.js";
 import { button, icon, isolated, list, quoted, sentence, time_of } from "./ui.js";
 
-/**
- * @typedef {import("./network.js").Site} Site
- * @typedef {import("./network.js").Recurrence} Recurrence
- */
+/** @typedef {import("./network.js").Site} Site */
+/** @typedef {Record<"repeat" | "from" | "until" | "start" | "minutes" | "time_zone" | "reason", string> & {days: string[]}} Typed The form's values. */
 
 const MINUTE_MS = 60_000;
 /** @type {Record<string, number>} */
@@ -33,7 +31,7 @@ function typed_minutes(text) {
 /** @param {number} minutes */
 const minutes_text = minutes => [minutes >= 60 && `${Math.floor(minutes / 60)}h`, minutes % 60 && `${minutes % 60}m`].filter(Boolean).join("");
 
-/** @param {Recurrence} recurrence */
+/** @param {Api.RecurringMaintenance} recurrence */
 export function recurrence_text({ days, week, start, minutes, time_zone }) {
   const names = days.length === DAYS.length && !week ? "day" : list(DAYS.filter(day => days.includes(day_id(day))));
   return `${week ? `on the ${WEEKS[week]} ${names} of each month` : `every ${names}`} at ${start} (${time_zone}) for ${minutes_text(minutes)}`;
@@ -59,7 +57,7 @@ const day_boxes = (label, days) => ({
   read: (/** @type {HTMLFormElement} */ form) => DAYS.map(day_id).filter(id => form[id].checked),
 });
 
-/** @param {Recurrence} [known] */
+/** @param {Api.RecurringMaintenance} [known] */
 function recurring_fields(known) {
   const zones = h("datalist", { id: "zones", key: "zones" }, Intl.supportedValuesOf("timeZone").map(value => h("option", { value })));
   return [
@@ -87,7 +85,7 @@ function single_fields(known) {
   ];
 }
 
-/** @param {Record<string, any>} typed */
+/** @param {Typed} typed */
 function single_window(typed) {
   const begin = typed.from.trim() ? typed_time("from", typed.from) : null;
   const minutes = typed_minutes(typed.until);
@@ -97,7 +95,7 @@ function single_window(typed) {
   return { maintenance: { from: begin === null ? undefined : new Date(begin), until: new Date(end), reason: typed.reason.trim() || undefined } };
 }
 
-/** @param {Record<string, any>} typed */
+/** @param {Typed} typed */
 function recurring_window({ repeat, days, start, minutes, time_zone, reason }) {
   if (days.length === 0) throw invalid("days", "must include at least one day");
   if (!typed_minutes(minutes)) throw invalid("minutes", "must be a duration such as 30m or 2h");
@@ -129,7 +127,7 @@ export function plan_maintenance(sites, is_recurring = false) {
     label: "Schedule maintenance",
     text: "Alarms for a site and its policies are suppressed during maintenance. Measurements and path selection continue.",
     ...form_for(repeat.value),
-    run: (/** @type {Record<string, any>} */ typed) => change_sites(sites, typed.repeat ? recurring_window(typed) : single_window(typed)),
+    run: (/** @type {Typed} */ typed) => change_sites(sites, typed.repeat ? recurring_window(typed) : single_window(typed)),
   });
 }
 
@@ -154,13 +152,13 @@ export const end_maintenance = sites =>
     run: (/** @type {{recurring: boolean}} */ { recurring }) => change_sites(sites, { maintenance: null, ...(recurring && { recurring_maintenance: null }) }),
   });
 
-/** @type {(kind: string, key: string, text: any[], ...buttons: object[]) => object} */
+/** @type {(kind: string, key: string, text: unknown[], ...buttons: object[]) => object} */
 const note = (kind, key, text, ...buttons) => h("div", { class: `note ${kind}`, key }, icon(kind), h("span", {}, text), h("p", { class: "row" }, buttons));
 
 /** For a site's page. @param {Site} site */
 export function maintenance_notes(site) {
   const [single, recurring, problem] = [maintenance_of(site), site.recurring_maintenance, site.maintenance_problem];
-  const because = (/** @type {{reason: string}} */ { reason }) => [reason && [": ", named(reason)], ". "];
+  const because = (/** @type {{reason?: string}} */ { reason }) => [reason && [": ", named(reason)], ". "];
   return [
     single &&
       note(

@@ -11,10 +11,7 @@ import { diagram_model, routes_of } from "./map_model.js";
 import { all_paths, all_policies, all_sites, link, named, policy_condition, rank, site_condition } from "./network.js";
 import { card, compare, count, empty, filter_of, matches, pending, search, state, title } from "./ui.js";
 
-/**
- * @typedef {import("./network.js").Site} Site
- * @typedef {import("./network.js").Policy} Policy
- */
+/** @typedef {import("./network.js").Site} Site */
 
 const PROBLEMS_SHOWN = 10;
 const AGE_MS = { short: 5000, long: 30_000 }; // states also change with time, when a maintenance window ends
@@ -36,13 +33,13 @@ function measure(column) {
   update();
 }
 
-/** The sites and policies that need attention, the worst first. @type {(sites: Site[]) => any[]} */
+/** The sites and policies that need attention, the worst first. @param {Site[]} sites */
 function problems_of(sites) {
   const inside = new Set(sites.map(site => site.id));
   const tags = new Set(sites.flatMap(site => site.tags ?? []));
-  /** @type {Policy[]} */
+  /** @type {Api.Policy[]} */
   const policies = app.data.policies.value.filter(
-    (/** @type {Policy} */ policy) => inside.has(policy.source_site) || inside.has(policy.destination_site) || tags.has(policy.source_tag),
+    (/** @type {Api.Policy} */ policy) => inside.has(policy.source_site) || inside.has(policy.destination_site) || tags.has(policy.source_tag ?? ""),
   );
   const silent = new Set(app.data.sites.value.flatMap((/** @type {Site} */ site) => (site_condition(site)[1] === "offline" ? site.id : [])));
   return [
@@ -80,7 +77,7 @@ function build(all, routes) {
 }
 
 // The page is drawn far more often than its data change. Arguments that these functions don't read only tell them of a change.
-/** @type {(paths: any[], ...others: unknown[]) => ReturnType<typeof routes_of>} */
+/** @type {(paths: Api.Path[], ...others: unknown[]) => ReturnType<typeof routes_of>} */
 const cached_routes = memoized(routes_of);
 /** @type {(all: Site[], routes: ReturnType<typeof routes_of>, ...others: unknown[]) => ReturnType<typeof build>} */
 const cached_model = memoized(build);
@@ -124,12 +121,12 @@ const tag_choice = tags =>
   tags.length > 0 &&
   h(
     "select",
-    { key: "tag", class: "search", "aria-label": "Tag", value: chosen_tag(), onchange: (/** @type {any} */ event) => (location.hash = address_of([], event.target.value)) },
+    { key: "tag", class: "search", "aria-label": "Tag", value: chosen_tag(), onchange: (/** @type {{target: HTMLSelectElement}} */ event) => (location.hash = address_of([], event.target.value)) },
     h("option", { value: "" }, "All tags"),
     tags.map(tag => h("option", { key: tag, value: tag }, tag)),
   );
 
-/** @param {any[]} problems */
+/** @param {ReturnType<typeof problems_of>} problems */
 const problem_list = problems =>
   card(
     "Problems",

@@ -4,14 +4,13 @@ import { fault_of } from "./reasons.js";
 
 /**
  * @typedef {import("./network.js").Site} Site
- * @typedef {import("./network.js").Path} Path
  * A site, or a group of sites. `x` and `y` are in px. `is_outside`: it is shown only because of its links.
  * @typedef {{id: string, name: string, sites: Site[], is_group: boolean, is_outside?: boolean, kind: string, text: string,
  *   x: number, y: number}} Marker
  * A route is a pair of sites with paths. `ends` are the sites' ids.
- * @typedef {{ends: string[], kind: string, path: Path}} Route
+ * @typedef {{ends: string[], kind: string, path: Api.Path}} Route
  * All routes between two markers. `path` is one of the worst route's. `via` is the control point of a curve in the diagram.
- * @typedef {{ends: Marker[], kind: string, routes: number, down: number, path: Path, via?: number[]}} Link
+ * @typedef {{ends: Marker[], kind: string, routes: number, down: number, path: Api.Path, via?: number[]}} Link
  */
 
 const SINGLES_MAX = 40; // more sites are grouped
@@ -34,7 +33,7 @@ export function group_marker(id, name, members) {
   return { id, name, sites: members.map(member => member.sites[0]), is_group: true, kind, text: `${share} ${text}`, x: 0, y: 0 };
 }
 
-/** Critical if nothing gets through; a warning if a path is not up, or a policy has none. @param {Path[]} paths of one route */
+/** Critical if nothing gets through; a warning if a path is not up, or a policy has none. @param {Api.Path[]} paths of one route */
 function route_kind(paths) {
   if (paths.every(path => !path.status) || is_outdated(paths[0])) return "unknown";
   // The condition of a policy from a tag is that of its worst pair, so this pair is judged by its own paths.
@@ -48,7 +47,7 @@ function route_kind(paths) {
   return paths.every(path => path.status === "down") ? "critical" : "warning";
 }
 
-/** @type {(paths: Path[]) => Route[]} */
+/** @type {(paths: Api.Path[]) => Route[]} */
 export const routes_of = paths =>
   Array.from(grouped(paths, route_key).values(), all => ({ ends: [all[0].source_site, all[0].destination_site], kind: route_kind(all), path: all[0] }));
 

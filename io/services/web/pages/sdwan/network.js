@@ -6,24 +6,16 @@ import { whole_list } from "./lists.js";
 import { compare, count } from "./ui.js";
 
 /**
- * @typedef {{address: string, interface_type: string, cost_per_gb: number, cost_unknown?: boolean, reachable?: ?boolean,
- *   gateway?: string, interface?: string}} Endpoint
- * @typedef {{from: string, until: string, reason: string}} Maintenance
- * @typedef {{days: string[], week: number, start: string, minutes: number, time_zone: string, reason: string}} Recurrence
+ * @typedef {Api.Site["endpoints"][number]} Endpoint
+ * @typedef {NonNullable<Api.Site["maintenance"]>} Maintenance
  * The page adds `read_at` to the sites of the list.
- * @typedef {{id: string, name: string, status: string, endpoints: Endpoint[], last_seen: string, created_at: string,
- *   mod_revision: number, tags?: string[], latitude?: ?number, longitude?: ?number, maintenance?: ?Maintenance,
- *   networks?: string[], recurring_maintenance?: Recurrence, next_maintenance?: Maintenance, maintenance_problem?: string,
- *   read_at?: number}} Site
- * @typedef {{id: string, source_site: string, destination_site: string, source_endpoint: string,
- *   destination_endpoint: string, status: ?string, since: ?string} & Record<string, any>} Path
- * @typedef {{id: string, name: string, enabled: boolean, source_site: string, destination_site: string, prefer: string,
- *   selected_path: ?string} & Record<string, any>} Policy
- * @typedef {{source_site: string, destination_site: string}} Route
+ * @typedef {Api.Site & {read_at?: number}} Site
+ * @typedef {Pick<Api.Path, "source_site" | "destination_site">} Route
+ * @typedef {{sites: Site, paths: Api.Path, policies: Api.Policy}} Lists The item of each polled list.
  * @typedef {[kind: string, text: string]} Condition
  */
 
-export const all_sites = whole_list("sites", 3, all => {
+export const all_sites = whole_list("sites", 3, (/** @type {Site[]} */ all) => {
   for (const site of all) site.read_at ??= cluster_now();
   return all.sort((a, b) => compare(a.name, b.name));
 });
@@ -46,11 +38,16 @@ export function grouped(items, key_of) {
   return groups;
 }
 
-/** Finds items of a polled list. The index is built once for each version of the list. */
-function finder(/** @type {string} */ name, /** @type {(item: any) => string} */ key_of) {
-  /** @type {any[] | undefined} */
+/**
+ * Finds items of a polled list. The index is built once for each version of the list.
+ * @template {keyof Lists} Name
+ * @param {Name} name
+ * @param {(item: Lists[Name]) => string} key_of
+ */
+function finder(name, key_of) {
+  /** @type {Lists[Name][] | undefined} */
   let indexed;
-  /** @type {Map<string, any[]>} */
+  /** @type {Map<string, Lists[Name][]>} */
   let index = new Map();
   return (/** @type {string} */ key) => {
     const all = app.data[name]?.value;
@@ -67,11 +64,11 @@ const policies_by_route = finder("policies", route_key);
 const policies_by_tag = finder("policies", policy => `${policy.source_tag ?? ""} ${policy.destination_site}`);
 /** @type {(id: string) => Site | undefined} */
 export const site_of = id => sites_by_id(id)[0];
-/** @type {(id: string) => Path | undefined} */
+/** @type {(id: string) => Api.Path | undefined} */
 export const path_of = id => paths_by_id(id)[0];
-/** @type {(route: Route) => Path[]} */
+/** @type {(route: Route) => Api.Path[]} */
 export const paths_of = route => paths_by_route(route_key(route));
-/** Also those from a tag of the source site. @type {(route: Route) => Policy[]} */
+/** Also those from a tag of the source site. @type {(route: Route) => Api.Policy[]} */
 export const policies_of = route => [
   ...policies_by_route(route_key(route)),
   ...(site_of(route.source_site)?.tags ?? []).flatMap(tag => policies_by_tag(`${tag} ${route.destination_site}`)),
@@ -79,7 +76,7 @@ export const policies_of = route => [
 
 // Names. Each is isolated: two names in a right-to-left script would otherwise change places around their arrow.
 
-/** @param {string} text */
+/** @param {string | undefined} text */
 export const named = text => h("bdi", {}, text);
 /** @type {(page: string, entity: {id: string, name: string}) => object} */
 export const link = (page, { id, name }) =>
@@ -109,18 +106,18 @@ export function line_name(site, address) {
   if (!type) return address;
   return endpoints.filter(endpoint => endpoint.interface_type === type).length > 1 ? `${type} ${address}` : type;
 }
-/** @param {Path} path */
+/** @param {Api.Path} path */
 export const line_names = path => [
   line_name(path.source_site, path.source_endpoint),
   line_name(path.destination_site, path.destination_endpoint),
 ];
-/** @param {Path} path */
+/** @param {Api.Path} path */
 export const path_link = path => h("a", { href: `#/paths/${encodeURIComponent(path.id)}` }, arrow(line_names(path)));
 /** @param {Site} site */
 export const tag_badges = site => site.tags?.map(tag => [h("bdi", { class: "badge" }, tag), " "]);
 /** @type {(value: ?number | undefined, unit: string) => string} */
 export const figure = (value, unit) => (value == null ? "–" : `${value.toFixed(1)} ${unit}`);
-/** A path that is down has only a loss. @type {(path: Path, member: string, unit: string) => string} */
+/** A path that is down has only a loss. @type {(path: Api.Path, member: NumberField<Api.Path>, unit: string) => string} */
 export const measured = (path, member, unit) =>
   path.status === "down" && member !== "packet_loss_pct" ? "–" : figure(path[member], unit);
 
@@ -136,7 +133,7 @@ const KINDS = { active: "ok", up: "ok", degraded: "warning", inactive: "critical
 // site at all, so it doesn't know which of them answer.
 const SEEN_MS = 150_000;
 /** @param {Site} site */
-export const is_measured = site => site.status === "inactive" || (site.read_at ?? cluster_now()) - Date.parse(site.last_seen) < SEEN_MS;
+export const is_measured = site => site.status === "inactive" || (site.read_at ?? cluster_now()) - Date.parse(site.last_seen ?? "") < SEEN_MS;
 // The Date header has whole seconds, so the cluster's clock may be this far ahead of cluster_now().
 const CLOCK_MS = 2000;
 /** The site's window, unless it has ended. @param {Site} site */
@@ -159,21 +156,21 @@ export function site_condition(site) {
 /** The last results stay in the state while nobody measures. @param {Route} route */
 export const is_outdated = route =>
   [route.source_site, route.destination_site].map(id => site_of(id)).some(site => site && !is_measured(site));
-/** @type {(path: Path) => Condition} */
+/** @type {(path: Api.Path) => Condition} */
 export const path_condition = path =>
   path.status && is_outdated(path) ? ["unknown", "no recent data"] : [KINDS[path.status ?? ""] ?? "unknown", path.status ?? "not measured yet"];
 
-/** @param {Policy} policy */
+/** @param {Api.Policy} policy */
 export const is_broken = policy => policy.enabled && !policy.selected_path && policy.compliance !== "unmeasured";
 /** @param {Route} route */
 export const is_silenced = route => [route.source_site, route.destination_site].some(id => is_in_maintenance(site_of(id)));
-/** @type {(pairs: Record<string, number>) => Condition} */
+/** @type {(pairs: NonNullable<Api.Policy["pairs"]>) => Condition} */
 function pairs_condition({ total, within, outside }) {
   if (outside > 0) return ["critical", `no path: ${outside.toLocaleString("en")} of ${total.toLocaleString("en")}`];
   if (within > 0) return ["ok", `${count(within, "path")} selected`];
   return ["unknown", total ? "not measured yet" : "no matching sites"];
 }
-/** @type {(policy: Policy, paths?: Path[]) => Condition} */
+/** @type {(policy: Api.Policy, paths?: Api.Path[]) => Condition} */
 export function policy_condition(policy, paths = paths_of(policy)) {
   if (!policy.enabled) return ["unknown", "disabled"];
   if (policy.pairs) return pairs_condition(policy.pairs);
@@ -184,8 +181,8 @@ export function policy_condition(policy, paths = paths_of(policy)) {
   return paths.every(path => path.status === "down") ? ["critical", "no working path"] : ["warning", "exceeds limits"];
 }
 
-export const LIMITS = [
+export const LIMITS = /** @type {const} */ ([
   { limit: "max_latency_ms", member: "latency_ms", reason: "latency", what: "latency", unit: "ms" },
   { limit: "max_packet_loss_pct", member: "packet_loss_pct", reason: "loss", what: "packet loss", unit: "%" },
   { limit: "max_jitter_ms", member: "jitter_ms", reason: "jitter", what: "jitter", unit: "ms" },
-];
+]);

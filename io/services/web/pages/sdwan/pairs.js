@@ -7,13 +7,8 @@ import { arrow, is_outdated, is_silenced, line_name, link, named, pair_link, ran
 import { filter_of, icon, isolated, matches, sentence, state, table, under } from "./ui.js";
 
 /**
- * @typedef {import("./network.js").Policy} Policy
- * @typedef {import("./network.js").Path} Path
  * @typedef {import("./network.js").Condition} Condition
- * @typedef {{site: string, name: string, state: string, applied_path?: ?string, text: string}} End
- * @typedef {{path: Path, use: string, why: string}} PathChoice
- * @typedef {{policy: string, policy_name: string, source: End, destination: End, selected_path: ?string, source_endpoint?: ?string,
- *   destination_endpoint?: ?string, compliance: string, why?: string, paths?: PathChoice[]}} Pair
+ * @typedef {Api.Pair["source"]} End
  */
 
 const FAILURES = ["compliance=outside", "state=differs", "state=silent"];
@@ -28,10 +23,10 @@ const END_STATES = {
 };
 /** @type {(end: End) => Condition} */
 export const end_condition = end => END_STATES[end.state] ?? ["unknown", end.state];
-const key_of = (/** @type {Pair} */ pair) => `${pair.policy} ${pair.source.site}`;
+const key_of = (/** @type {Api.Pair} */ pair) => `${pair.policy} ${pair.source.site}`;
 export const pairs_route = (/** @type {string} */ policy) => `policies/${encodeURIComponent(policy)}/pairs`;
 
-/** One pair with its paths. Its data have no `pair` if the site isn't the policy's. @type {(policy: Policy, source: string) => object} */
+/** One pair with its paths. Its data have no `pair` if the site isn't the policy's. @type {(policy: Api.Policy, source: string) => object} */
 export const pair_need = (policy, source) => ({
   name: "pair",
   of: app.id,
@@ -51,7 +46,7 @@ export const site_pairs_need = site => ({
   load: () => read_excerpt(`pairs?site=${encodeURIComponent(site)}`, FAILURES, key_of),
 });
 
-/** The pairs of a policy from a tag. An excerpt also has the first sites that match the table's filter. @param {Policy} policy */
+/** The pairs of a policy from a tag. An excerpt also has the first sites that match the table's filter. @param {Api.Policy} policy */
 export function tag_pairs_need(policy) {
   const found = [];
   if (filter_of("pairs").trim() && app.data.pairs?.value?.is_complete === false)
@@ -80,7 +75,7 @@ export const routing_need = route => ({
   },
 });
 
-/** @type {(what: string, ...why: any[]) => object} */
+/** @type {(what: string, ...why: unknown[]) => object} */
 export const unrouted_note = (what, ...why) =>
   h("div", { class: "note advice", key: "unrouted" }, icon("advice"), h("span", {}, h("b", {}, `No traffic is routed by ${what}. `), ...why));
 
@@ -94,7 +89,7 @@ export const routing_note = what =>
     " has an agent with routing enabled.",
   );
 
-/** @type {(pair: Pair) => Condition} */
+/** @type {(pair: Api.Pair) => Condition} */
 function pair_condition({ selected_path, compliance, source, destination }) {
   const route = { source_site: source.site, destination_site: destination.site };
   if (selected_path) return is_outdated(route) ? ["unknown", "no recent data"] : ["ok", "path selected"];
@@ -102,17 +97,17 @@ function pair_condition({ selected_path, compliance, source, destination }) {
   return is_silenced(route) ? ["advice", "no path, maintenance"] : ["critical", "no path"];
 }
 
-/** Pairs without a path come first, then those whose traffic may take another path. @param {Pair} pair */
+/** Pairs without a path come first, then those whose traffic may take another path. @param {Api.Pair} pair */
 function urgency(pair) {
   const is_astray = [pair.source, pair.destination].some(end => end_condition(end)[0] === "warning");
   return Math.min(rank(pair_condition(pair)[0]), rank(is_astray ? "warning" : "ok"));
 }
 
-/** @param {Pair} pair */
+/** @param {Api.Pair} pair */
 const selected_lines = ({ source, destination, source_endpoint, destination_endpoint }) =>
   source_endpoint && destination_endpoint ? [line_name(source.site, source_endpoint), line_name(destination.site, destination_endpoint)] : null;
 
-/** @param {Pair} pair */
+/** @param {Api.Pair} pair */
 function selection(pair) {
   const lines = selected_lines(pair);
   if (!lines) return pair.why ? h("span", { title: pair.why }, isolated(pair.why)) : "–";
@@ -124,12 +119,12 @@ const end_column = end => ({
   name: `${sentence(end)} route`,
   class: "middle",
   width: "15%",
-  value: (/** @type {Pair} */ pair) => `${rank(end_condition(pair[end])[0])} ${pair[end].state}`,
-  words: (/** @type {Pair} */ pair) => end_condition(pair[end])[1],
-  view: (/** @type {Pair} */ pair) => state(...end_condition(pair[end]), pair[end].text),
+  value: (/** @type {Api.Pair} */ pair) => `${rank(end_condition(pair[end])[0])} ${pair[end].state}`,
+  words: (/** @type {Api.Pair} */ pair) => end_condition(pair[end])[1],
+  view: (/** @type {Api.Pair} */ pair) => state(...end_condition(pair[end]), pair[end].text),
 });
 
-/** @type {{name: string, class?: string, width?: string, value: (pair: Pair) => any, words?: (pair: Pair) => any, view: (pair: Pair) => any}[]} */
+/** @type {Column<Api.Pair>[]} */
 const [SOURCE, POLICY, SITES, STATE, SELECTED] = [
   {
     name: "Site",
@@ -158,7 +153,7 @@ const [SOURCE, POLICY, SITES, STATE, SELECTED] = [
 ];
 const RESULT = [STATE, SELECTED, end_column("source"), end_column("destination")];
 
-/** @param {Pair[]} pairs */
+/** @param {Api.Pair[]} pairs */
 export const tag_pair_table = pairs => table("pairs", pairs, [SOURCE, ...RESULT], key_of, "State");
-/** @param {Pair[]} pairs */
+/** @param {Api.Pair[]} pairs */
 export const site_pair_table = pairs => table("site-policies", pairs, [POLICY, SITES, ...RESULT], key_of, "State");

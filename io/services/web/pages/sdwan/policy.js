@@ -13,15 +13,12 @@ import { definitions } from "./reasons.js";
 import { button, card, compare, count, empty, facts, isolated, moment, pending, sentence, state, table, time_of, title, under } from "./ui.js";
 
 /**
- * @typedef {import("./network.js").Policy} Policy
- * @typedef {import("./network.js").Path} Path
- * @typedef {import("./pairs.js").Pair} Pair
  * @typedef {import("./pairs.js").End} End
- * @typedef {import("./pairs.js").PathChoice} PathChoice
- * @typedef {{at: string, from: ?string, to: ?string, reason: string, value: ?number, number: number}} Switch
+ * @typedef {NonNullable<Api.Pair["paths"]>[number]} PathChoice
+ * @typedef {Api.PolicySwitchesResponse["items"][number] & {number: number}} Switch
  */
 
-/** The source of the pair that the page shows; empty if it shows all pairs. Alarms also link with the hub. @param {Policy} policy */
+/** The source of the pair that the page shows; empty if it shows all pairs. Alarms also link with the hub. @param {Api.Policy} policy */
 function source_of(policy) {
   const [, site = ""] = app.id.split("/");
   return policy.source_site || (site === policy.destination_site ? "" : site);
@@ -56,7 +53,7 @@ const USES = { selected: "selected", standby: "standby", unusable: "unusable", u
 
 /** @param {PathChoice} choice */
 function usage({ path, use, why }) {
-  const kind = { selected: "ok", unusable: path.status === "down" ? "critical" : "warning" }[use] ?? "unknown";
+  const kind = use === "selected" ? "ok" : use !== "unusable" ? "unknown" : path.status === "down" ? "critical" : "warning";
   const is_explained = why && use !== "unmeasured";
   return h("span", { class: "line" }, state(kind, USES[use] ?? use), is_explained && [": ", isolated(why)]);
 }
@@ -67,7 +64,7 @@ const degradation = ({ path, use }) =>
   use !== "unusable" &&
   h("span", { class: "line small" }, state(...path_condition(path)), path.reason && [": ", isolated(path.reason)]);
 
-/** @type {{name: string, value: (choice: PathChoice) => any, view?: (choice: PathChoice) => any, class?: string, width?: string}[]} */
+/** @type {Column<PathChoice>[]} */
 const CHOICE_COLUMNS = [
   {
     name: "Uplinks",
@@ -90,7 +87,7 @@ const CHOICE_COLUMNS = [
 /** @param {End} end */
 const end_link = ({ site }) => link("sites", site_of(site) ?? { id: site, name: site });
 
-/** @param {Pair} pair */
+/** @param {Api.Pair} pair */
 function applied_card(pair) {
   /** @param {?string} [id] */
   const lines = id => {
@@ -110,7 +107,7 @@ function applied_card(pair) {
   return card("Routing status", h("div", { class: "body" }, facts([["Selected path", selected], applied(pair.source), applied(pair.destination)])));
 }
 
-/** @type {(policy: Policy, pair: Pair) => any} */
+/** @type {(policy: Api.Policy, pair: Api.Pair) => unknown} */
 function pair_note(policy, { source, destination }) {
   const idle = [source, destination].filter(end => end.state === "no_agent" || end.state === "not_routing");
   if (!policy.enabled || idle.length === 0) return null;
@@ -137,7 +134,7 @@ function switch_end(id) {
   return path ? path_link(path) : id ? h("span", { class: "soft" }, "deleted path") : h("span", { class: "soft" }, "no path");
 }
 
-/** @type {{name: string, value: (change: Switch) => any, view?: (change: Switch) => any, class?: string, width?: string}[]} */
+/** @type {Column<Switch>[]} */
 const SWITCH_COLUMNS = [
   { name: "Marker", class: "middle", value: change => change.number, width: "8%" },
   { name: "When", value: change => change.at, view: change => [moment(change.at), under(`marker ${change.number}`)], width: "22%" },
@@ -150,6 +147,7 @@ const SWITCH_COLUMNS = [
 const no_switches = () => h("div", { class: "body soft" }, pending("switches"));
 
 function shares() {
+  /** @type {Api.PolicySwitchesResponse | undefined} */
   const known = app.data.switches?.value;
   if (!known) return no_switches();
   return h(
@@ -158,7 +156,7 @@ function shares() {
     h(
       "dl",
       { class: "shares" },
-      [["day", "24 hours"], ["week", "7 days"], ["month", "30 days"]].map(([member, name]) => {
+      /** @type {const} */ ([["day", "24 hours"], ["week", "7 days"], ["month", "30 days"]]).map(([member, name]) => {
         const share = known.within_limits_pct[member];
         // Rounded down, so that only a policy without any outage has 100.
         return h("div", {}, h("dt", { class: "soft" }, name), h("dd", {}, share == null ? "–" : `${Math.floor(share * 100 + 1e-6) / 100} %`));
@@ -168,9 +166,9 @@ function shares() {
   );
 }
 
-/** @type {(policy: Policy, switches: Switch[]) => any} */
+/** @type {(policy: Api.Policy, switches: Switch[]) => unknown} */
 const history = (policy, switches) =>
-  charts((/** @type {{paths: {path: Path, samples: object[]}[]}} */ { paths }) => {
+  charts((/** @type {{paths: {path: Api.Path, samples: Api.PathMetricsResponse["samples"]}[]}} */ { paths }) => {
     const series = paths.map(({ path, samples }) => ({ name: arrow(line_names(path)), samples }));
     const marks = switches.map(change => ({ at: Date.parse(change.at), text: String(change.number) })).reverse();
     return (
@@ -179,7 +177,7 @@ const history = (policy, switches) =>
     );
   });
 
-/** @type {(policy: Policy, condition: import("./network.js").Condition) => object} */
+/** @type {(policy: Api.Policy, condition: import("./network.js").Condition) => object} */
 function state_card(policy, condition) {
   const limits = LIMITS.filter(({ limit }) => policy[limit] != null).map(({ limit, what, unit }) => `${what} ${policy[limit]} ${unit}`);
   const all_networks = site_of(policy.destination_site)?.networks;
@@ -213,13 +211,13 @@ function switch_card(switches) {
   );
 }
 
-/** @type {(policy: Policy, pair: Pair) => any[]} */
+/** @type {(policy: Api.Policy, pair: Api.Pair) => unknown[]} */
 function pair_view(policy, pair) {
+  /** @type {Api.PolicySwitchesResponse | undefined} */
   const known = app.data.switches?.value;
-  /** @type {Switch[]} */
-  const switches = known?.items.map((/** @type {Switch} */ change, /** @type {number} */ at) => ({ ...change, number: known.total - at })) ?? [];
+  const switches = known?.items.map((change, at) => ({ ...change, number: known.total - at })) ?? [];
   const { selected_path, compliance } = pair;
-  const own = { ...policy, source_site: pair.source.site, source_tag: "", pairs: null, selected_path, compliance };
+  const own = { ...policy, source_site: pair.source.site, source_tag: "", pairs: undefined, selected_path, compliance };
   const paths = choices().map(({ path }) => path);
   return [
     policy_alarms(own, [pair.source, pair.destination].flatMap(end => (end.state === "differs" ? end.site : []))),
@@ -234,12 +232,13 @@ function pair_view(policy, pair) {
   ];
 }
 
-/** @param {Policy} policy */
+/** @param {Api.Policy} policy */
 function tag_view(policy) {
   const { items = [], is_complete = true } = app.data.pairs?.value ?? {};
+  const total = policy.pairs?.total ?? 0;
   return [
     policy_alarms(policy),
-    policy.enabled && policy.pairs.total > 0 && routing_note("this policy"),
+    policy.enabled && total > 0 && routing_note("this policy"),
     state_card(policy, policy_condition(policy)),
     card(
       "Site pairs",
@@ -247,7 +246,7 @@ function tag_view(policy) {
       h(
         "span",
         { class: "soft small" },
-        is_complete ? count(policy.pairs.total, "pair") : `${items.length} of ${count(policy.pairs.total, "pair")}, with failures first. The filter searches all sites.`,
+        is_complete ? count(total, "pair") : `${items.length} of ${count(total, "pair")}, with failures first. The filter searches all sites.`,
       ),
       card_search("pairs", "sites", items),
     ),
@@ -259,7 +258,7 @@ export function policy_view() {
     return empty("Policy not found", "It may have been deleted.", h("a", { href: "#/policies" }, "All policies"));
   const waiting = pending("policy") ?? pending("sites");
   if (waiting) return [title("Policies"), waiting];
-  /** @type {Policy} */
+  /** @type {Api.Policy} */
   const policy = app.data.policy.value;
   const source = source_of(policy);
   const is_one_of_many = Boolean(source && policy.source_tag);

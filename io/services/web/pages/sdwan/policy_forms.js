@@ -9,17 +9,14 @@ import { Picker } from "./picker.js";
 import { expire } from "./poll.js";
 import { compare, count } from "./ui.js";
 
-/**
- * @typedef {import("./network.js").Policy} Policy
- * @typedef {import("./network.js").Site} Site
- */
+/** @typedef {import("./network.js").Site} Site */
 
 /** What the best path has. @type {Record<string, string>} */
 const PREFERENCES = { score: "highest score", latency: "lowest latency", loss: "lowest packet loss", cost: "lowest cost" };
-/** A node of a later version may know others. @param {Policy} policy */
+/** A node of a later version may know others. @param {Api.Policy} policy */
 export const preference = ({ prefer }) => PREFERENCES[prefer] ?? prefer;
 
-/** The fields for both ends. Each gives the members of the policy that it stands for. @param {Policy} [policy] */
+/** The fields for both ends. Each gives the members of the policy that it stands for. @param {Api.Policy} [policy] */
 function ends(policy) {
   /** @type {Site[]} */
   const sites = app.data.sites.value;
@@ -40,7 +37,7 @@ function ends(policy) {
   ];
 }
 
-/** They come last, so that a refusal because of an overlap appears right below them. @param {Policy} [policy] */
+/** They come last, so that a refusal because of an overlap appears right below them. @param {Api.Policy} [policy] */
 function routing_fields(policy) {
   return [
     { name: "networks", label: "Networks", value: policy?.networks?.join(", "), hint: "For example, 10.2.0.0/16. Leave empty to include all of the destination's networks." },
@@ -56,7 +53,7 @@ function routing_fields(policy) {
   ];
 }
 
-/** Without a policy, it adds one. @param {Policy} [policy] */
+/** Without a policy, it adds one. @param {Api.Policy} [policy] */
 export function edit_policy(policy) {
   ask({
     title: policy ? `Edit ${policy.name}` : "Add a policy",
@@ -78,8 +75,8 @@ export function edit_policy(policy) {
       { name: "enabled", label: "Enabled", type: "checkbox", value: policy?.enabled ?? true },
       ...routing_fields(policy),
     ],
-    run: async (/** @type {Record<string, any>} */ { source, destination, networks, priority, ...rest }) => {
-      const routing = { networks: networks.split(/[,;]/).filter((/** @type {string} */ network) => network.trim()), priority: priority ?? 0 };
+    run: async (/** @type {{source: object, destination: object, networks: string, priority: ?number}} */ { source, destination, networks, priority, ...rest }) => {
+      const routing = { networks: networks.split(/[,;]/).filter(network => network.trim()), priority: priority ?? 0 };
       const body = { ...rest, ...source, ...destination, ...routing };
       const written = policy
         ? write("PUT", `policies/${policy.id}`, body, { headers: { "If-Match": `"${policy.mod_revision}"` } })
@@ -93,7 +90,7 @@ export function edit_policy(policy) {
   });
 }
 
-/** @param {Policy} policy */
+/** @param {Api.Policy} policy */
 export const remove_policy = policy =>
   ask({
     title: `Delete ${policy.name}`,

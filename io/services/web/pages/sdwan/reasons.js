@@ -3,12 +3,7 @@ import { h } from "./view.js";
 import { LIMITS, figure, line_name, site_of } from "./network.js";
 import { facts } from "./ui.js";
 
-/**
- * @typedef {import("./network.js").Policy} Policy
- * @typedef {import("./network.js").Path} Path
- */
-
-/** Which line at the path's ends is down, in words; null if both answer. @param {Path} path */
+/** Which line at the path's ends is down, in words; null if both answer. @param {Api.Path} path */
 export function dead_line(path) {
   for (const [id, address] of [[path.source_site, path.source_endpoint], [path.destination_site, path.destination_endpoint]]) {
     const site = site_of(id);
@@ -18,10 +13,10 @@ export function dead_line(path) {
   return null;
 }
 
-/** Why this policy can't use a measured path; empty if it can. @type {(policy: Policy, path: Path) => string} */
+/** Why this policy can't use a measured path; empty if it can. @type {(policy: Api.Policy, path: Api.Path) => string} */
 export function fault_of(policy, path) {
   if (path.status === "down") return dead_line(path) ?? "down";
-  return LIMITS.filter(({ limit, member }) => policy[limit] != null && path[member] > policy[limit])
+  return LIMITS.filter(({ limit, member }) => policy[limit] != null && Number(path[member]) > policy[limit])
     .map(({ limit, member, what, unit }) => `${what} ${figure(path[member], unit)}, limit ${policy[limit]} ${unit}`)
     .join("; ");
 }

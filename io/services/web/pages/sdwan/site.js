@@ -15,33 +15,32 @@ import { ago, button, bytes, card, empty, facts, pending, state, table, title, u
 
 /**
  * @typedef {import("./network.js").Site} Site
- * @typedef {import("./network.js").Path} Path
  * @typedef {import("./network.js").Endpoint} Endpoint
  */
 
 /** @param {Site} site */
 export const last_answer = site => (site.status === "inactive" || !is_measured(site) ? ago(site.last_seen) : "now");
 
-const policies_naming = memoized((/** @type {import("./network.js").Policy[] | undefined} */ all, /** @type {string} */ id) =>
+const policies_naming = memoized((/** @type {Api.Policy[] | undefined} */ all, /** @type {string} */ id) =>
   (all ?? []).filter(policy => policy.source_site === id || policy.destination_site === id),
 );
 
 /** A hub has too many paths to poll them all. @param {string} id */
 async function read_own_paths(id) {
-  const at_end = (/** @type {string} */ end) => read_excerpt(`paths?${end}=${encodeURIComponent(id)}`, ["status=down", "status=degraded"], path => path.id);
+  const at_end = (/** @type {string} */ end) => read_excerpt(`paths?${end}=${encodeURIComponent(id)}`, ["status=down", "status=degraded"], (/** @type {Api.Path} */ path) => path.id);
   const [from, to] = await Promise.all(["source_site", "destination_site"].map(at_end));
   return { items: [...from.items, ...to.items], is_complete: from.is_complete && to.is_complete };
 }
-/** @returns {Path[]} */
+/** @returns {Api.Path[]} */
 const own_paths = () => app.data.own_paths?.value?.items ?? [];
-/** @param {Path} path */
+/** @param {Api.Path} path */
 const own_endpoint = path => (path.destination_site === app.id ? path.destination_endpoint : path.source_endpoint);
 
 /** The best path of each endpoint: others may be bad because of their other end. */
 function charted_paths() {
-  const cost = (/** @type {Path} */ path) => (path.packet_loss_pct ?? 101) * 1e6 + (path.latency_ms ?? 0);
+  const cost = (/** @type {Api.Path} */ path) => (path.packet_loss_pct ?? 101) * 1e6 + (path.latency_ms ?? 0);
   // The choice stays while the page is open, so that the charts don't change with every measurement.
-  const charted_ids = app.data.past?.value?.paths?.map((/** @type {{path: Path}} */ series) => series.path.id) ?? [];
+  const charted_ids = app.data.past?.value?.paths?.map((/** @type {{path: Api.Path}} */ series) => series.path.id) ?? [];
   return [...grouped(own_paths(), own_endpoint).values()].map(
     paths => paths.find(path => charted_ids.includes(path.id)) ?? paths.sort((a, b) => cost(a) - cost(b))[0],
   );
@@ -62,15 +61,15 @@ export const site_needs = () => [
 /** @param {Endpoint} line */
 const next_hop = ({ gateway, interface: device }) => [gateway && `via ${gateway}`, device && `on ${device}`].filter(Boolean).join(" ");
 
-/** @type {(line: Endpoint) => {bytes_per_month: number, cost_per_month: ?number} | undefined} */
-const probe_traffic = line => app.data.probe_traffic?.value?.items.find((/** @type {Endpoint} */ item) => item.address === line.address);
+/** @type {(line: Endpoint) => Api.ProbeTrafficResponse["items"][number] | undefined} */
+const probe_traffic = line => app.data.probe_traffic?.value?.items.find((/** @type {{address: string}} */ item) => item.address === line.address);
 /** @param {Endpoint} line */
 function probe_traffic_view(line) {
   const traffic = probe_traffic(line);
   return traffic && [`about ${bytes(traffic.bytes_per_month)}`, traffic.cost_per_month != null && under(`costs ${traffic.cost_per_month.toFixed(2)}`)];
 }
 
-/** @type {{name: string, value: (endpoint: Endpoint) => any, view?: (endpoint: Endpoint) => any, class?: string, width?: string}[]} */
+/** @type {Column<Endpoint>[]} */
 const ENDPOINT_COLUMNS = [
   { name: "Uplink", value: endpoint => endpoint.interface_type, view: endpoint => [named(endpoint.interface_type), under(endpoint.address), under(next_hop(endpoint))] },
   {
@@ -91,7 +90,7 @@ const ENDPOINT_COLUMNS = [
 /** @param {Site} site */
 const history = site => [
   range_buttons(),
-  charts((/** @type {{paths: {path: Path, samples: object[]}[]}} */ { paths }) => {
+  charts((/** @type {{paths: {path: Api.Path, samples: Api.PathMetricsResponse["samples"]}[]}} */ { paths }) => {
     const series = paths.map(({ path, samples }) => ({ name: named(line_name(site.id, own_endpoint(path))), samples }));
     return (
       series.length > 0 && [
@@ -121,7 +120,7 @@ const state_card = site =>
     ),
   );
 
-/** @type {(name: string, page: string) => any} */
+/** @type {(name: string, page: string) => unknown} */
 const excerpt_note = (name, page) =>
   app.data[name]?.value?.is_complete === false &&
   h("span", { class: "soft small" }, "Partial list, with failures first. ", h("a", { href: `#/${page}` }, `All ${page}`));

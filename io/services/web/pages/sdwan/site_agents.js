@@ -10,11 +10,7 @@ import { show_responder } from "./site_forms.js";
 import { invite } from "./site_invitations.js";
 import { ago, button, card, facts, isolated, pending, sentence, state } from "./ui.js";
 
-/**
- * @typedef {import("./network.js").Site} Site
- * @typedef {{site: string, state: string, since: ?string, heard_at: ?string,
- *   status: ?{host: string, version: string, routing: string, problem?: string}}} Agent
- */
+/** @typedef {import("./network.js").Site} Site */
 
 /** @type {Record<string, import("./network.js").Condition>} */
 export const AGENT_STATES = {
@@ -31,11 +27,11 @@ const ROUTING = {
 };
 
 export const all_agents = whole_list("site-agents", 5);
-export const agents_by_site = memoized((/** @type {Agent[] | undefined} */ all) => new Map(all?.map(agent => [agent.site, agent])));
+export const agents_by_site = memoized((/** @type {Api.SiteAgent[] | undefined} */ all) => new Map(all?.map(agent => [agent.site, agent])));
 export const agent_need = () => ({ name: "agent", path: `sites/${encodeURIComponent(app.id)}/agent`, every: 2, of: app.id });
-/** @param {Agent} agent */
+/** @param {Api.SiteAgent} agent */
 export const agent_condition = agent => AGENT_STATES[agent.state] ?? ["unknown", agent.state];
-/** @param {Agent} [agent] */
+/** @param {Api.SiteAgent} [agent] */
 export const has_joined = agent => agent?.state === "online" || agent?.state === "silent";
 
 /** @param {Site} site */
@@ -53,13 +49,13 @@ const revoke = site =>
     },
   });
 
-/** @param {Agent} agent */
+/** @param {Api.SiteAgent} agent */
 function agent_facts(agent) {
   const status = has_joined(agent) ? agent.status : null;
   return facts([
     ["State", [state(...agent_condition(agent)), agent.state === "silent" && [", last seen ", ago(agent.heard_at)]]],
     ["Machine", status && [named(status.host), h("span", { class: "soft" }, " · version ", named(status.version))]],
-    ["Routing", status && (ROUTING[status.routing] ?? status.routing)],
+    ["Routing", status?.routing && (ROUTING[status.routing] ?? status.routing)],
     ["Problem", status?.problem ? state("warning", isolated(sentence(status.problem))) : null],
     [agent.state === "revoked" ? "Revoked" : "Joined", agent.since && ago(agent.since)],
   ]);
@@ -67,7 +63,7 @@ function agent_facts(agent) {
 
 /** @param {Site} site */
 export function agent_card(site) {
-  /** @type {Agent | undefined} */
+  /** @type {Api.SiteAgent | undefined} */
   const agent = app.data.agent?.value;
   const advice = h(
     "p",

@@ -15,7 +15,7 @@ const ENDPOINTS_MAX = 8;
 const USUAL_PORT = 7700;
 const TAGS_NAMED = 12;
 
-/** As they are written, where an unknown cost is null. @type {(site: Site) => any[]} */
+/** As they are written, where an unknown cost is null. @param {Site} site */
 const endpoints_of = site =>
   site.endpoints.map(line => ({
     address: line.address,
@@ -52,6 +52,7 @@ export const set_command = (sites, options) => (sites.length === 1 ? `patronusct
 
 /** Changes tags or maintenance, of all these sites or of none. @type {(sites: Site[], changes: object) => Promise<void>} */
 export async function change_sites(sites, changes) {
+  /** @type {Api.ChangeSitesResponse} */
   const { changed, unchanged } = await write("POST", "sites/change", { sites: sites.map(site => site.id), ...changes });
   expire("site", "alarms");
   if (sites.length === 1) return mark_changed("sites", sites[0].id);
@@ -79,7 +80,7 @@ export function change_tags(sites) {
   });
 }
 
-/** A field of a dialog, with a row for each endpoint. @param {Partial<import("./network.js").Endpoint>[]} endpoints */
+/** A field of a dialog, with a row for each endpoint. @param {Partial<ReturnType<typeof endpoints_of>[number]>[]} endpoints */
 function endpoint_rows(endpoints) {
   let rows = endpoints.map((endpoint, key) => ({ ...endpoint, key }));
   let next_key = rows.length;
@@ -118,7 +119,7 @@ function endpoint_rows(endpoints) {
   };
   return {
     name: "endpoints",
-    view: (/** @type {any} */ problem) =>
+    view: (/** @type {?Partial<RequestError>} */ problem) =>
       h(
         "fieldset",
         { class: "endpoints lines", key: "endpoints" },
@@ -159,7 +160,7 @@ export function edit_site(site) {
       degrees("latitude", "Latitude"),
       degrees("longitude", "Longitude"),
     ],
-    run: async (/** @type {Record<string, any>} */ { name, endpoints, networks, tags, latitude, longitude }) => {
+    run: async (/** @type {Record<string, unknown>} */ { name, endpoints, networks, tags, latitude, longitude }) => {
       const body = { name, endpoints, networks, tags, latitude, longitude };
       if (site) return change(site, body);
       const { id } = await write("POST", "sites", body);

@@ -8,10 +8,7 @@ import { expire } from "./poll.js";
 import { subject } from "./site_forms.js";
 import { button, command, count, isolated, quoted, time_of } from "./ui.js";
 
-/**
- * @typedef {import("./network.js").Site} Site
- * @typedef {{id: string, site_count: number, open_count: number, open_sites: string[], expires_at: string}} Invitation
- */
+/** @typedef {import("./network.js").Site} Site */
 
 const PATH = "site-invitations";
 const NAMES_IN_COMMAND = 10;
@@ -20,7 +17,7 @@ const ISSUERS = [["cluster", "this cluster's CA"], ["system", "a public CA (for 
 
 export const invitation_needs = () => (may("admin") ? [{ name: "site_invitations", path: PATH, every: 10 }] : []);
 
-/** @param {Invitation & {invitation: string}} made */
+/** @param {With<Api.InviteSitesResponse, "invitation">} made */
 function join_steps({ invitation, site_count, expires_at }) {
   const is_one = site_count === 1;
   const where = is_one ? "the site's Linux machine" : `the Linux machine at each of the ${count(site_count, "site")}`;
@@ -94,7 +91,7 @@ export function invite(sites, has_agent) {
     ],
     fields: invitation_fields(location.protocol === "https:" ? "cluster" : "system"),
     command: ids.length <= NAMES_IN_COMMAND && `patronusctl site invite ${replace ? "--replace " : ""}${ids.join(" ")}`,
-    run: async (/** @type {Record<string, any>} */ typed) => {
+    run: async (/** @type {{addresses: string, issuer: string, file?: File, expires: string}} */ typed) => {
       const reach = { addresses: typed_addresses(typed.addresses), authorities: await authorities_of(typed.issuer, typed.file) };
       const made = await write("POST", PATH, { sites: ids, replace, expires_in_seconds: Number(typed.expires), ...reach }, { keyed: false });
       expire("site_invitations");
@@ -103,7 +100,7 @@ export function invite(sites, has_agent) {
   });
 }
 
-/** @param {Invitation} invitation */
+/** @param {Api.SiteInvitation} invitation */
 const withdraw = ({ id }) =>
   ask({
     title: "Revoke invitation",
@@ -117,7 +114,7 @@ const withdraw = ({ id }) =>
     },
   });
 
-/** @param {Invitation} invitation */
+/** @param {Api.SiteInvitation} invitation */
 function invitation_row(invitation) {
   const { id, open_count, open_sites, expires_at } = invitation;
   const more = open_count - open_sites.length;
@@ -131,8 +128,8 @@ function invitation_row(invitation) {
 
 /** Those that can still claim a site. Nothing while there are none. */
 export function open_invitations() {
-  /** @type {Invitation[]} */
-  const open = app.data.site_invitations?.value?.items.filter((/** @type {Invitation} */ invitation) => invitation.open_count > 0) ?? [];
+  /** @type {Api.SiteInvitation[]} */
+  const open = app.data.site_invitations?.value?.items.filter((/** @type {Api.SiteInvitation} */ invitation) => invitation.open_count > 0) ?? [];
   return (
     open.length > 0 &&
     h("details", { key: "invitations" }, h("summary", {}, count(open.length, "open invitation")), h("ul", { role: "list" }, open.map(invitation_row)))

@@ -12,10 +12,7 @@ import { change_tags } from "./site_forms.js";
 import { invite } from "./site_invitations.js";
 import { button, compare, count, search, shown_rows, state, table, time_of } from "./ui.js";
 
-/**
- * @typedef {import("./network.js").Site} Site
- * @typedef {import("./site_agents.js").Agent} Agent
- */
+/** @typedef {import("./network.js").Site} Site */
 
 const choice = new Choice("sites");
 const agents = () => agents_by_site(app.data["site-agents"]?.value);
@@ -53,7 +50,7 @@ function agent_state(site) {
   return agent.status?.routing === "on" ? state("ok", "routing") : state("advice", agent.status?.routing === "dry_run" ? "dry run" : "routing off");
 }
 
-/** @type {{name: string, class?: string, width?: string, value: (site: Site) => any, words?: (site: Site) => any, view: (site: Site) => any}[]} */
+/** @type {Column<Site>[]} */
 const COLUMNS = [
   choice.column,
   { name: "Site", value: site => site.name, view: site => link("sites", site), width: "23%" },

@@ -12,9 +12,7 @@ import { button, count, isolated, sentence, state } from "./ui.js";
 
 /**
  * @typedef {"sites" | "policies"} Table
- * @typedef {{created: number, changed: number, unchanged: number, notes: string[],
- *   changes: {name: string, action: string, fields: string[], text?: string}[], columns?: FileColumn[]}} ImportReport
- * @typedef {{heading: string, meaning: ?string, samples: string[]}} FileColumn
+ * @typedef {NonNullable<Api.Import["columns"]>[number]} FileColumn
  */
 
 const TIMEOUT_MS = 60_000; // a file of 10,000 sites on a slow line
@@ -29,7 +27,7 @@ const MEANINGS = {
   policies: "name source_site source_tag destination_site prefer enabled networks priority max_latency_ms max_jitter_ms max_packet_loss_pct",
 };
 
-/** The node finds out format and encoding, so it gets the bytes. @type {(table: Table, bytes: ?ArrayBuffer, query: Record<string, string>) => Promise<ImportReport>} */
+/** The node finds out format and encoding, so it gets the bytes. @type {(table: Table, bytes: ?ArrayBuffer, query: Record<string, string>) => Promise<Api.Import>} */
 const send = (table, bytes, query) =>
   write("POST", `${table}/import?${new URLSearchParams(Object.entries(query).filter(([, value]) => value))}`, bytes, {
     headers: { "Content-Type": "application/octet-stream" },
@@ -37,7 +35,7 @@ const send = (table, bytes, query) =>
     timeout_ms: TIMEOUT_MS,
   });
 
-/** @type {(label: string, heads: string[], rows: any[][]) => object | false} */
+/** @type {(label: string, heads: string[], rows: unknown[][]) => object | false} */
 const listing = (label, heads, rows) =>
   rows.length > 0 &&
   h(
@@ -81,11 +79,11 @@ const column_choices = (table, columns, confirmed, choose) =>
     ]),
   );
 
-/** @type {(table: Table, report: ImportReport) => string} */
+/** @type {(table: Table, report: Api.Import) => string} */
 const totals = (table, { created, changed, unchanged }) =>
   `${count(created, `new ${NOUNS[table]}`, `new ${table}`)}, ${changed.toLocaleString("en")} changed, ${unchanged.toLocaleString("en")} unchanged.`;
 
-/** @type {(table: Table, report: ImportReport) => any[]} */
+/** @type {(table: Table, report: Api.Import) => unknown[]} */
 function preview(table, report) {
   const more = report.created + report.changed - report.changes.length;
   return [
@@ -100,7 +98,7 @@ function preview(table, report) {
   ];
 }
 
-/** @param {{message: string, errors?: {field: string, reason: string}[]}} problem */
+/** @param {Error & Partial<RequestError>} problem */
 const refusal = problem => [
   h("p", {}, state("critical", problem.errors?.length ? `${sentence(problem.message)}.` : explain(problem))),
   listing("Errors", ["Location", "Error"], (problem.errors ?? []).map(({ field, reason }) => [isolated(field.replace(/:$/, "")), isolated(reason)])),
@@ -120,7 +118,7 @@ const import_options = table => [
 /** @param {Table} table */
 function import_file(table) {
   const NOTHING = { file: undefined, bytes: null, view: null, why_not: "Choose a file first." };
-  /** @type {{file?: File, bytes: ?ArrayBuffer, view: any, why_not: string}} */
+  /** @type {{file?: File, bytes: ?ArrayBuffer, view: unknown, why_not: string}} */
   let chosen = NOTHING;
   /** @type {Record<string, string>} */
   const query = {};
