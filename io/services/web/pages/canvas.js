@@ -2,7 +2,7 @@
 import { update } from "./state.js";
 
 /**
- * A value is null where nothing answered, and undefined where nothing was measured.
+ * A value is null where no probe got a response, and undefined where nothing was measured.
  * @typedef {{name: unknown, values: (?number | undefined)[]}} Series
  * `times` are the beginnings of the steps, in ms. `marks` are vertical lines. `gap` is the text for an undefined value.
  * @typedef {{title: string, unit: string, times: number[], step: number, series: Series[], limit?: ?number,
@@ -37,7 +37,7 @@ async function load_library() {
 const TICK_STEPS = [1 / 60, 1 / 12, 1 / 4, 1 / 2, 1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440, 2880, 7200, 14_400];
 const TICK_PX = 76;
 
-/** Round local times. @param {any} axis */
+/** Puts the ticks at round local times. @param {any} axis */
 function set_time_ticks(axis) {
   const most = Math.max(2, (axis.chart.width - MARGIN.left - MARGIN.right) / TICK_PX);
   const least = (axis.max - axis.min) / most / 60_000;
@@ -66,7 +66,7 @@ function palette(canvas) {
   );
 }
 
-/** Times without an answer, the limit and the marks. @type {(chart: any, plot: Plot, colors: Record<string, string>) => void} */
+/** Draws the periods without a response, the limit and the marks. @type {(chart: any, plot: Plot, colors: Record<string, string>) => void} */
 function annotate({ ctx, chartArea: { left, right, top, bottom }, scales: { x, y } }, plot, colors) {
   ctx.save();
   const width = (right - left) / plot.times.length;

@@ -5,7 +5,7 @@ import { ask, field } from "./dialog.js";
 
 /** @typedef {Record<string, any>} Values */
 
-// Like ask(), but the command follows what is entered, so that it can be run as it is shown.
+// Like ask(), but updates the equivalent command while the user types, so that it can be copied and run.
 /** @type {(options: Values & { fields: any[], command: (values: Values) => string | null }) => void} */
 export function ask_live(options) {
   const fields = options.fields.filter(Boolean);
@@ -25,7 +25,7 @@ export const input = field;
 /** @type {(field: string, reason: string) => Problem} */
 export const invalid = (field, reason) => new Problem(422, { errors: [{ field, reason }] });
 
-/** Shows what a form would destroy, and lets it pass when it is sent again. @param {string[]} losses */
+/** Throws an error that lists what the form would destroy. Submitting the same values again confirms it. @param {string[]} losses */
 export function confirm_losses(losses) {
   const { dialog } = app;
   if (losses.length === 0 || dialog.confirmed === dialog.command) return;

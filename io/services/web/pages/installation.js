@@ -12,7 +12,7 @@ const SIGNS = { local: /^build\//, compose: /^docker compose /, kubernetes: /^ku
 // patronusd --dev names its node "dev".
 const kind = () => Object.entries(SIGNS).find(([, sign]) => sign.test(program()))?.[0] ?? (contact.node === "dev" ? "dev" : "");
 
-// Of these choices, the one for this installation. `usual` is for the package, and for all that aren't named.
+// Returns the choice for this kind of installation. `usual` is for the Debian package, and is the default.
 /** @type {<T>(choices: { usual: T, local?: T, compose?: T, kubernetes?: T, dev?: T }) => T} */
 export const installed = choices => /** @type {any} */ (choices)[kind()] ?? choices.usual;
 
@@ -21,7 +21,7 @@ const kubectl = () => program().split(" exec ")[0];
 /** @type {(id: string) => string} */
 const container = id => id.replace(/^dashboard/, "patronus-dashboard-");
 
-// Kubernetes starts pods by itself, so its command shows why it can't.
+// Kubernetes starts pods by itself, so there the command shows why a pod doesn't start.
 /** @type {(ids: string[]) => string} */
 export const start_command = ids =>
   installed({
@@ -57,14 +57,14 @@ export const where_to_run = () =>
   });
 
 // A container doesn't have the user's files. They go through standard input or output, which a terminal would change.
-// With "<", nobody can answer a question, so a restore only shows what it would do, and says how to go on.
+// With "<", patronusctl can't prompt for confirmation, so a restore only prints its plan and how to apply it.
 /** @type {(verb: string, direction: "<" | ">", file: string) => string} */
 export function file_command(verb, direction, file) {
   const piped = program().replace(" exec -it ", " exec -i ").replace("compose exec ", "compose exec -T ");
   return piped === program() ? `patronusctl ${verb} ${file}` : `${piped} ${verb} - ${direction} ${file}`;
 }
 
-// A command of a finding, or a sentence with commands, as they are typed here. Some verbs need the authority's directory
+// Adapts the patronusctl commands in a finding's text to this installation. Some commands need the CA's directory
 // or a machine of their own, and stay as they are: their sentences say where they run.
 /** @type {(text: string) => string} */
 export const completed = text =>

@@ -13,7 +13,7 @@ import { empty, pending } from "./ui.js";
 const ENTITIES = { "&amp;": "&", "&lt;": "<", "&gt;": ">", "&quot;": '"', "&#39;": "'" };
 /** marked escapes inline text for HTML. @type {(text: string) => string} */
 const unescaped = text => text.replace(/&(amp|lt|gt|quot|#39);/g, entity => ENTITIES[entity]);
-/** As GitHub names headings in links. @type {(heading: string) => string} */
+/** The anchor of a heading, by GitHub's rules. @type {(heading: string) => string} */
 const anchor_of = heading => heading.toLowerCase().replace(/[^\w\- ]/g, "").replaceAll(" ", "-");
 
 /** @type {(href: string, page: string) => string} */
@@ -71,7 +71,7 @@ async function load(page) {
 }
 
 let scrolled_for = "";
-// After main.js has moved the focus to the title of a new page.
+// Scrolls after a delay, since main.js first moves the focus to the title of a new page.
 function scroll_to_heading() {
   if (scrolled_for === location.hash) return;
   scrolled_for = location.hash;

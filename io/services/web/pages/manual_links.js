@@ -1,4 +1,4 @@
-// Links into the manual, which the nodes serve too. A place is a page of deploy/docs without ".md", and perhaps "#" and a heading.
+// Links into the manual, which the nodes serve too. A path is a page of deploy/docs without ".md", optionally with "#" and a heading.
 import { h } from "./view.js";
 
 /** @type {(path: string) => string} */

@@ -8,7 +8,7 @@ import { on_demand } from "./on_demand.js";
 import { overview } from "./overview.js";
 import { application } from "./return.js";
 
-/** `letter` opens the page after "g". `module` is the name of its file, if that isn't its id. `manual` explains it. */
+/** `letter` opens the page after "g". `module` is the name of its file, if that isn't its id. `manual` is its page in the manual. */
 const GROUPS = /** @type {[string, {letter: string, id: string, name: string, module?: string, manual: string}[]][]} */ ([
   [
     "Cluster",
@@ -48,7 +48,7 @@ const GROUPS = /** @type {[string, {letter: string, id: string, name: string, mo
 ]);
 export const PAGES = GROUPS.flatMap(([, pages]) => pages);
 
-// Whether the user must add a second factor first. That lasts while the first factor's recovery codes are shown.
+// Whether the user must add a second factor first. Stays true while the dialog shows the first factor's recovery codes.
 export const is_held = () => Boolean(session.user?.lacks_factor || app.dialog?.holds_page);
 export const is_member = () => session.user?.role === "member" || is_held();
 

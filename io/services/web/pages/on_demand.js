@@ -7,7 +7,7 @@ import { icon, title } from "./ui.js";
 /** @typedef {{title: () => string, needs: () => object[], view: () => unknown}} Page */
 
 const TIMEOUT_MS = 4000; // the balancer needs up to three seconds to notice a node that hangs
-const TIMEOUT_FACTOR_MAX = 8; // each attempt waits longer, since a slow line needs more time for the map's land
+const TIMEOUT_FACTOR_MAX = 8; // each attempt waits longer, since map_world.js is large for a slow connection
 const RETRY_MS = 1000;
 const RELOAD_AFTER_MS = 3000; // since the document was loaded, so that reloads can't follow each other at once
 const IMPORTS = /\bfrom\s*"\.\/(\w+\.js)"/g;
@@ -67,7 +67,7 @@ function reload_if_harmless() {
 }
 
 /**
- * The page that the module `name` exports under its own name. Until it has arrived, a page that says so.
+ * The page that the module `name` exports under its own name. Returns a placeholder until the module is loaded.
  * @type {(name: string, heading: string) => Page}
  */
 export function on_demand(name, heading) {

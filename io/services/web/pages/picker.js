@@ -11,7 +11,7 @@ import { count, folded } from "./ui.js";
 
 const OPTIONS_SHOWN = 8;
 
-/** Equal names come first, then those that begin with the text. @type {(options: Option[], text: string) => Option[]} */
+/** Exact matches come first, then names that begin with the text. @type {(options: Option[], text: string) => Option[]} */
 function matching(options, text) {
   const query = folded(text).trim();
   /** @type {string[]} */

@@ -8,7 +8,7 @@ import { cluster_now } from "./network.js";
 const MINUTE_MS = 60_000;
 const SPAN_MS_MIN = 10_000;
 const SPAN_MS_MAX = 43_200 * MINUTE_MS; // the nodes keep 30 days
-/** `every` is the seconds after which a new sample may be there. */
+/** `every` is the polling interval in seconds. */
 const RANGES = [
   { id: "10m", name: "10 minutes", minutes: 10, every: 2 },
   { id: "1h", name: "1 hour", minutes: 60, every: 10 },
@@ -20,7 +20,7 @@ const RANGES = [
 /** @param {number} ms */
 const iso = ms => new Date(ms).toISOString().replace(/\.\d+/, "");
 
-/** `id` is empty for a free range. `query` is for the API. */
+/** `id` is empty for a custom range. `query` is for the API. */
 export function chosen_range() {
   const [from, to] = ["from", "to"].map(name => Date.parse(app.query.get(name)));
   if (to - from >= 1000)
@@ -53,12 +53,12 @@ export function zoom(factor, middle) {
 /** In the browser's time zone, as "2030-01-31 14:30:00". @param {number} ms */
 export const local_text = ms => iso(ms - new Date(ms).getTimezoneOffset() * MINUTE_MS).slice(0, 19).replace("T", " ");
 
-/** Throws what a dialog shows at this field. @type {(field: string, text: string) => number} */
+/** Parses a time into ms. Throws a validation error for `field` if the text is invalid. @type {(field: string, text: string) => number} */
 export function typed_time(field, text) {
   const [, day, time = "00:00"] = text.trim().match(/^(\d{4}-\d\d-\d\d)(?:[ T]+(\S+))?$/) ?? [];
   const ms = day ? Date.parse(`${day}T${time}`) : NaN;
   if (Number.isNaN(ms)) throw invalid(field, "must be a date and time, such as 2030-01-31 14:30");
-  // Browsers move a day or an hour that doesn't exist.
+  // Date.parse() silently shifts a day or an hour that doesn't exist, such as 30 February.
   if (iso(Date.parse(day)).slice(0, 10) !== day) throw invalid(field, `contains an invalid date: ${day}`);
   const is_local = /^[\d:.]+$/.test(time) && !time.startsWith("24");
   if (is_local && local_text(ms).slice(11, 16) !== time.slice(0, 5)) throw invalid(field, `contains an invalid time: ${time} is skipped by a clock change on that date`);

@@ -1,4 +1,4 @@
-// The records of the audit log, in words.
+// Formats the records of the audit log as sentences.
 import { app } from "./state.js";
 import { read_all } from "./api.js";
 
@@ -81,7 +81,7 @@ export const name_needs = [
 /** The names in a list of users or tokens, by id. @type {WeakMap<object, Map<string, string>>} */
 const names = new WeakMap();
 
-/** If its user or token is gone, the record's name for it, or else the id. @type {(id: string, recorded?: ?string) => string} */
+/** The current name of a user or token. If it was deleted: the name in the record, or else the id. @type {(id: string, recorded?: ?string) => string} */
 function name_of(id, recorded) {
   for (const list of [app.data.users?.value, app.data.tokens?.value].filter(Boolean)) {
     if (!names.has(list)) names.set(list, new Map(list.items.map((/** @type {Api.User} */ account) => [account.id, account.name || account.email])));
@@ -91,7 +91,7 @@ function name_of(id, recorded) {
   return recorded ?? id;
 }
 
-/** Who, the words before the object, the object, and the words after it. @param {Api.AuditRecord} record */
+/** Returns [actor, text before the object, object, text after the object]. @param {Api.AuditRecord} record */
 export function action_parts({ user_id, action, object, user_name, object_name }) {
   // A node of a later release may record an action that this page doesn't know.
   const [before, after] = (ACTION_TEXTS[action] ?? `performed ${action} {}`).split("{}");
@@ -101,5 +101,5 @@ export function action_parts({ user_id, action, object, user_name, object_name }
 /** @param {Api.AuditRecord} record */
 export const action_text = record => action_parts(record).join("");
 
-/** A stolen session is no ordinary login. @param {Api.AuditRecord} record */
+/** Excludes session.stolen, which the timeline lists with the actions. @param {Api.AuditRecord} record */
 export const is_login = ({ action }) => ["session.open", "session.end", "app.login"].includes(action);

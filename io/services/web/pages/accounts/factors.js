@@ -20,7 +20,7 @@ const send = (method, path, body) => write(method, `auth/${path}`, body, { keyed
 async function change(method, path, body) {
   const codes = /** @type {?Api.RecoveryCodes} */ (await send(method, path, body))?.recovery_codes ?? [];
   expire("factors", "sessions", "users");
-  // The answer says whether the user lacks a factor.
+  // Refreshing the session updates `session.user.lacks_factor`.
   refresh().catch(() => {});
   return (
     codes.length > 0 && [
@@ -124,7 +124,7 @@ export function factors_card() {
   );
 }
 
-// The browser's passkeys (WebAuthn). Nodes send and take bytes in base64url.
+// The browser's passkeys (WebAuthn). The API encodes bytes as base64url.
 
 /** @type {(text: string) => Uint8Array} */
 const decoded = text => Uint8Array.from(atob(text.replaceAll("-", "+").replaceAll("_", "/")), c => c.charCodeAt(0));

@@ -15,7 +15,7 @@ const group_path = group => `groups/${encodeURIComponent(group.name)}`;
 /** @type {(group: Api.Group) => object} */
 const if_unchanged = group => ({ headers: { "If-Match": `"${group.mod_revision}"` } });
 
-// The choice is kept apart from the check boxes, since the filter hides some of them. Present members come first.
+// The selection is stored outside the check boxes, since the filter hides some of them. Current members come first.
 /** @type {(members: string[]) => object} */
 function members_field(members) {
   const chosen = new Set(members);

@@ -1,4 +1,4 @@
-// The login: with a password and perhaps a second factor, with a passkey alone, or at the provider.
+// The login: with a password and perhaps a second factor, with a passkey alone, or through single sign-on.
 import { h } from "./view.js";
 import { app, notify, update } from "./state.js";
 import { explain, finish_login, log_in, log_out, login_step, read, session, write } from "./api.js";
@@ -15,7 +15,7 @@ const WAY_BACK = "patronus-way-back";
 
 /** @type {{ busy: boolean, problem: ?RequestError }} */
 export const form = { busy: false, problem: null };
-// A password that was right, and the fields that can complete it.
+// A login that awaits its second factor. `fields` names the kinds of factor that the server accepts.
 /** @type {?{ email: string, password: string, fields: string[], passkey_ids: string[] }} */
 let half = null;
 /** @type {?Partial<Api.LoginMethodsResponse>} */
@@ -32,7 +32,7 @@ async function run(step) {
   try {
     await step();
     if (session.token && !half) {
-      methods = null; // They may change before the next login.
+      methods = null; // The login methods may change before the next login.
       app.on_login();
     }
   } catch (/** @type {any} */ problem) {
@@ -55,7 +55,7 @@ export const fault = () =>
   form.problem &&
   h("div", { class: "note critical", role: "alert", key: "fault" }, icon("critical"), h("span", {}, explain(form.problem)));
 
-// For a request that does no harm twice, if a node dies.
+// Retries after a network error or a 5xx response. The request must be idempotent.
 /** @type {<T>(request: () => Promise<T>) => Promise<T>} */
 async function with_retries(request) {
   for (let attempt = 1; ; ++attempt) {
@@ -93,7 +93,7 @@ async function go_to_provider(query = "") {
   try {
     sessionStorage.setItem(WAY_BACK, location.hash);
   } catch {
-    /* then the login ends at the first page */
+    /* without storage, the user lands on the Overview after the login */
   }
   location.assign(next);
 }
@@ -109,7 +109,7 @@ async function come_back() {
   is_returning = true;
   await run(() => with_retries(() => finish_login("sso/login", answer)));
   if (form.problem && session.token) notify("critical", `${explain(form.problem)} You are still logged in as ${session.user.email}.`);
-  // The code leaves the browser's history.
+  // replace() keeps the authorization code out of the browser's history.
   location.replace(way_back.startsWith("#/") && !way_back.startsWith("#/sso") ? way_back : "#/overview");
 }
 

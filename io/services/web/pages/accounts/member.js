@@ -1,4 +1,4 @@
-// The only page that a user with the role member sees, or one who must add a second factor first.
+// The only page for users with the role member, and for users who must first add a second factor.
 import { h } from "./view.js";
 import { read, session } from "./api.js";
 import { change_password } from "./access.js";
@@ -33,7 +33,7 @@ const account = () => [
   personal_tokens_card(),
 ];
 
-// The setting may change, or the user add a factor in another tab.
+// Reloads the user: second_factor_roles may change, or the user may add a factor in another tab.
 async function ask_again() {
   const { user } = await read("auth/me");
   if (session.user?.id === user.id) session.user = user;

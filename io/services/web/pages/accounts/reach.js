@@ -1,4 +1,4 @@
-// Who can reach what: the page of one user, and the part of an application's page.
+// Effective permissions: the page of one user, and the Access tab of an application's page.
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { may, read, read_all } from "./api.js";

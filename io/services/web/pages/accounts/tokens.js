@@ -1,4 +1,4 @@
-// A program's token, as the Access page and an application's page show, confirm and revoke it.
+// Table cells and dialogs for API tokens, shared by the Access page and the page of an application.
 import { h } from "./view.js";
 import { contact, write } from "./api.js";
 import { ask } from "./dialog.js";

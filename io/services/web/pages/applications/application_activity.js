@@ -1,4 +1,4 @@
-// What one application does: why it stands out, its figures and their charts.
+// The Activity tab of an application: its warnings, statistics and charts.
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { client_card, clients_at, command_card, command_text, key_cards, key_name, slow_card } from "./application_tables.js";
@@ -9,7 +9,7 @@ import { bytes, card, count, icon, pending, sentence } from "./ui.js";
 
 /** @typedef {import("./application_list.js").Figures} Figures */
 
-const BUCKETS_MIN = 30; // of a chart
+const BUCKETS_MIN = 30; // the minimum number of time buckets in a chart
 
 export const activity_needs = () =>
   /** @type {[string, string, number][]} */ ([
@@ -22,7 +22,7 @@ export const activity_needs = () =>
 /** @type {<Row>(rows: Row[] | undefined, member: NumberField<Row>) => Row | undefined} */
 const highest = (rows, member) => rows?.reduce((best, row) => (row[member] > best[member] ? row : best), rows[0]);
 
-/** The cause of each kind of sign, if the data at hand show it. @type {Record<string, (application: Application, activity?: Api.ApplicationActivity) => unknown>} */
+/** By a warning's code: explains the cause, if the loaded data show it. @type {Record<string, (application: Application, activity?: Api.ApplicationActivity) => unknown>} */
 const CAUSES = {
   full: application => `Writes are rejected once usage reaches ${bytes(application.usage.limit_bytes)}. Delete keys or increase the quota.`,
   errors(_, activity) {
@@ -86,7 +86,7 @@ function charts(application, activity) {
   const step = activity.bucket_seconds * 1000;
   const range = chosen_range();
   const all = activity.buckets.map(bucket => ({ ...certain(bucket, activity), at: Date.parse(bucket.time) }));
-  // A node forgets its figures when it stops, so nothing is known of the time before the first request or connection.
+  // A node loses its statistics when it stops, so nothing is known of the time before the first request or connection.
   const first = all.findIndex(bucket => bucket.requests || bucket.connections);
   if (first < 0) return h("p", { class: "soft", key: "idle" }, "No requests or connections recorded in the last 15 minutes.");
   const zoomed = range.id ? [] : all.filter(({ at }) => at + step > range.from && at < range.to);
@@ -112,7 +112,7 @@ function charts(application, activity) {
     ),
   ];
 
-  /** Counts become rates. The last bucket is shorter, which its own rate tells. @type {(bucket: Figures, member: keyof Figures) => number | undefined} */
+  /** Converts counts to rates. The last bucket is shorter, so a bucket's duration is derived from its request rate. @type {(bucket: Figures, member: keyof Figures) => number | undefined} */
   function value_of(bucket, member) {
     const value = bucket[member] ?? undefined;
     if (value === undefined || member === "connections" || member.startsWith("latency")) return value;

@@ -9,7 +9,7 @@ import { card, command, icon, pending, quoted } from "./ui.js";
 /** @typedef {{user: string, url: string, host: string, port: string, tls: boolean}} Redis */
 
 const TOKEN = "TOKEN";
-const literal = JSON.stringify; // also a string of Python, and of Ruby for a URL, which has no "#"
+const literal = JSON.stringify; // also a valid string literal in Python, and in Ruby if the text has no "#"
 
 export const connect_needs = () => [{ name: "access_points", path: "access-points", every: 10 }];
 
@@ -19,7 +19,7 @@ function redis_of({ url, tls }, user, token) {
   return { user, host, tls, port: port || "6379", url: `${protocol}//${encodeURIComponent(user)}:${token}@${host}:${port || 6379}` };
 }
 
-// These are the settings of deploy/docs/reference/redis.md and redis-queues.md, with which the tests kill nodes.
+// The settings of deploy/docs/reference/redis.md and redis-queues.md. The failover tests use them too.
 /** @type {Record<string, (redis: Redis) => string>} */
 const REDIS_SNIPPETS = {
   "redis-cli": ({ url, tls }) => `redis-cli -u ${quoted(url)}${tls ? " --cacert ca.crt" : ""} PING`,
@@ -94,13 +94,13 @@ const kubernetes = ({ endpoints }, name, token) => [
 const snippet = text => command(text, { is_elsewhere: true });
 /** @type {(kind: string, text: string) => object} */
 const note = (kind, text) => h("div", { class: `note ${kind}` }, icon(kind), h("span", {}, completed(text)));
-/** What is still to be done for a port. @type {(name: string, point: Api.AccessPoint) => unknown} */
+/** Notes on the remaining setup steps for a port. @type {(name: string, point: Api.AccessPoint) => unknown} */
 const port_notes = (name, { on, how_to_turn_on, advice }) => [
   !on && note("warning", `The ${name} port is disabled. ${how_to_turn_on}`),
   advice && note("advice", advice),
 ];
 
-/** For a dialog. `points` is null if they couldn't be loaded. @type {(made: Api.ApplicationToken, application: Api.ApplicationSettings, points: ?Api.AccessPointsResponse) => unknown} */
+/** Shows a new token in a dialog. `points` is null if the access points couldn't be loaded. @type {(made: Api.ApplicationToken, application: Api.ApplicationSettings, points: ?Api.AccessPointsResponse) => unknown} */
 export const secret_view = ({ user, token }, application, points) => [
   h("p", {}, "Copy the token now. It won't be shown again. The username is ", h("b", {}, h("bdi", {}, user)), "."),
   snippet(token),

@@ -13,7 +13,7 @@ import { button, bytes, count, list, quoted, time_of } from "./ui.js";
 const HOUR_SECONDS = 3600;
 const OVERLAPS = [["24", "in 1 day"], ["1", "in 1 hour"], ["168", "in 7 days"], ["0", "immediately"]];
 const KUBERNETES_HISTORY_BYTES = 256 * 1_048_576;
-/** What `app add` makes of its options, by use. @type {Record<string, {text: string, options: string, settings: Api.ApplicationSettings}>} */
+/** By use case: the options of `patronusctl app add`, and the equivalent settings. @type {Record<string, {text: string, options: string, settings: Api.ApplicationSettings}>} */
 const USES = {
   redis: { text: "Redis: sessions, queues, locks", options: "--redis", settings: { redis: true } },
   cache: { text: "Redis: cache (evicts old keys)", options: "--redis --cache", settings: { redis: true, eviction: "oldest", history_bytes: 0 } },
@@ -35,7 +35,7 @@ const send = (method, path, body, options) =>
 /** @type {(application: Application) => object} */
 const if_unchanged = application => ({ headers: { "If-Match": `"${application.mod_revision}"` } });
 
-/** An application is replaced as a whole, unless somebody has changed it meanwhile. @type {(application: Application, changes: Api.ApplicationSettings) => Promise<void>} */
+/** Replaces the whole application. Fails if it has changed since it was loaded. @type {(application: Application, changes: Api.ApplicationSettings) => Promise<void>} */
 export async function change(application, changes) {
   await send("PUT", path_of(application.name), { ...application, usage: undefined, tokens: undefined, warnings: undefined, ...changes }, if_unchanged(application));
 }
@@ -75,7 +75,7 @@ const add = () =>
     },
   });
 
-/** What these settings destroy or refuse. @type {(application: Application, settings: Api.ApplicationSettings) => string[]} */
+/** Describes the data that these settings would delete and the writes that they would block. @type {(application: Application, settings: Api.ApplicationSettings) => string[]} */
 function losses_of(application, { quota_bytes, eviction, history_bytes }) {
   const used = application.usage.counted_bytes;
   const limit = quota_bytes ?? (eviction === "none" ? Infinity : Number(known("status")?.state_quota_bytes) / 2);

@@ -27,7 +27,7 @@ const conditions_of = ({ methods, networks, second_factor }) =>
     .filter(Boolean)
     .join("");
 
-/** A field of a dialog, with a row for each rule. The nodes fill in what a new row leaves empty. @param {LoginRule[]} rules */
+/** A field of a dialog, with a row for each rule. The empty fields of a new row are inherited from the enclosing rule. @param {LoginRule[]} rules */
 function rule_rows(rules) {
   let rows = rules.map((rule, key) => ({ ...rule, key }));
   let next_key = rows.length;
@@ -95,7 +95,7 @@ function rule_rows(rules) {
   };
 }
 
-/** Without a host, it adds one that is like the first. @type {(application: Application, host?: LoginHost) => void} */
+/** Without `host`, adds a host, starting from the settings of the first host. @type {(application: Application, host?: LoginHost) => void} */
 const edit_host = (application, host) =>
   ask({
     title: host ? `Login rules for ${host.host}` : `Add a host to ${application.name}`,

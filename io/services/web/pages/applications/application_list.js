@@ -1,4 +1,4 @@
-// The applications with their figures, and the signs that make one stand out. The Overview shows the first few.
+// The table of applications with their statistics (figures) and warnings (signs). The Overview shows the first few rows.
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { read, read_all } from "./api.js";
@@ -11,7 +11,7 @@ import { bytes, card, count, duration, icon, list, state, table } from "./ui.js"
  */
 
 const ROWS_IN_OVERVIEW = 5;
-const SCANNED_APPLICATIONS = 3; // of the largest applications, since a survey goes through all keys
+const SCANNED_APPLICATIONS = 3; // only the largest applications, since a scan reads all keys
 const SCANNED_KEYS_PER_SECOND = 5000;
 const HUGE_KEY_BYTES = 1_048_576;
 const HUGE_MESSAGE_BYTES = 524_288;
@@ -31,7 +31,7 @@ export const application_link = name => h("a", { href: `#/${path_of(name)}` }, n
 /** @type {(every: number) => object} */
 export const all_applications = every => ({ name: "applications", every, load: () => read_all("applications") });
 
-/** How often so many keys may be surveyed, in seconds. @type {(keys: number) => number} */
+/** The seconds between two scans of this many keys. @type {(keys: number) => number} */
 export const scan_interval = keys => 10 + keys / SCANNED_KEYS_PER_SECOND;
 
 /** @type {(every: number) => object[]} */
@@ -63,7 +63,7 @@ export const number = value => value.toLocaleString("en", { maximumFractionDigit
 export const latency = ms => (ms < 10_000 ? `${number(ms)} ms` : duration(ms));
 
 /**
- * The figures that are certain. If a node is missing, a zero says nothing, and is left out like everything that hasn't arrived.
+ * The statistics that are known. If a node didn't respond, zeros are left out, since that node may have had requests.
  * @type {(figures: Figures | undefined, response: Api.Gathered | undefined) => Figures}
  */
 export function certain(figures, response) {
@@ -72,7 +72,7 @@ export function certain(figures, response) {
   return response.missing_nodes.length ? Object.fromEntries(Object.entries(all).filter(([, value]) => value !== 0)) : all;
 }
 
-/** Names the nodes that one of these responses lacks. @type {(...responses: (Api.Gathered | undefined)[]) => unknown} */
+/** A warning that names the nodes whose data are missing from these responses. @type {(...responses: (Api.Gathered | undefined)[]) => unknown} */
 export function missing_note(...responses) {
   const nodes = [...new Set(responses.flatMap(response => response?.missing_nodes ?? []))];
   return (
@@ -89,7 +89,7 @@ export function missing_note(...responses) {
 /** @type {(application: Application) => boolean} */
 const is_nearly_full = ({ usage, eviction }) => eviction === "none" && usage.counted_bytes > NEARLY_FULL * (usage.limit_bytes ?? Infinity);
 
-/** Why an application stands out. @type {(application: Application, figures: Figures, key_scan?: ?Api.KeySurvey) => Sign[]} */
+/** The warnings for an application. @type {(application: Application, figures: Figures, key_scan?: ?Api.KeySurvey) => Sign[]} */
 export function signs_of(application, { requests = 0, requests_per_second = 0, errors = 0, slow = 0, largest_bytes = 0, connections = 0 }, key_scan) {
   const key_bytes = key_scan?.largest[0]?.bytes ?? 0;
   const is_leaking = connections >= MANY_CONNECTIONS && requests_per_second < connections / IDLE_SECONDS;
@@ -106,7 +106,7 @@ export function signs_of(application, { requests = 0, requests_per_second = 0, e
 
 /** @type {{sources: readonly unknown[], rows: Row[]}} */
 let latest = { sources: [], rows: [] };
-/** Those that stand out come first, then the busiest. Tables sort again only if they get another array. */
+/** Applications with warnings come first, then the busiest. The array is cached, since table() sorts each new array again. */
 export function application_rows() {
   const sources = /** @type {const} */ ([known("applications"), known("activity"), known("surveys")]);
   if (sources.every((source, at) => source === latest.sources[at])) return latest.rows;
@@ -163,10 +163,10 @@ export const COLUMNS = [
   { name: "Memory", class: "end middle", width: "240px", starts_down: true, value: row => row.usage.bytes, view: memory_of },
 ];
 
-/** The window grows and shrinks by a few seconds. @type {(activity: Api.ActivitySummary | Api.ApplicationActivity) => string} */
+/** Rounded up to minutes, since the window's length varies by a few seconds. @type {(activity: Api.ActivitySummary | Api.ApplicationActivity) => string} */
 export const window_text = ({ window_seconds }) => `last ${count(Math.ceil(window_seconds / 60), "minute").replace(/^1 /, "")}`;
 
-/** Says what the figures cover. */
+/** The period that the statistics cover. */
 export function period_text() {
   const activity = known("activity");
   return activity ? window_text(activity) : app.data.activity?.problem && "no metrics reported by the nodes";

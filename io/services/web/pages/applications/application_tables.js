@@ -27,7 +27,7 @@ const remark = text => h("p", { class: "body soft", key: "remark" }, text);
 const loading = name => pending(name) && h("div", { class: "body", key: "loading" }, pending(name));
 
 /**
- * A card with the first rows of a table, and all of them on request. `name` is that of the data that have the rows.
+ * A card with the first rows of a table, and all of them on request. `name` is the entry of `app.data` that the rows come from.
  * @type {<Row>(title: string, name: keyof ApplicationData, items: Row[] | undefined, columns: Column<Row>[], texts: {none: string, note?: unknown}) => object}
  */
 function table_card(title, name, items, columns, { none, note }) {
@@ -162,7 +162,7 @@ export const command_card = () =>
 
 // Keys.
 
-// A name with an escape, or a long one that may have been shortened, leads to no key.
+// A name that contains an escape, or that may have been truncated, isn't the key's real name, so it gets no link.
 const LINKABLE = /^(?!\.\.?$)[^\\]{1,100}$/;
 /** @type {(row: Api.SizedKey | Api.BusyKey) => unknown} */
 export function key_name({ namespace, key }) {

@@ -10,7 +10,7 @@ import { login_help } from "./installation.js";
 import { holder_needs, holder_view } from "./reach.js";
 import { command, count, empty, icon, pending, search, table, title } from "./ui.js";
 
-// A narrow window has room for one figure, which is the one that the list is sorted by.
+// A narrow window fits one column of statistics: the column that the list is sorted by.
 const chosen_column = () => COLUMNS.slice(1).find(({ name }) => name === app.tables.applications?.by);
 function columns() {
   const sort_column = chosen_column() ?? COLUMNS[1];

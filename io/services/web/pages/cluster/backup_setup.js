@@ -1,4 +1,4 @@
-// Turns backups on: the dialog for the first target of the archive.
+// The dialog that turns backups on by setting the first backup target.
 import { h } from "./view.js";
 import { write } from "./api.js";
 import { ask_live, invalid } from "./forms.js";

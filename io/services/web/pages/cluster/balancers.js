@@ -1,4 +1,4 @@
-// The load balancers, their one address and their certificate, on the Nodes page.
+// The load balancers, their virtual IP address and their certificate, on the Nodes page.
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { may, write } from "./api.js";
@@ -9,7 +9,7 @@ import { cluster_now, named } from "./network.js";
 import { expire } from "./poll.js";
 import { button, card, command, count, duration, empty, facts, isolated, list, pending, quoted, state, table, time_of, under } from "./ui.js";
 
-// Certificates are renewed when a third of their life is left, so with a sixth something has gone wrong.
+// Certificates are renewed when a third of their lifetime is left. If only a sixth is left, the renewal has failed.
 const LIFE_LEFT_MIN = 1 / 6;
 
 export const balancer_need = { name: "balancers", path: "cluster/balancers", every: 2 };
@@ -125,7 +125,7 @@ function renewal_of({ due, renewing, error, retry_at }) {
   ];
 }
 
-/** What the enrolled ones share. @param {Api.Balancers} all */
+/** The settings that all enrolled load balancers share. @param {Api.Balancers} all */
 function shared_facts(all) {
   const { host, names, virtual_address, certificate, uncovered_names = [], acme } = all;
   const own = ["Each load balancer has its own certificate, signed by the cluster. Use ", h("code", {}, "patronusctl balancer certificate"), " to install a browser-trusted certificate."];
@@ -183,7 +183,7 @@ export function balancer_card() {
   return card(
     "Load balancers",
     value ? content(value) : h("div", { class: "body" }, pending("balancers")),
-    // Other installations bring their load balancers along.
+    // The other kinds of installation include their load balancers.
     installed({ usual: true, local: false, compose: false, kubernetes: false, dev: false }) &&
       button("Add load balancer", () => invite("balancer"), { role: "admin", why_not }),
   );

@@ -10,7 +10,7 @@ import { button, card, command, empty, icon, pending, title } from "./ui.js";
 
 /** @typedef {Api.ChecklistResponse["items"][number]} Item */
 
-/** The heading of each item, and its place in the manual. @type {Record<string, [string, string]>} */
+/** The heading of each item, and its page in the manual. @type {Record<string, [string, string]>} */
 const ITEMS = {
   nodes: ["Nodes", "guides/add-or-remove-a-node"],
   zones: ["Zones", "reference/zones"],

@@ -1,4 +1,4 @@
-// The history of findings and alarms: those that are open, and the one that a notification links to.
+// Cluster events on the History page: the open events, and the event that a notification links to.
 import { h } from "./view.js";
 import { app, notify, update } from "./state.js";
 import { explain, read_all, write } from "./api.js";
@@ -63,7 +63,7 @@ export function facts_of({ subject, flaps, in_maintenance, acknowledged }, times
   return h("p", { class: "soft small" }, parts.filter(Boolean).map((part, at) => [at > 0 && " · ", part]));
 }
 
-/** The command of a dead node's finding is a last resort, so the one that starts the node comes first. @param {Api.ClusterEvent} event */
+/** For an unreachable node, the event's own command is a last resort, so the command that starts the node comes first. @param {Api.ClusterEvent} event */
 export const help_of = event => [
   event.code === "silent" && event.subject.id && command(start_command([event.subject.id])),
   help_for(event),
@@ -98,7 +98,7 @@ const event_list = events => h("ul", { class: "alarms events", role: "list" }, e
 /** @param {unknown} content */
 const body = content => h("div", { class: "body" }, content);
 
-/** Null until it has arrived: the data may still be those of another link. @returns {?{value?: Api.ClusterEvent, problem?: RequestError}} */
+/** The event that the URL names. Null until it is loaded, since `app.data` may still hold another event. @returns {?{value?: Api.ClusterEvent, problem?: RequestError}} */
 const linked = () => (linked_id() && app.data.event?.path === path_of(linked_id()) ? app.data.event : null);
 
 export function linked_event_card() {

@@ -10,11 +10,11 @@ import { CAUSES, pause_of } from "./timeline.js";
 import { card, duration, isolated, matches, pending, search, sentence, time_of } from "./ui.js";
 
 /**
- * @typedef {{key: string, kind: string, ms: number, filter_text: () => string, cells: () => unknown[]}} Entry `filter_text` are for the filter.
+ * @typedef {{key: string, kind: string, ms: number, filter_text: () => string, cells: () => unknown[]}} Entry The filter searches `filter_text`.
  */
 
 const ENTRIES_STEP = 50;
-// Of the audit log, and while a text filters, more is loaded than is shown, since most of it may be hidden.
+// Items to load per displayed entry, for the audit log and during a search, where filters may hide most items.
 const LOADED_PER_SHOWN = 20;
 const PAGE_ITEMS_MAX = 1000;
 const KINDS = [
@@ -123,7 +123,7 @@ const action_entry = record => ({
 });
 
 /**
- * The entries of the chosen kinds. A list that isn't loaded to its end cuts off the others at the same time, `complete_from`.
+ * The entries of the chosen kinds. If a list is only partly loaded, all lists are cut off at its oldest entry, `complete_from`.
  * Otherwise, the timeline would have gaps that nobody sees.
  */
 function loaded_entries() {

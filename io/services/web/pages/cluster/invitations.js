@@ -21,7 +21,7 @@ const LIFETIMES = {
 
 export const invitation_needs = () => (may("admin") ? [{ name: "invitations", path: PATH, every: 3 }] : []);
 
-/** A new machine is set up like the others: with a load balancer if they have one. @type {(kind: string, token: string) => string} */
+/** A new node gets a load balancer on its machine if existing nodes have one. @type {(kind: string, token: string) => string} */
 function join_command(kind, token) {
   if (kind === "balancer") return `patronusctl balancer setup --join '${token}'`;
   const has_balancers = app.data.balancers?.value?.items.some((/** @type {Api.Balancer} */ balancer) => balancer.node);
@@ -110,7 +110,7 @@ const COLUMNS = [
   },
 ];
 
-/** Nothing while there are none. */
+/** Draws nothing if there are no invitations. */
 export function invitation_card() {
   const items = app.data.invitations?.value?.items;
   return may("admin") && items?.length > 0 && card("Invitations", table("invitations", items, COLUMNS));

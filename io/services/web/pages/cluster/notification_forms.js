@@ -76,7 +76,7 @@ export async function test_target({ name }) {
   notify(kind, text, kind === "ok" ? 8 : 30, `test ${name}`);
 }
 
-/** The URL and the secret stay out of it, as they should stay out of a shell's history. @param {Record<string, string | undefined>} values */
+/** The command omits the URL and the secret, to keep them out of the shell's history. @param {Record<string, string | undefined>} values */
 const add_command = ({ name, kind, to, from, user, secret, authority, test }) =>
   [
     `patronusctl notify add ${name ? quoted(name) : "NAME"} URL --kind ${kind}`,
@@ -90,7 +90,7 @@ const add_command = ({ name, kind, to, from, user, secret, authority, test }) =>
     .filter(Boolean)
     .join(" ");
 
-/** What the form has, without the empty fields. @param {HTMLFormElement} form */
+/** The form's values, without the empty fields. @param {HTMLFormElement} form */
 const entered = form =>
   Object.fromEntries(
     [...new FormData(form)].map(([name, value]) => [name, name === "secret" ? value : String(value).trim()]).filter(([, value]) => value),

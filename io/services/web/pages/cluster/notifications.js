@@ -62,7 +62,7 @@ const columns = all => [
   },
 ];
 
-/** One request ends the pause and confirms the targets, so there is never a button for only one of them. @param {Api.Notifications} all */
+/** One request ends the pause and confirms the targets, so only one of the two buttons is shown. @param {Api.Notifications} all */
 function notices(all) {
   /** @type {(key: string, text: unknown, action: unknown) => object} */
   const note = (key, text, action) => h("div", { class: "note warning", key }, icon("warning"), h("span", {}, text), action);

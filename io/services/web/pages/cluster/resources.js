@@ -1,4 +1,4 @@
-// What each node's machine has left: memory against the node's budget, and disk space. Also its uptime.
+// The resources of each node: memory use against its limit, free disk space and uptime.
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { read } from "./api.js";
@@ -9,7 +9,7 @@ import { bytes, card, duration, pending, state, table, under } from "./ui.js";
 
 const MEMORY_WARNING = 0.9; // as for the finding memory_full
 
-/** A node that is down has no report. @type {() => string[]} */
+/** The ids of the healthy nodes. A node that is down has no report. @type {() => string[]} */
 const reporting = () => (app.data.status?.value?.nodes ?? []).filter((/** @type {Api.Node} */ node) => node.healthy).map((/** @type {Api.Node} */ node) => node.id);
 
 export function resource_need() {

@@ -50,7 +50,7 @@ async function save(config, method, path, body) {
   }
 }
 
-/** Namespaces that evict may have half of the quota. @type {(config: Api.ClusterConfig, value: Value) => Promise<void>} */
+/** Asks for confirmation if the new quota would evict keys: a namespace with eviction may use half of it. @type {(config: Api.ClusterConfig, value: Value) => Promise<void>} */
 async function confirm_quota(config, value) {
   const quota = parse_size("quota_bytes", String(value ?? "")) ?? Number(config.defaults.quota_bytes);
   const items = await read_all("namespaces");

@@ -1,4 +1,4 @@
-// Download and upload of snapshots, in parts. Each node keeps its own, so every request names the node.
+// Download and upload of snapshots, in parts. Each node keeps its own snapshots, so every request names the node.
 import { h } from "./view.js";
 import { Problem, about, request, who_answers } from "./api.js";
 import { ask } from "./dialog.js";
@@ -8,7 +8,7 @@ import { bytes } from "./ui.js";
 
 /** @typedef {(text: string) => void} Tell */
 const PART_BYTES = 1_048_576;
-const PART_MS = 75_000; // slow lines, and a node that checks the whole file after the last part
+const PART_MS = 75_000; // allows for slow connections, and for the check of the whole file after the last part
 const TRIES = 5;
 
 /** @type {(at: number, all: number) => string} */
@@ -48,7 +48,7 @@ export const download = ({ id, node, bytes: size }) =>
     },
   });
 
-// The id is the revision, from the head, and the hash, from the end (io/storage/snapshot/format.h). The node checks both.
+// The id consists of the revision, from the header, and the hash, from the trailer (io/storage/snapshot/format.h). The node checks both.
 /** @type {(file: File) => Promise<string>} */
 async function id_of(file) {
   if (file.size < 44 || (await file.slice(0, 8).text()) !== "PTRNART1") throw invalid("file", "is not a valid snapshot");
@@ -69,7 +69,7 @@ async function send(file, node, tell) {
       if (response.status === 201) return;
       at = Number(response.headers.get("X-Patronus-Snapshot-Offset"));
     } catch (/** @type {any} */ problem) {
-      // The node has parts of an earlier attempt, and says where to go on.
+      // The node has parts of an earlier upload. The error has the offset at which to resume.
       if (problem.code !== "wrong_offset" || ++conflicts === TRIES) throw problem;
       at = Number(problem.errors[0].reason.match(/\d+/));
     }

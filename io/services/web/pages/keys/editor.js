@@ -6,10 +6,10 @@ import { button, card, command, state } from "./ui.js";
 
 const INDENT_MAX = 40;
 const CONTEXT = 2; // unchanged lines around a change
-const COMPARISONS_MAX = 250_000; // beyond them, all lines from the first change to the last count as replaced
+const COMPARISONS_MAX = 250_000; // above this limit, all lines from the first change to the last count as replaced
 const LINES_MAX = 400;
 
-// Why a text is no JSON; empty if it is.
+// The parser's error message, or "" if the text is valid JSON.
 /** @type {(text: string) => string} */
 export function json_fault(text) {
   try {
@@ -36,7 +36,7 @@ export function indented(json) {
   });
 }
 
-// All lines, each after " ", "-" or "+", by their longest common subsequence.
+// A diff by longest common subsequence: returns all lines, each prefixed with " ", "-" or "+".
 /** @type {(before: string[], after: string[]) => string[]} */
 export function difference(before, after) {
   const most = Math.min(before.length, after.length);
@@ -64,7 +64,7 @@ export function difference(before, after) {
 
 /** @type {(before: string, after: string) => unknown} */
 function changes(before, after) {
-  // JSON is often stored as one line, in which nobody finds a change.
+  // JSON is often stored as one line, so it is indented before the comparison.
   const [a, b] = [before, after].map(is_json(before) && is_json(after) ? indented : text => text);
   if (a === b) return h("p", { class: "soft" }, before === after ? "No changes yet." : "Only whitespace has changed.");
   const lines = difference(a.split("\n"), b.split("\n"));

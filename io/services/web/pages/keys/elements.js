@@ -1,4 +1,4 @@
-// A page of the elements of a hash, set, list, sorted set or stream. They can only be read here.
+// A page of the elements of a hash, set, list, sorted set or stream. The dashboard can't edit them.
 import { h, visible } from "./view.js";
 import { bytes, count, table } from "./ui.js";
 
@@ -12,7 +12,7 @@ const KINDS = {
   stream: ["stream", "entry", "entries", ["ID", "Fields"]],
 };
 
-// Bytes as one line of text. If they are no UTF-8, all but printable ASCII appear as codes.
+// Bytes as one line of text. If they aren't valid UTF-8, all bytes except printable ASCII are escaped.
 /** @type {(text: string | undefined, base64: string | undefined) => string} */
 export const line_of = (text, base64) =>
   text == null

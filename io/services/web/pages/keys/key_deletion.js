@@ -12,7 +12,7 @@ import { count } from "./ui.js";
 /** @typedef {{ names: string[], matches: number, revision: number, is_complete: boolean }} Preview */
 
 const NAMES_SHOWN = 10;
-const BATCH = 128; // operations that a batch may have
+const BATCH = 128; // the maximum number of operations in a batch
 
 /** Fills `preview` step by step, while its dialog is open. @type {(search: Search, preview: Preview, is_open: () => boolean) => Promise<void>} */
 async function fill_preview(search, preview, is_open) {

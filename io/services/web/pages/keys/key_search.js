@@ -35,7 +35,7 @@ export async function* matching_pages(search, query) {
 }
 
 /**
- * One page of rows. `goes_on` hears how many keys were examined so far, and returns false if nobody wants the result any more.
+ * One page of rows. `goes_on` is called with the number of keys scanned so far, and returns false to cancel the search.
  * @type {(search: Search, cursor: string | undefined, goes_on: (examined: number) => boolean) => Promise<{ rows: Api.ListKeysResponse["items"], cursor?: ?string }>}
  */
 export async function find_keys(search, cursor, goes_on) {

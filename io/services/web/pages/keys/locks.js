@@ -13,8 +13,8 @@ import { button, card, command, duration, empty, pending, quoted, search, table,
  * @typedef {Api.ListLocksResponse["items"][number] & With<Partial<Api.AllLocksResponse["items"][number]>, "namespace">} LockRow
  * @typedef {Api.AllLeasesResponse["items"][number]} Lease
  */
-const HOLDINGS_SHOWN = 20; // by the API
-const WAIT = "patronusctl state watch demo"; // the image has no sleep
+const HOLDINGS_SHOWN = 20; // the API lists at most this many keys and locks of a lease
+const WAIT = "patronusctl state watch demo"; // a command that blocks, since the container image has no `sleep`
 const data = (/** @type {string} */ name) => app.data[name];
 
 // Only administrators see all namespaces.
@@ -53,7 +53,7 @@ const release = lock =>
       ["Waiting", lock.waiting, Math.max(0, lock.waiting - 1)],
     ],
     command: `patronusctl lock release ${lock.namespace.startsWith("-") ? "-- " : ""}${quoted(full_name(lock))} ${lock.fencing_token}`,
-    // With the token, a later holder keeps the lock.
+    // With the fencing token, the request can't release the lock of a later holder.
     run: () => remove(`locks/${lock.namespace}/${encodeURIComponent(lock.name)}?fencing_token=${lock.fencing_token}`),
   });
 

@@ -138,7 +138,7 @@ async function send(namespace, method, body, more = "") {
   }
 }
 
-/** What a namespace loses with these settings. @type {(namespace: Api.Namespace, cluster_quota: number) => string[]} */
+/** Describes the data that a namespace would lose with these settings. @type {(namespace: Api.Namespace, cluster_quota: number) => string[]} */
 export function losses_of(namespace, cluster_quota) {
   const quota = namespace.quota_bytes ?? cluster_quota / 2;
   return [

@@ -1,4 +1,4 @@
-// What is wrong with sites, lines and policies, with links to the cause.
+// The alarms of sites, uplinks and policies, with links to the cause.
 import { h } from "./view.js";
 import { finding_link } from "./manual_links.js";
 import { app, update } from "./state.js";
@@ -14,7 +14,7 @@ export const all_alarms = { name: "alarms", path: "alarms?limit=1000", every: 3 
 /** Null until they are loaded. @returns {?Api.Alarm[]} */
 export const known_alarms = () => app.data.alarms?.value?.items ?? null;
 
-/** With the alarm's site, a policy from a tag shows the pair that fails. @type {(alarm: Api.Alarm, policy: Named) => object} */
+/** If the alarm has a site, links to that site's pair, since a tag-based policy has many pairs. @type {(alarm: Api.Alarm, policy: Named) => object} */
 const policy_link = ({ site }, policy) => (site ? pair_link(policy, site.id) : link("policies", policy));
 
 /** The alarm's text, in which the names of its site and its only policy are links. @param {Api.Alarm} alarm */
@@ -33,7 +33,7 @@ function linked_text(alarm) {
   return [parts, isolated(text.slice(end))];
 }
 
-/** Where an alarm leads that is about many sites. @type {Record<string, string[]>} */
+/** By code: the page that an alarm about many sites links to. @type {Record<string, string[]>} */
 const OVERVIEWS = {
   probes_cut_off: ["nodes", "Nodes"],
   sites_never_seen: ["sites?state=never_seen", "Sites"],
@@ -69,7 +69,7 @@ const alarm_row = alarm =>
     alarm.since && h("span", { class: "soft" }, "for ", since(alarm.since)),
   );
 
-/** Nothing if there are none. @type {(alarms: ?Api.Alarm[] | undefined, total?: number, ...actions: object[]) => ?object} */
+/** Returns null if there are no alarms. @type {(alarms: ?Api.Alarm[] | undefined, total?: number, ...actions: object[]) => ?object} */
 export function alarm_card(alarms, total = alarms?.length ?? 0, ...actions) {
   if (!alarms?.length) return null;
   const is_open = app.open_alarms === location.hash;
@@ -90,7 +90,7 @@ export function alarm_card(alarms, total = alarms?.length ?? 0, ...actions) {
   );
 }
 
-/** Those that have their cause at a site, or that concern its policies. @type {(id: string, policies: Named[]) => ?object} */
+/** The alarms that this site causes, followed by those that affect its policies. @type {(id: string, policies: Named[]) => ?object} */
 export function site_alarms(id, policies) {
   const ids = new Set(policies.map(policy => policy.id));
   const is_own = (/** @type {Api.Alarm} */ alarm) => alarm.site?.id === id;
@@ -99,7 +99,7 @@ export function site_alarms(id, policies) {
 }
 
 /**
- * Those that list the policy, and failures at its sites. With a source site, only that pair counts.
+ * The alarms that list the policy, and failures at its sites. With a source site, only that pair counts.
  * @param {Api.Policy} policy
  * @param {string[]} astray the ids of the pair's sites that don't route as selected
  */

@@ -27,7 +27,7 @@ export const excerpt_interval = name => (app.data[name]?.value?.is_complete === 
 /** The filter of a card's table, if the table is long enough to need one. @type {(id: string, what: string, rows: unknown[]) => unknown} */
 export const card_search = (id, what, rows) => (rows.length > FILTERED_FROM || filter_of(id) !== "") && search(id, what);
 
-/** Says how old the first of these lists is, if it is too long to be polled. @param {string[]} names */
+/** Shows when the first of these lists was loaded, if it is too long to be polled. @param {string[]} names */
 export const age_note = (...names) =>
   app.data[names[0]]?.value?.length > LONG_LIST &&
   loaded_at(names[0]) > 0 &&

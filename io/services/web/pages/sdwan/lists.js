@@ -5,8 +5,8 @@ import { read, read_all } from "./api.js";
 import { expire } from "./poll.js";
 
 export const LONG_LIST = 1000; // items
-const SINGLES_MAX = 40; // more changed items are loaded as a whole
-/** How old a long list may be without events, and with events, which don't report measured values. */
+const SINGLES_MAX = 40; // if more items change, the whole list is reloaded
+/** The maximum age of a long list, without and with change events. Events don't cover measurements, so it still expires. */
 const AGE_MS = { polled: 120_000, reported: 300_000 };
 const OUTDATED_MS_PER_ITEM = 2; // after too many changes: 10 s for 5,000 sites, so that the load on a node doesn't grow with the list
 
@@ -38,7 +38,7 @@ async function with_changed(name, items, ids) {
   return [...new Set([...kept, ...fresh.values()])];
 }
 
-/** What a page polls. `name` is also the route. @type {<Item>(name: string, every: number, arrange?: (all: Item[]) => Item[]) => object} */
+/** An entry for a page's needs() that polls a whole list. `name` is also the API route. @type {<Item>(name: string, every: number, arrange?: (all: Item[]) => Item[]) => object} */
 export const whole_list = (name, every, arrange = all => all) => ({
   name,
   every,

@@ -19,7 +19,7 @@ const WEEKS = ["", "first", "second", "third", "fourth", "last"];
 const day_id = (/** @type {string} */ day) => day.slice(0, 3).toLowerCase();
 const browser_zone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-/** Of a text such as 90 min, 1,5 h or 1h30m; 0 if it is no duration. @param {string} text */
+/** Parses a duration such as "90 min", "1,5 h" or "1h30m" into minutes. Returns 0 if it is invalid. @param {string} text */
 function typed_minutes(text) {
   let minutes = 0;
   const rest = text.toLowerCase().replace(/(\d{1,5}(?:[.,]\d\d?)?) *(m|h|d)(?:in(?:ute)?s?|ours?|rs?|ays?)?/g, (_, number, unit) => {

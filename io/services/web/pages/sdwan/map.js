@@ -23,7 +23,7 @@ function address_of(groups, tag = chosen_tag()) {
   return query ? `#/map?${query}` : "#/map";
 }
 
-/** Of the drawings, in px. It is known once their column is in the document. */
+/** The width of the map and the diagram, in px. It is 0 until their column is in the document. */
 let width = 0;
 /** @param {HTMLElement} column */
 function measure(column) {
@@ -44,7 +44,7 @@ function problems_of(sites) {
   const silent = new Set(app.data.sites.value.flatMap((/** @type {Site} */ site) => (site_condition(site)[1] === "offline" ? site.id : [])));
   return [
     ...sites.map(entity => ({ page: "sites", entity, condition: site_condition(entity) })),
-    // A site that doesn't answer explains its policies.
+    // The policies of an offline site are left out, since the site is the cause.
     ...policies
       .filter(policy => !silent.has(policy.source_site) && !silent.has(policy.destination_site))
       .map(entity => ({ page: "policies", entity, condition: policy_condition(entity) })),
@@ -65,7 +65,7 @@ function build(all, routes) {
   const matching = all.filter(site => (!tag || site.tags?.includes(tag)) && matches("map", `${site.name} ${site.tags?.join(" ") ?? ""}`));
   const [located, others] = [matching.filter(is_located), matching.filter(site => !is_located(site))];
   const diagram = width && others.length ? diagram_of(others, routes) : null;
-  // An opened group has the page for itself.
+  // While a group is open, the page shows only its sites.
   const sites = diagram?.trail.length ? diagram.sites : matching;
   return {
     sites,
@@ -76,12 +76,12 @@ function build(all, routes) {
   };
 }
 
-// The page is drawn far more often than its data change. Arguments that these functions don't read only tell them of a change.
+// The page is drawn far more often than its data change. The extra arguments are only cache keys.
 /** @type {(paths: Api.Path[], ...others: unknown[]) => ReturnType<typeof routes_of>} */
 const cached_routes = memoized(routes_of);
 /** @type {(all: Site[], routes: ReturnType<typeof routes_of>, ...others: unknown[]) => ReturnType<typeof build>} */
 const cached_model = memoized(build);
-/** What a new filter finds may be out of sight. @type {(...choice: string[]) => void} */
+/** Resets the zoom when the filter changes, since the matches may be outside the view. @type {(...choice: string[]) => void} */
 const show_all_after_change = memoized(() => look(null));
 
 function current_model() {

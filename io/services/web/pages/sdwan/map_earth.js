@@ -52,7 +52,7 @@ const position_of = ({ sites: [site] }) => [Number(site.longitude), Number(site.
  */
 export function earth_model(sites, all_routes, width) {
   const { inside, routes, uses, busiest } = surroundings(sites, all_routes);
-  // A cluster lies at its busiest site. States play no part in that, so nothing moves when a line fails.
+  // A cluster lies at its busiest site. The position doesn't depend on states, so nothing moves when an uplink fails.
   /** @type {Pin[]} */
   const pins = [...sites.map(site => site_marker(site)), ...hub_markers(busiest.filter(site => !inside.has(site.id) && is_located(site)), inside)]
     .map(marker => Object.assign(marker, { point: point_of(position_of(marker)), uses: uses.get(marker.id) ?? 0 }))
@@ -90,7 +90,7 @@ function level_at({ pins, routes, reach, levels }, size) {
 /** @type {(earth: Earth) => Camera} */
 const camera_of = earth => confined(sight.camera ?? earth.whole, earth.frame);
 
-/** Zooms in on a cluster. If no zoom can part its sites, lists them. @type {(earth: Earth, cluster: Pin) => void} */
+/** Zooms in on a cluster. If its sites overlap even at the highest zoom, lists them. @type {(earth: Earth, cluster: Pin) => void} */
 function open(earth, { id, members = [] }) {
   if (clustered(members, WORLD_PX_MAX, earth.reach).length === 1) {
     sight.listed = id;

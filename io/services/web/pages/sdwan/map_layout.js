@@ -1,5 +1,5 @@
 // Where the diagram puts the sites without coordinates, and their groups. Each gets a cell of a grid, so that no name covers
-// another. States play no part: nothing moves when a line fails.
+// another. The layout doesn't depend on states, so nothing moves when an uplink fails.
 
 /**
  * @typedef {import("./map_model.js").Marker} Marker
@@ -61,7 +61,7 @@ export function lay_out(all, links, width) {
   /** @type {Map<Marker, Marker[]>} */
   const neighbours = new Map(all.map(marker => [marker, []]));
   for (const { ends } of links) ends.forEach((end, at) => neighbours.get(end)?.push(ends[1 - at]));
-  // Those with the most links choose their cells first.
+  // The markers with the most links choose their cells first.
   const markers = [...all].sort((a, b) => Number(neighbours.get(b)?.length) - Number(neighbours.get(a)?.length));
   const targets = by_links(markers, neighbours);
   const columns = Math.max(2, Math.floor(width / CELL_PX.width));

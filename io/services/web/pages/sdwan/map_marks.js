@@ -94,7 +94,7 @@ export function links_view(links, markers, curve_of) {
   const is_crowded = links.length > LINKS_CROWDED;
   const strength_of = (/** @type {Link} */ { ends }) => {
     if (highlighted) return ends.includes(highlighted) ? "" : "faint";
-    // A link to a marker out of sight passes others, and must not seem to be theirs.
+    // A link to a marker outside the view passes other markers, and must not seem to end at them.
     return is_crowded && !ends.every(end => markers.includes(end)) ? "leaving" : "";
   };
   return h(

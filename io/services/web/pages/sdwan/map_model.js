@@ -42,7 +42,7 @@ function route_kind(paths) {
   );
   if (!has_limits_broken && paths.every(path => path.status === "up" || !path.status)) return "ok";
   if (is_silenced(paths[0])) return "advice";
-  // Sites that have never answered have not failed.
+  // A site that has never responded doesn't count as failed.
   if ([paths[0].source_site, paths[0].destination_site].some(id => !site_of(id)?.last_seen)) return "unknown";
   return paths.every(path => path.status === "down") ? "critical" : "warning";
 }
@@ -66,7 +66,7 @@ export function surroundings(sites, all) {
 /** The first few of these sites, which are shown since others depend on them. @type {(sites: Site[], inside: Set<string>) => Marker[]} */
 export const hub_markers = (sites, inside) => sites.slice(0, HUBS_MAX).map(site => site_marker(site, !inside.has(site.id)));
 
-/** A site that is in two markers belongs to the later. @type {(markers: Marker[], routes: Route[]) => Link[]} */
+/** A site that is in two markers belongs to the later marker. @type {(markers: Marker[], routes: Route[]) => Link[]} */
 export function links_between(markers, routes) {
   const marker_of = new Map();
   markers.forEach((marker, at) => marker.sites.forEach(site => marker_of.set(site.id, at)));

@@ -1,4 +1,4 @@
-// Sites, paths and policies as all pages load, find, name and judge them.
+// Loads, indexes and names sites, paths and policies, and computes the states that all pages display for them.
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { contact } from "./api.js";
@@ -68,7 +68,7 @@ export const site_of = id => sites_by_id(id)[0];
 export const path_of = id => paths_by_id(id)[0];
 /** @type {(route: Route) => Api.Path[]} */
 export const paths_of = route => paths_by_route(route_key(route));
-/** Also those from a tag of the source site. @type {(route: Route) => Api.Policy[]} */
+/** Includes the policies that match a tag of the source site. @type {(route: Route) => Api.Policy[]} */
 export const policies_of = route => [
   ...policies_by_route(route_key(route)),
   ...(site_of(route.source_site)?.tags ?? []).flatMap(tag => policies_by_tag(`${tag} ${route.destination_site}`)),
@@ -81,7 +81,7 @@ export const named = text => h("bdi", {}, text);
 /** @type {(page: string, entity: {id: string, name: string}) => object} */
 export const link = (page, { id, name }) =>
   h("a", { href: `#/${page}/${encodeURIComponent(id)}`, title: name }, named(name));
-/** To the policy as it applies to one site. @type {(policy: {id: string, name: string}, site: string, text?: string) => object} */
+/** A link to the policy as it applies to one site. @type {(policy: {id: string, name: string}, site: string, text?: string) => object} */
 export const pair_link = ({ id, name }, site, text = name) =>
   h("a", { href: `#/policies/${encodeURIComponent(id)}/${encodeURIComponent(site)}`, title: text }, named(text));
 /** @param {string[]} ends */
@@ -117,7 +117,7 @@ export const path_link = path => h("a", { href: `#/paths/${encodeURIComponent(pa
 export const tag_badges = site => site.tags?.map(tag => [h("bdi", { class: "badge" }, tag), " "]);
 /** @type {(value: ?number | undefined, unit: string) => string} */
 export const figure = (value, unit) => (value == null ? "–" : `${value.toFixed(1)} ${unit}`);
-/** A path that is down has only a loss. @type {(path: Api.Path, member: NumberField<Api.Path>, unit: string) => string} */
+/** Formats a measurement. For a path that is down, only the packet loss is meaningful. @type {(path: Api.Path, member: NumberField<Api.Path>, unit: string) => string} */
 export const measured = (path, member, unit) =>
   path.status === "down" && member !== "packet_loss_pct" ? "–" : figure(path[member], unit);
 
@@ -129,8 +129,8 @@ export const rank = kind => ["critical", "warning", "unknown", "advice", "ok"].i
 /** @type {Record<string, string>} */
 const KINDS = { active: "ok", up: "ok", degraded: "warning", inactive: "critical", down: "critical" };
 
-// The time of an active site's last answer is written once a minute. If it is older, nobody measures: the leader hears no
-// site at all, so it doesn't know which of them answer.
+// An active site's `last_seen` is written once a minute. If it is older than this, measurements have stopped: the leader
+// gets responses from no site at all, so it can't tell which sites are up.
 const SEEN_MS = 150_000;
 /** @param {Site} site */
 export const is_measured = site => site.status === "inactive" || (site.read_at ?? cluster_now()) - Date.parse(site.last_seen ?? "") < SEEN_MS;
@@ -153,7 +153,7 @@ export function site_condition(site) {
   if (site.status === "inactive" && !site.last_seen) return ["unknown", "never seen"];
   return is_measured(site) ? [KINDS[site.status] ?? "unknown", status] : ["unknown", "no recent data"];
 }
-/** The last results stay in the state while nobody measures. @param {Route} route */
+/** Whether the route's results are stale: the API still returns them after measurements stop. @param {Route} route */
 export const is_outdated = route =>
   [route.source_site, route.destination_site].map(id => site_of(id)).some(site => site && !is_measured(site));
 /** @type {(path: Api.Path) => Condition} */

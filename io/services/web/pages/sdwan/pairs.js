@@ -26,7 +26,7 @@ export const end_condition = end => END_STATES[end.state] ?? ["unknown", end.sta
 const key_of = (/** @type {Api.Pair} */ pair) => `${pair.policy} ${pair.source.site}`;
 export const pairs_route = (/** @type {string} */ policy) => `policies/${encodeURIComponent(policy)}/pairs`;
 
-/** One pair with its paths. Its data have no `pair` if the site isn't the policy's. @type {(policy: Api.Policy, source: string) => object} */
+/** One pair with its paths. `pair` is undefined if the policy doesn't apply to the site. @type {(policy: Api.Policy, source: string) => object} */
 export const pair_need = (policy, source) => ({
   name: "pair",
   of: app.id,
@@ -62,7 +62,7 @@ export function tag_pairs_need(policy) {
   };
 }
 
-/** Whether an agent routes any of these pairs, or did so when it was last heard. @param {string} route */
+/** Whether an agent routes any of these pairs, or did so when it last reported. @param {string} route */
 export const routing_need = route => ({
   name: "routing",
   of: app.id,

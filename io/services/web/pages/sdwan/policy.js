@@ -18,7 +18,7 @@ import { button, card, compare, count, empty, facts, isolated, moment, pending, 
  * @typedef {Api.PolicySwitchesResponse["items"][number] & {number: number}} Switch
  */
 
-/** The source of the pair that the page shows; empty if it shows all pairs. Alarms also link with the hub. @param {Api.Policy} policy */
+/** The source of the pair that the page shows; empty if it shows all pairs. Links from alarms may name the destination site instead. @param {Api.Policy} policy */
 function source_of(policy) {
   const [, site = ""] = app.id.split("/");
   return policy.source_site || (site === policy.destination_site ? "" : site);
@@ -26,7 +26,7 @@ function source_of(policy) {
 /** @returns {PathChoice[]} */
 const choices = () => app.data.pair?.value?.pair?.paths ?? [];
 
-/** The path in use is among them, and each keeps its colour after a switch. */
+/** The paths to chart, including the selected path. They are sorted by name, so each keeps its colour after a failover. */
 function charted_paths() {
   const all = choices();
   const chosen = [...new Set([...all.filter(({ use }) => use === "selected"), ...all])].slice(0, SERIES_MAX);
@@ -143,7 +143,7 @@ const SWITCH_COLUMNS = [
   { name: "Reason", class: "wrap", value: reason_of, view: change => [reason_of(change), under(["to ", switch_end(change.to)])] },
 ];
 
-/** What stands in place of the switches and shares until they are there. */
+/** The placeholder for the path changes and the time within limits, until they are loaded. */
 const no_switches = () => h("div", { class: "body soft" }, pending("switches"));
 
 function shares() {

@@ -11,12 +11,12 @@ import { compare, count } from "./ui.js";
 
 /** @typedef {import("./network.js").Site} Site */
 
-/** What the best path has. @type {Record<string, string>} */
+/** By the value of `prefer`: the criterion for the best path. @type {Record<string, string>} */
 const PREFERENCES = { score: "highest score", latency: "lowest latency", loss: "lowest packet loss", cost: "lowest cost" };
-/** A node of a later version may know others. @param {Api.Policy} policy */
+/** A node of a later version may have other preferences. @param {Api.Policy} policy */
 export const preference = ({ prefer }) => PREFERENCES[prefer] ?? prefer;
 
-/** The fields for both ends. Each gives the members of the policy that it stands for. @param {Api.Policy} [policy] */
+/** The source and destination fields. The value of each is part of the request body, such as {source_tag: "shops"}. @param {Api.Policy} [policy] */
 function ends(policy) {
   /** @type {Site[]} */
   const sites = app.data.sites.value;
@@ -37,7 +37,7 @@ function ends(policy) {
   ];
 }
 
-/** They come last, so that a refusal because of an overlap appears right below them. @param {Api.Policy} [policy] */
+/** These fields come last, so that an error about overlapping policies appears right below them. @param {Api.Policy} [policy] */
 function routing_fields(policy) {
   return [
     { name: "networks", label: "Networks", value: policy?.networks?.join(", "), hint: "For example, 10.2.0.0/16. Leave empty to include all of the destination's networks." },
@@ -53,7 +53,7 @@ function routing_fields(policy) {
   ];
 }
 
-/** Without a policy, it adds one. @param {Api.Policy} [policy] */
+/** Without `policy`, adds a new policy. @param {Api.Policy} [policy] */
 export function edit_policy(policy) {
   ask({
     title: policy ? `Edit ${policy.name}` : "Add a policy",

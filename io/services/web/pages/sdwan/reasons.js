@@ -1,9 +1,9 @@
-// Why a path is good or bad. The nodes say it for a pair of sites. These functions serve lists.
+// Why a path is good or bad. The API gives the reason only for a single pair of sites, so lists compute it here.
 import { h } from "./view.js";
 import { LIMITS, figure, line_name, site_of } from "./network.js";
 import { facts } from "./ui.js";
 
-/** Which line at the path's ends is down, in words; null if both answer. @param {Api.Path} path */
+/** Describes which of the path's two uplinks is down; null if neither is. @param {Api.Path} path */
 export function dead_line(path) {
   for (const [id, address] of [[path.source_site, path.source_endpoint], [path.destination_site, path.destination_endpoint]]) {
     const site = site_of(id);
@@ -21,7 +21,7 @@ export function fault_of(policy, path) {
     .join("; ");
 }
 
-// The figures are those of io/services/sdwan/probes/score.h and judgement.h.
+// The numbers are those of io/services/sdwan/probes/score.h and judgement.h.
 const TERMS = [
   [
     "Score",

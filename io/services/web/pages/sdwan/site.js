@@ -36,7 +36,7 @@ const own_paths = () => app.data.own_paths?.value?.items ?? [];
 /** @param {Api.Path} path */
 const own_endpoint = path => (path.destination_site === app.id ? path.destination_endpoint : path.source_endpoint);
 
-/** The best path of each endpoint: others may be bad because of their other end. */
+/** The best path of each uplink. Its other paths may be bad because of the remote site. */
 function charted_paths() {
   const cost = (/** @type {Api.Path} */ path) => (path.packet_loss_pct ?? 101) * 1e6 + (path.latency_ms ?? 0);
   // The choice stays while the page is open, so that the charts don't change with every measurement.

@@ -1,4 +1,4 @@
-// The dialogs that change sites, and the one with a responder's command. The node reads the fields as they were typed.
+// The dialogs that change sites, and the one with a responder's command. The server parses the fields as they were typed.
 import { h } from "./view.js";
 import { notify, update } from "./state.js";
 import { read, write } from "./api.js";
@@ -15,7 +15,7 @@ const ENDPOINTS_MAX = 8;
 const USUAL_PORT = 7700;
 const TAGS_NAMED = 12;
 
-/** As they are written, where an unknown cost is null. @param {Site} site */
+/** A site's endpoints in the form of a request, where an unknown cost is null. @param {Site} site */
 const endpoints_of = site =>
   site.endpoints.map(line => ({
     address: line.address,
@@ -25,7 +25,7 @@ const endpoints_of = site =>
     interface: line.interface,
   }));
 
-/** Completes a host such as 192.0.2.1, 192.0.2.1/30 or 2001:db8::1. The node judges the result. @param {string} text */
+/** Adds the default port to a host such as 192.0.2.1, 192.0.2.1/30 or 2001:db8::1. The server validates the result. @param {string} text */
 function with_port(text) {
   const host = text.trim().replace(/\/\d+$/, "");
   if (host.startsWith("auto@")) return host;
@@ -36,7 +36,7 @@ function with_port(text) {
 /** @param {HTMLInputElement} input */
 const number_in = ({ value }) => (value.trim() === "" ? null : value);
 
-/** A site is replaced as a whole, unless somebody has changed it meanwhile. @type {(site: Site, changes: object) => Promise<void>} */
+/** Replaces the whole site. Fails if it has changed since it was loaded. @type {(site: Site, changes: object) => Promise<void>} */
 async function change(site, changes) {
   const endpoints = endpoints_of(site);
   const headers = { "If-Match": `"${site.mod_revision}"` };
@@ -47,10 +47,10 @@ async function change(site, changes) {
 
 /** @param {Site[]} sites */
 export const subject = sites => (sites.length === 1 ? sites[0].name : count(sites.length, "site"));
-/** Nothing for many sites, whose ids nobody wants to read. @type {(sites: Site[], options: string) => string} */
+/** The equivalent command for a single site; "" for several sites. @type {(sites: Site[], options: string) => string} */
 export const set_command = (sites, options) => (sites.length === 1 ? `patronusctl site set ${sites[0].id} ${options}` : "");
 
-/** Changes tags or maintenance, of all these sites or of none. @type {(sites: Site[], changes: object) => Promise<void>} */
+/** Changes the tags or maintenance of all these sites atomically. @type {(sites: Site[], changes: object) => Promise<void>} */
 export async function change_sites(sites, changes) {
   /** @type {Api.ChangeSitesResponse} */
   const { changed, unchanged } = await write("POST", "sites/change", { sites: sites.map(site => site.id), ...changes });
@@ -139,7 +139,7 @@ function endpoint_rows(endpoints) {
   };
 }
 
-/** Without a site, it adds one. @param {Site} [site] */
+/** Without `site`, adds a new site. @param {Site} [site] */
 export function edit_site(site) {
   const tags_text = site?.tags?.join(", ") ?? "";
   /** @type {(name: "latitude" | "longitude", label: string) => object} */

@@ -42,7 +42,7 @@ function typed_addresses(text) {
   return addresses.map(address => new URL(address).origin);
 }
 
-/** The certificates that agents are to trust, in PEM; nothing for those of their system. @type {(issuer: string, file?: File) => Promise<string | undefined>} */
+/** The certificates that agents are to trust, in PEM; undefined if agents use their system's trust store. @type {(issuer: string, file?: File) => Promise<string | undefined>} */
 async function authorities_of(issuer, file) {
   if (issuer === "system") return undefined;
   if (issuer === "file") {
@@ -126,7 +126,7 @@ function invitation_row(invitation) {
   );
 }
 
-/** Those that can still claim a site. Nothing while there are none. */
+/** Lists the invitations that can still claim a site. Draws nothing if there are none. */
 export function open_invitations() {
   /** @type {Api.SiteInvitation[]} */
   const open = app.data.site_invitations?.value?.items.filter((/** @type {Api.SiteInvitation} */ invitation) => invitation.open_count > 0) ?? [];

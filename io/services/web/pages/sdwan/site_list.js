@@ -72,7 +72,7 @@ const COLUMNS = [
   { name: "Last seen", class: "wide", width: "10%", value: site => site.last_seen ?? "", words: () => "", view: last_answer },
 ];
 
-// The last two arguments make the list follow the agents, and the maintenance windows that begin or end.
+// The last two arguments are cache keys: the list is filtered again when agents change, and every minute for maintenance windows.
 const filtered = memoized((/** @type {[Site[], ?string, ?string, unknown, number]} */ ...[all, tag, state_filter]) =>
   all.filter(site => (!tag || site.tags?.includes(tag)) && (!state_filter || !Object.hasOwn(STATES, state_filter) || STATES[state_filter][1](site))),
 );

@@ -15,8 +15,8 @@ import { button, count, isolated, sentence, state } from "./ui.js";
  * @typedef {NonNullable<Api.Import["columns"]>[number]} FileColumn
  */
 
-const TIMEOUT_MS = 60_000; // a file of 10,000 sites on a slow line
-const TYPING_MS = 300; // the file is sent when the options have stayed the same for so long
+const TIMEOUT_MS = 60_000; // a file of 10,000 sites on a slow connection
+const TYPING_MS = 300; // debounces the preview while the user edits the options
 const NOUNS = { sites: "site", policies: "policy" };
 const COLUMNS = {
   sites: "name, address, interface_type (one row per uplink); optional: port, cost_per_gb, gateway, interface, networks, tags, latitude, longitude.",
@@ -27,7 +27,7 @@ const MEANINGS = {
   policies: "name source_site source_tag destination_site prefer enabled networks priority max_latency_ms max_jitter_ms max_packet_loss_pct",
 };
 
-/** The node finds out format and encoding, so it gets the bytes. @type {(table: Table, bytes: ?ArrayBuffer, query: Record<string, string>) => Promise<Api.Import>} */
+/** Sends the raw bytes, since the server detects the format and the encoding. @type {(table: Table, bytes: ?ArrayBuffer, query: Record<string, string>) => Promise<Api.Import>} */
 const send = (table, bytes, query) =>
   write("POST", `${table}/import?${new URLSearchParams(Object.entries(query).filter(([, value]) => value))}`, bytes, {
     headers: { "Content-Type": "application/octet-stream" },
@@ -50,7 +50,7 @@ const listing = (label, heads, rows) =>
   );
 
 /**
- * `confirmed` has the headings that the user has mapped. Choosing no meaning takes a mapping back.
+ * `confirmed` has the headings that the user has mapped. Calling `choose` without a meaning removes the mapping.
  * @type {(table: Table, columns: FileColumn[], confirmed: Map<string, string>, choose: (heading: string, meaning?: string) => void) => object | false}
  */
 const column_choices = (table, columns, confirmed, choose) =>
@@ -104,7 +104,7 @@ const refusal = problem => [
   listing("Errors", ["Location", "Error"], (problem.errors ?? []).map(({ field, reason }) => [isolated(field.replace(/:$/, "")), isolated(reason)])),
 ];
 
-/** Each is a parameter of the import. @type {(table: Table) => object[]} */
+/** Form fields, each named after a query parameter of the import. @type {(table: Table) => object[]} */
 const import_options = table => [
   { name: "sheet", label: "Worksheet", placeholder: "first sheet", class: "half" },
   ...(table === "sites"
@@ -147,7 +147,7 @@ function import_file(table) {
     }
     update();
   }
-  /** Otherwise the browser reports no change when the same file is chosen again. @param {{target: HTMLInputElement}} event */
+  /** Clears the file input: otherwise, choosing the same file again fires no change event. @param {{target: HTMLInputElement}} event */
   function forget({ target }) {
     target.value = "";
     chosen = NOTHING;
