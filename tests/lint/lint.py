@@ -17,6 +17,7 @@ from pathlib import Path
 from api_types import generate_api_types
 from new_files import changed_since, has_commit, latest_release, new_files
 from tidy import check_with_tidy
+from vague_names import has_clear_names
 
 HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[1]
@@ -96,6 +97,7 @@ def failed_checks(root: Path, names: list[str], arguments: argparse.Namespace) -
     folders = sorted({Path(name).parent for name in sources(python)})
     results = {
         "clang-format": passes(root, ["clang-format-22", "--dry-run", "--Werror"], cpp),
+        "names": has_clear_names(root, cpp),
         "shellcheck": passes(root, ["shellcheck", "--external-sources"], shell),
         "flake8": passes(root, ["flake8", "--isolated", "--max-line-length=140"], python),
         "mypy": all([passes(root, mypy, [name for name in python if Path(name).parent == folder]) for folder in folders]),

@@ -10,11 +10,14 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from vague_names import vague_declarations
+
 HERE = Path(__file__).resolve().parent
 # A file that only this check objects to.
 FAULTY = {
     "clang-format": ("core/a.cpp", "int  spaced ;\n"),
     "clang-tidy": ("core/b.cpp", "int* pointer = 0;\n"),
+    "names": ("core/names.cpp", "int twice(int one) { return 2 * one; }\n"),
     "shellcheck": ("deploy/a.sh", "#!/bin/sh\nrm $1\n"),
     "flake8": ("bench/a.py", "import os\n"),
     "mypy": ("bench/b.py", "count: int = 'one'\n"),
@@ -67,12 +70,20 @@ class Lint(unittest.TestCase):
     def test_each_check_fails_a_new_file(self):
         for name, text in FAULTY.values():
             self.write(name, text)
-        self.assert_findings("clang-format, shellcheck, flake8, mypy, eslint, tsc")
+        self.assert_findings("clang-format, names, shellcheck, flake8, mypy, eslint, tsc")
         for check, (name, _) in FAULTY.items():
             if check != "clang-tidy":
                 (self.root / name).unlink()
         self.commit()
         self.assert_findings("clang-tidy")
+
+    def test_only_declarations_of_variables_and_parameters_have_vague_names(self):
+        for code in ("void f(const Node& one);", "void f() { std::vector<int> one; }", "void f() { for (auto& [id, one] : all) {} }",
+                     "void f() { g([one = 1] {}); }"):
+            self.assertEqual([found[0] for found in vague_declarations(code)], ["one"], code)
+        for code in ("struct S { int place; };", "int f() { return old.place + (a <=> place) + (a & place); }",
+                     'void f() { g("int one"); }  // int one', "void f() { in >> place; }"):
+            self.assertEqual(list(vague_declarations(code)), [], code)
 
     def test_tests_are_linted_but_need_no_types(self):
         for check in ("mypy", "tsc"):

@@ -163,7 +163,8 @@ def add_project_checks(ci: Group) -> None:
     ci.add("docs/reference", DEV / "write-reference", reference, "--check", make=["build-helpers"])
     ci.script("docs/commands", "tests/tools/write_commands.py", DEV, reference, "--check")
     ci.script("work_cases", "tests/work_cases_test.py", background=True)
-    ci.script("lint", "tests/lint/lint_test.py", background=True, lock="lint", inputs=r"tests/lint/|\.clang-|\.gitignore|deploy/deps")
+    ci.script("lint", "tests/lint/lint_test.py", background=True, lock="lint",
+              inputs=r"tests/lint/|\.clang-|\.gitignore|deploy/deps|tests/fixtures/openapi|tests/npm/openapi|io/services/web/types")
     ci.script("suite", "tests/suite/suite_test.py")
     # An unknown name in a script would only be noticed once its line runs.
     ci.add("scripts", "pyflakes3", TESTS, ROOT / "bench", ROOT / "deploy", background=True)
