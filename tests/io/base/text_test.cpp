@@ -6,12 +6,26 @@
 #include <string>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/unicode.h"
 
 namespace patronus::text_test {
 namespace {
 
 using namespace std::string_literals;
+
+TEST(Text, JoinsAndEncodes) {
+  EXPECT_EQ(join(std::vector<std::string>{"", "a", "b"}, "/"), "/a/b");
+  EXPECT_EQ(join(std::vector{1, 2}, ", ", [](int number) { return std::to_string(number); }), "1, 2");
+  EXPECT_EQ(hex_encoded("\x00\xFE"s), "00fe");
+  EXPECT_EQ(ascii_upper("az{`é"), "AZ{`é");
+}
+
+TEST(SavedText, IsConvertedUpToTheFirstInvalidByte) {
+  EXPECT_EQ(to_utf8("Troms\xF8 \x80", "CP1252").value_or(""), "Tromsø €");
+  EXPECT_EQ(to_utf8("ab\x81", "CP1252").failure(), 2U);
+  EXPECT_EQ(plain_text("\xFE\xFF\xD8\x3D\xDE\x00"s), "😀");
+}
 
 TEST(SavedText, MeansTheSameFromEveryEditor) {
   for (const std::string& bytes : {"\xEF\xBB\xBF"

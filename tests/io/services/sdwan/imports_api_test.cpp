@@ -83,6 +83,7 @@ TEST(SiteFiles, ErrorsNameTheRowTheColumnAndTheCause) {
            {header + "a,z:1,lte,1,x\na,z:2,lte,1,y", "row 3, tags: conflicts with an earlier row"},
            {header + "a,z:1,lte\nTotal: 1 site", "row 3, address: is empty"},
            {header + "\"a,z:1,lte\n", "row 2: a quoted cell is missing its closing quote"},
+           {header + "\xCC\xEE\xF1\xEA\xE2\xE0,z:1,lte", "the file: line 2 is not valid UTF-8"},
            {header + "Z\x9Frich,z:1,lte", "the file: line 2 is not valid UTF-8"},
            {header + "Zürich,z:1,lte\nZ\xFCrich,z:2,lte", "the file: line 2 is UTF-8, but"},
            {R"({"sites":[{"name":"a","endpoints":[],"tag":[]}]})", "sites[0].tag "}})
