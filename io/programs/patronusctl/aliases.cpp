@@ -24,7 +24,7 @@ std::vector<CLI::App*> commands_of(CLI::App& group) {
   return group.get_subcommands([](CLI::App*) { return true; });
 }
 
-// By its name or an alias; null if there is none.
+// Finds a command by its name or by an alias. Returns null if there is none.
 CLI::App* command_called(CLI::App& group, const std::string& name) {
   const auto found = group.get_subcommands([&](CLI::App* command) { return command->check_name(name); });
   return found.empty() ? nullptr : found.front();

@@ -5,9 +5,9 @@
 
 namespace patronus::ctl {
 
-// Makes the parser accept them in every group of commands that doesn't use the name itself.
+// Makes the parser accept the aliases in every command group that has no command of the same name.
 void add_aliases(CLI::App& app);
-// Help lists each command under one name.
+// Removes all aliases, so that the help lists each command under one name.
 void remove_aliases(CLI::App& app);
 
 }  // namespace patronus::ctl

@@ -37,7 +37,7 @@ struct SetArguments {
   bool adds = false;
 };
 
-// What a node sees at the targets that a command has named.
+// Whether a node can use the archives at the backup targets that the command line names.
 struct NodeArchives {
   enum class State : uint8_t { kSeen, kUnknown, kNoBase, kFailing };
   State state = State::kSeen;
@@ -51,7 +51,7 @@ struct LogArguments {
   std::string target;
 };
 
-// Waits until the node sees a base at each of the targets.
+// Waits until the node reports a base snapshot at each of the targets, or until the deadline `until`.
 NodeArchives await_archives(Cluster& cluster, const contract::NodeView& node,
                             const std::vector<contract::StoredTargetView>& targets,
                             std::chrono::steady_clock::time_point until) {
@@ -80,7 +80,7 @@ NodeArchives await_archives(Cluster& cluster, const contract::NodeView& node,
   }
 }
 
-std::string place_of_url(const std::string& url) {
+std::string location_of_url(const std::string& url) {
   return or_stop(backup::parse_target(url), "", kUsage).place();
 }
 
@@ -94,14 +94,15 @@ contract::DesiredTargets desired_targets(Cluster& cluster, const SetArguments& a
   stored.reserve(before.targets.size());
   for (const contract::StoredTargetView& view : before.targets)
     stored.push_back(or_stop(backup::parse_target(view.url)));
-  // The name that a target will have selects the variables with its keys.
+  // Compute the targets' final names first: a target's name selects the environment variables that hold its
+  // access keys.
   const std::vector<backup::Target> after = or_stop(api::targets_after(stored, urls, args.adds), "", kUsage);
   contract::DesiredTargets body{.replaces = args.replaces};
   std::set<backup::TargetKind> kinds_with_shared_keys;
   for (const std::string& url : urls) {
-    const backup::Target& target = *std::ranges::find(after, place_of_url(url), &backup::Target::place);
+    const backup::Target& target = *std::ranges::find(after, location_of_url(url), &backup::Target::place);
     const auto former = std::ranges::find(before.targets, target.place(),
-                                          [](const auto& view) { return place_of_url(view.url); });
+                                          [](const auto& view) { return location_of_url(view.url); });
     const bool exists = former != before.targets.end();
     backup::Credentials keys = args.uses_role ? backup::Credentials{} : backup::own_credentials(target);
     const std::string variable = backup::variable_of(target);
@@ -140,8 +141,8 @@ int set_targets(Cluster& cluster, const SetArguments& args) {
   std::ranges::for_each(stored->warnings, print_warning);
   std::vector<contract::StoredTargetView> named = stored->targets;
   std::erase_if(named, [&](const contract::StoredTargetView& view) {
-    return !std::ranges::contains(body.targets, place_of_url(view.url),
-                                  [](const auto& desired) { return place_of_url(desired.url); });
+    return !std::ranges::contains(body.targets, location_of_url(view.url),
+                                  [](const auto& desired) { return location_of_url(desired.url); });
   });
   auto until = std::chrono::steady_clock::now() + kFirstBaseTimeout;
   using enum NodeArchives::State;
@@ -155,7 +156,7 @@ int set_targets(Cluster& cluster, const SetArguments& args) {
     if (states.insert(archives.state).second && archives.state == kSeen)
       until = std::chrono::steady_clock::now() + kFirstBaseTimeout;
   }
-  // If only some nodes see the base, the same URL leads to different places.
+  // If only some nodes see the base snapshot, the same URL leads to different storage on different nodes.
   const bool has_failed = states.contains(kFailing) || (states.contains(kSeen) && states.contains(kNoBase));
   const int code = has_failed ? kDegraded : kOk;
   warn_of_outdated_kit(cluster);
@@ -189,8 +190,8 @@ int unset_targets(Cluster& cluster) {
               "stopped archiving to the stored targets; existing backups remain until you delete them");
 }
 
-// A time, or how long ago.
-std::string read_moment(const std::string& text, const std::string& option) {
+// Converts a timestamp, or a duration before now such as 30m, to RFC 3339. An empty text stays empty.
+std::string time_option(const std::string& text, const std::string& option) {
   if (text.empty()) return "";
   if (const std::optional<int64_t> time = parse_time(text)) return rfc3339(*time);
   if (const std::optional<Duration> ago = parse_duration(text))
@@ -202,8 +203,8 @@ std::string read_moment(const std::string& text, const std::string& option) {
 int list_archived_changes(Cluster& cluster, const LogArguments& args) {
   auto request = to(contract::kListArchivedChanges);
   request.query("namespace", args.ns).query("target", args.target);
-  request.query("since", read_moment(args.since, "--since"))
-      .query("until", read_moment(args.until, "--until"));
+  request.query("since", time_option(args.since, "--since"))
+      .query("until", time_option(args.until, "--until"));
   request.patience = limits::kArchiveQueryTimeout + limits::kRequestTimeoutDefault;
   return print_list(cluster, request, [](const contract::ArchivedChange& change) {
     return Rows{{"TIME", shown(change.at)},

@@ -9,11 +9,13 @@ namespace patronus::ctl {
 
 void add_archive_commands(const Verb& backup);
 
-// For a command that may have changed what a kit needs.
+// Prints a warning if the cluster reports that its recovery kit is outdated. Call it after changing backup
+// targets or secrets.
 void warn_of_outdated_kit(Cluster& cluster);
 
-// Without `request.from`, a node replays its own archive.
-// `restore` has no snapshot yet. Returns the exit code.
+// Replays an archive into a snapshot, and restores that snapshot into the running cluster. If `request.from`
+// is empty, a node replays the cluster's own archive. This function fills in the snapshot of `restore`.
+// Returns the exit code.
 [[nodiscard]] int restore_archive_into_cluster(Cluster& cluster, const RestoreRequest& request,
                                                RestoreIntoCluster restore);
 

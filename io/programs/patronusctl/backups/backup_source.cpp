@@ -17,12 +17,13 @@
 namespace patronus::ctl {
 namespace {
 
-// Keys in the environment for this very target replace the kit's, which may have been revoked.
-std::unique_ptr<backup::Objects> open_patiently(const backup::Target& target,
-                                                const backup::Credentials& of_kit) {
+// Opens a target so that failed requests are retried. Access keys that the environment sets for this target
+// override the kit's keys, which may have been revoked.
+std::unique_ptr<backup::Objects> open_with_retries(const backup::Target& target,
+                                                   const backup::Credentials& kit_credentials) {
   const backup::Credentials own = backup::own_credentials(target);
   return backup::open_objects(
-      target, {.credentials = own.secret.empty() ? of_kit : own,
+      target, {.credentials = own.secret.empty() ? kit_credentials : own,
                .outlasts_outages = true,
                .on_repeat = [](const std::string& error) { print_warning(error + "; retrying"); }});
 }
@@ -55,10 +56,10 @@ void require_secrets(const recovery::Secrets& secrets) {
 BackupSource::BackupSource(const recovery::KitTarget& target, recovery::Secrets secrets)
     : target_(or_stop(backup::parse_target(target.url))),
       secrets_(std::move(secrets)),
-      objects_(open_patiently(target_, target.credentials)) {
+      objects_(open_with_retries(target_, target.credentials)) {
   if (!objects_) return;
   read_ahead_ = std::make_unique<archive::ReadAhead>(
-      *objects_, [at = target_, keys = target.credentials] { return open_patiently(at, keys); });
+      *objects_, [at = target_, keys = target.credentials] { return open_with_retries(at, keys); });
 }
 
 std::vector<recovery::Generation> BackupSource::generations(const ClusterId& origin) {
@@ -91,7 +92,8 @@ Index BackupSource::copied_through(const ClusterId& cluster) {
   return last;
 }
 
-// Earlier releases wrote whole copies while the archive was stuck.
+// Whether to restore this point from the archive, and not from Litestream's full copies. Earlier releases
+// wrote full copies while archiving was stuck, so a copy can be newer than the archive.
 bool BackupSource::is_in_archive(const ClusterId& cluster, const archive::Point& point) {
   const recovery::Generation archived = or_stop(recovery::generation_at(*objects_, cluster));
   if (point.revision) return true;
@@ -111,7 +113,8 @@ archive::Archive BackupSource::archive_of(const ClusterId& cluster) {
 FetchedState BackupSource::replay(const ClusterId& cluster, const archive::Point& point,
                                   const std::string& file) {
   archive::Archive archive = archive_of(cluster);
-  // An earlier base would hide what was revoked under a later secret.
+  // Don't fall back to an earlier base snapshot: that would miss the revocations that were archived under the
+  // missing secret.
   if (const std::vector<archive::BaseName> bases = or_stop(archive.bases());
       point.stops_at_damage && !bases.empty() && !archive.has_key(bases.back().secret))
     throw Stop{kError, "the cluster secret " + bases.back().secret + " is missing"};
@@ -125,7 +128,7 @@ FetchedState BackupSource::replay(const ClusterId& cluster, const archive::Point
     if (timer.is_due()) print_warning("wrote " + rounded_size(written) + " of the snapshot");
     return out.write_at(std::exchange(written, written + bytes.size()), bytes);
   };
-  // The state at the end of the archive only shows the revocations, so it needs no space on the disk.
+  // With `stops_at_damage`, the state is replayed only to read its revocations, so it isn't written to disk.
   const archive::Replayed replayed =
       or_stop(archive::replay(archive, point, hooks, point.stops_at_damage ? nullptr : write));
   or_stop(out.sync_data());

@@ -24,6 +24,7 @@ struct FetchedState {
 };
 
 [[nodiscard]] FetchedState read_snapshot_file(const std::string& file);
+// Throws Stop, with advice on how to supply the cluster secret, if `secrets` is empty.
 void require_secrets(const recovery::Secrets& secrets);
 
 class BackupSource {
@@ -31,9 +32,10 @@ class BackupSource {
   BackupSource(const recovery::KitTarget& target, recovery::Secrets secrets);
 
   const backup::Target& target() const { return target_; }
-  // As recovery::generations_at(). A cluster without an archive ends with its last whole copy.
+  // Lists the clusters that have backups at this target, as recovery::generations_at() does. For a cluster
+  // without an archive, `last` is the revision of its last full copy.
   [[nodiscard]] std::vector<recovery::Generation> generations(const ClusterId& origin);
-  // Whether the cluster has uploaded since it was listed.
+  // Whether the cluster has uploaded further revisions since generations() listed it.
   [[nodiscard]] bool has_grown(const recovery::Generation& generation);
   // Writes the state to the snapshot file `copies.file`. It comes from Litestream's copies if `copies` names
   // nodes, or if only those copies reach the point.
@@ -41,7 +43,7 @@ class BackupSource {
   [[nodiscard]] archive::Verification verify(const ClusterId& cluster);
 
  private:
-  // The last revision of which there is a whole copy.
+  // The highest revision at which a node of the cluster has uploaded a full copy of the state.
   Index copied_through(const ClusterId& cluster);
   bool is_in_archive(const ClusterId& cluster, const archive::Point& point);
   archive::Archive archive_of(const ClusterId& cluster);

@@ -43,7 +43,7 @@ contract::KitContent content_of_kit(const recovery::Kit& kit) {
 
 int unpack_kit(const KitOptions& options, Printer printer) {
   const recovery::Kit kit = read_kit(options.file);
-  // A kit is written before a switch, so either of its last two secrets may be the active one.
+  // A kit is renewed before `secret switch`, so either of its last two secrets may be the active secret.
   unpack_authority(options.unpacked, kit.authority,
                    {kit.secrets.end() - (kit.secrets.size() > 1 ? 2 : 1), kit.secrets.end()});
   Rows files{{below(options.unpacked, kSecretFile), "latest cluster secrets, for the nodes"}};
@@ -69,7 +69,7 @@ int unpack_kit(const KitOptions& options, Printer printer) {
   return kOk;
 }
 
-// A kit that is overwritten may have the only copy of earlier secrets, so the new one takes them over.
+// Refuses to overwrite the kit of another cluster: it may hold the only copy of that cluster's secrets.
 void check_earlier_kit(Cluster& cluster, const KitOptions& options, const contract::KitStatus& needs,
                        const recovery::Kit& earlier) {
   const contract::SecretStatus known = call(cluster, to(contract::kGetSecrets)).result;
@@ -91,7 +91,8 @@ int make_kit(const Connection& connection, const KitOptions& options) {
     throw Stop{kConflict, "the cluster has no backups yet; enable them with patronusctl backup set TARGET"};
   KitSources sources{options.authority, options.secret_file, {}};
   std::string passphrase;
-  // mktemp leaves an empty file.
+  // An empty file, such as mktemp creates, is not an earlier kit. Reading at most 0 bytes fails for any other
+  // file.
   if (is_there(options.file) && !read_input(options.file, 0).ok()) {
     sources.earlier = read_kit(options.file, &passphrase);
     check_earlier_kit(cluster, options, needs, sources.earlier);
@@ -174,7 +175,8 @@ void print_drill(const DrillResult& result) {
               {"result", (result.ok ? "ok, " : "FAILED: ") + result.detail}});
 }
 
-// A drill that has failed may not have found out which cluster descends from the kit's.
+// Whether the drill tested the backups of the running cluster. A failed drill may have no cluster id to
+// compare, so then --cluster or the kit decides.
 bool is_drilled(const contract::KitStatus& running, const recovery::Kit& kit, const KitOptions& options,
                 const DrillReport& report) {
   if (running.cluster_id.empty()) return false;
@@ -184,14 +186,15 @@ bool is_drilled(const contract::KitStatus& running, const recovery::Kit& kit, co
   return kit.cluster == running.cluster_id || kit.fingerprint == running.fingerprint;
 }
 
-// Only with a login to the cluster that was drilled. Returns kDegraded if that finds the kit outdated.
+// Records the drill in the cluster, if the user is logged in to the cluster that was tested. Returns
+// kDegraded if the cluster reports that the kit is outdated.
 int record_drill(const Connection& connection, const recovery::Kit& kit, const KitOptions& options,
                  DrillReport& report) {
   contract::KitContent content = content_of_kit(kit);
   content.restore_ms = std::ranges::min(report.items, {}, &DrillResult::restore_ms).restore_ms;
   if (const auto failed = std::ranges::find(report.items, false, &DrillResult::ok);
       failed != report.items.end()) {
-    // An escape takes six bytes.
+    // for_terminal() may expand a byte to six bytes (\uXXXX).
     content.failure =
         for_terminal((or_stop(backup::parse_target(failed->target)).name + ": " + failed->detail)
                          .substr(0, contract::kDrillFailureBytesMax / 6));

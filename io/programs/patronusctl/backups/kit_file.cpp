@@ -12,7 +12,7 @@
 namespace patronus::ctl {
 namespace {
 
-// Whoever finds the file can try passphrases without a limit.
+// An attacker who gets the file can guess passphrases offline, without a rate limit.
 constexpr size_t kKitPassphraseBytesMin = 12;
 
 std::string passphrase_in_environment() {

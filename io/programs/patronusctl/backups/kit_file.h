@@ -7,11 +7,13 @@
 
 namespace patronus::ctl {
 
-// `passphrase`, if set, gets the one that has opened it; empty for a kit that has none.
+// If `passphrase` isn't null, it receives the passphrase that decrypted the kit, or "" for an unencrypted
+// kit.
 [[nodiscard]] recovery::Kit read_kit(const std::string& path, std::string* passphrase = nullptr);
-// From PATRONUS_KIT_PASSPHRASE, or typed twice.
+// Reads the passphrase for a new kit from PATRONUS_KIT_PASSPHRASE, or else prompts for it twice.
 [[nodiscard]] std::string read_new_passphrase();
-// Replaces the file only by one that can be read back.
+// Checks that the new kit can be decrypted and parsed before it replaces the file. An empty passphrase means
+// no encryption.
 void write_kit(const std::string& path, const recovery::Kit& kit, const std::string& passphrase);
 
 }  // namespace patronus::ctl

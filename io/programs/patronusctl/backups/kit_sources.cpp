@@ -37,7 +37,8 @@ int64_t number_of_list(const std::string& pem) {
   return lists.ok() ? tls::describe(lists->front().get()).number.value_or(0) : 0;
 }
 
-// Takes each file from the first place that has it, but the revocation list from where it is newest.
+// Collects the CA's files. Each file comes from the first source that has it, except the revocation list: its
+// newest version is used.
 std::vector<KitFile> gather_authority(const Cluster& cluster, const contract::KitStatus& needs,
                                       const KitSources& sources) {
   const std::vector<KitFile> named = authority_files_in(sources.authority);
@@ -108,7 +109,8 @@ recovery::Secrets gather_secrets(const Cluster& cluster, const contract::KitStat
   return all;
 }
 
-// The service of the package gives these to the node. Variables that are set already stay.
+// Loads the variables of backup.conf, which the packaged service passes to the node, into the environment.
+// Variables that are already set keep their values.
 void load_backup_settings() {
   std::istringstream lines(read_text(NodePlace().configuration + "/backup.conf").value_or(""));
   for (std::string line; std::getline(lines, line);) {
@@ -127,18 +129,19 @@ class TargetKeys {
   TargetKeys(Cluster& cluster, const recovery::Kit& kit, const recovery::Kit& earlier)
       : cluster_(cluster), kit_(kit), earlier_(earlier) {}
 
-  // The first credentials that can read the archive.
+  // Returns the target with the first credentials that can read its archive, and adds their origin to
+  // `notes`.
   recovery::KitTarget find(const contract::KitTarget& needed, Rows& notes) {
     const backup::Target target = or_stop(backup::parse_target(needed.url));
     const bool is_stored = !needed.credentials_id.empty();
     if (!is_stored) load_backup_settings();
-    const std::pair<const char*, std::function<backup::Credentials()>> places[] = {
+    const std::pair<const char*, std::function<backup::Credentials()>> origins[] = {
         {"the environment", [&] { return backup::own_credentials(target); }},
         {"the previous kit", [&] { return in_earlier_kit(target, needed); }},
         {"the environment", [&] { return backup::credentials_in_environment(target.kind); }},
         {"the cluster", [&] { return is_stored ? in_cluster(target) : backup::Credentials{}; }}};
     std::string failure;
-    for (const auto& [origin, read] : places) {
+    for (const auto& [origin, read] : origins) {
       const backup::Credentials keys = read();
       if (keys.secret.empty()) continue;
       failure = why_unreadable(target, keys);
@@ -186,7 +189,8 @@ class TargetKeys {
     return {};
   }
 
-  // No route returns them, but a snapshot has them, encrypted with the cluster secret.
+  // The API never returns a target's access keys. But a snapshot contains them, encrypted with the cluster
+  // secret.
   backup::Credentials in_cluster(const backup::Target& target) {
     if (!stored_) {
       const Scratch scratch;

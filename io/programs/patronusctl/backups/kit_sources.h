@@ -10,14 +10,16 @@
 
 namespace patronus::ctl {
 
-// What the operator has named. Each may be empty.
+// The sources that the command line names: the CA directory, a file with cluster secrets, and the kit that
+// will be overwritten. Each may be empty.
 struct KitSources {
   std::string authority;
   std::string secret_file;
   recovery::Kit earlier;
 };
 
-// Returns a kit of which each target was tested. `notes` gets the origin of each part.
+// Builds a kit with what the cluster lists in `needs`, and tests the access to each target. Appends to
+// `notes` where each part came from.
 [[nodiscard]] recovery::Kit gather_kit(Cluster& cluster, const contract::KitStatus& needs,
                                        const KitSources& sources, Rows& notes);
 
@@ -28,7 +30,7 @@ struct KitSources {
 // Writes the files of the kit's authority, and `secrets` as its cluster secret. It overwrites nothing.
 void unpack_authority(const std::string& directory, const std::vector<recovery::KitFile>& authority,
                       const std::vector<std::string>& secrets);
-// As in a file: a line for each, without the end of the last.
+// Formats the secrets as in a cluster-secret file: one per line, without a final newline.
 [[nodiscard]] std::string secret_lines(const std::vector<std::string>& secrets);
 
 }  // namespace patronus::ctl

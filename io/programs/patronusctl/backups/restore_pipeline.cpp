@@ -29,7 +29,7 @@ namespace {
 
 using recovery::Generation;
 
-// A node that has lost its leader takes over the uploads within this time.
+// If the uploading node fails, another node takes over the uploads within this time.
 constexpr std::chrono::seconds kUploadSilence{10};
 constexpr std::chrono::minutes kRecentUpload{1};
 constexpr std::chrono::seconds kOriginalTimeout{3};
@@ -48,7 +48,7 @@ bool has_begun(const Generation& generation, const archive::Point& point) {
          generation.first <= point.revision.value_or(generation.first);
 }
 
-// Runs `step`, and puts its error between the two texts.
+// Runs `step`. If it throws Stop, rethrows it with `before` and `after` around the message.
 auto explained(const std::string& before, const auto& step, const std::string& after = "") {
   try {
     return step();
@@ -158,7 +158,8 @@ RestorePipeline::RestorePipeline(const std::string& snapshot_file, RestoreReques
   });
 }
 
-// Takes the target that reaches the requested point, and of those the one that reaches furthest.
+// Prefers a target whose backups begin before the requested point, and then the target with the highest
+// revision.
 void RestorePipeline::choose_source(const ClusterId& running) {
   const std::string& named = request_.cluster.empty() ? kit_.cluster : request_.cluster;
   const std::optional<ClusterId> origin = backup::parse_cluster_id(named);
@@ -195,7 +196,8 @@ std::vector<Generation> RestorePipeline::line_at(BackupSource& source, ClusterId
   Result<std::vector<Generation>> line = recovery::line_of_descent(all, origin);
   if (!line.is(ErrorKind::kInvalid)) return or_stop(std::move(line), prefix);
   if (own != all.end() && (!request_.cluster.empty() || origin == running)) return {*own};
-  // The other clusters don't matter for a point before all of them.
+  // The line of descent is ambiguous. That doesn't matter if the requested point is before the start of all
+  // later clusters.
   const bool is_meant = own != all.end() && (point_.at_ms || point_.revision) &&
                         std::none_of(own + 1, all.end(), [&](const Generation& generation) {
                           return generation.first && has_begun(generation, point_);
@@ -250,7 +252,7 @@ std::optional<recovery::AccessRows> RestorePipeline::later_access(const FetchedS
 }
 
 // The certificates aren't verified: they may have expired, and the response can only prevent a restore.
-void RestorePipeline::refuse_if_answering(const std::set<std::string>& endpoints) const {
+void RestorePipeline::refuse_if_responding(const std::set<std::string>& endpoints) const {
   if (request_.is_copy) return;
   Question request = to(contract::kGetStatus);
   request.trusts_anyone = true;
@@ -295,7 +297,7 @@ RestorePlan RestorePipeline::plan(const std::string& scratch) {
                               " continues this cluster, and has later writes. To restore it, leave out "
                               "--cluster; to discard those writes, add --at TIME"};
   std::set<std::string> endpoints(kit_.addresses.begin(), kit_.addresses.end());
-  refuse_if_answering(endpoints);
+  refuse_if_responding(endpoints);
   const std::string file = scratch + "/restored.snapshot";
   RestorePlan plan = snapshot_ ? *snapshot_ : RestorePlan{file, fetch(file, scratch)};
   plan.later = later_access(plan.state, scratch);
@@ -304,7 +306,7 @@ RestorePlan RestorePipeline::plan(const std::string& scratch) {
       endpoints.insert({"https://" + member.api_address, "http://" + member.api_address});
   }
   refuse_if_uploading();
-  refuse_if_answering(endpoints);
+  refuse_if_responding(endpoints);
 
   using enum recovery::CredentialPolicy;
   plan.access = {plan.state.access};

@@ -39,34 +39,38 @@ struct RestoreRequest {
   bool allows_partial = false;
   bool is_copy = false;       // the original may run, and the new cluster doesn't count as its descendant
   bool issues_tokens = true;  // false if the report goes to a log
-  std::vector<std::string> nodes = {};  // whose copies of the database are used instead of the archive
+  std::vector<std::string> nodes = {};  // restore these nodes' database copies, not the archive
   std::string litestream = "litestream";
 
   [[nodiscard]] archive::Point point() const;
-  // The option with this name, so that all commands describe it alike.
+  // Returns the command-line option with this name, bound to its member. All restore commands share these
+  // descriptions.
   [[nodiscard]] Option option(std::string_view name);
 };
 
-// For a URL, a kit that has only this target and the secrets of this machine, which may be none.
+// Reads the kit in the file `request.from`. If that is a URL, builds a kit with only this target and this
+// machine's cluster secrets, if it has any.
 [[nodiscard]] recovery::Kit kit_for(const RestoreRequest& request);
 // The targets of the kit, or only the one with this name.
 [[nodiscard]] std::vector<recovery::KitTarget> targets_of(const recovery::Kit& kit, const std::string& name);
-// Call it before the pipeline, which may take long.
+// Throws Stop if the directory contains a node's data. Call it before the pipeline, which may take long.
 void require_empty(const std::string& data_directory);
 
 struct RestorePlan {
   std::string file;  // a snapshot
   FetchedState state;
   std::optional<recovery::AccessRows> later = {};  // at the end of the backups, if that is after `state`
-  recovery::RestoredAccess access = {};            // replaces the snapshot's
+  recovery::RestoredAccess access = {};            // replaces the snapshot's credentials
 };
 
 class RestorePipeline {
  public:
-  // Lists the targets. The exit code is kConflict if there is no single line of descent. `running` is the
-  // origin if the kit and the request name none, and the target has that cluster.
+  // Lists the backups at the kit's targets, and chooses a target. Stops with kConflict if the line of descent
+  // is ambiguous. If neither the kit nor the request names a cluster, and the target has backups of the
+  // cluster `running`, the line starts at that cluster.
   RestorePipeline(recovery::Kit kit, RestoreRequest request, const ClusterId& running = {});
-  // The targets that the snapshot has stored show the later revocations.
+  // Restores from a snapshot file. Later revocations are read from the backup targets that are configured in
+  // the snapshot.
   RestorePipeline(const std::string& snapshot_file, RestoreRequest request);
 
   // Whether a later cluster has taken over from the one that is restored.
@@ -74,7 +78,8 @@ class RestorePipeline {
   // Writes a snapshot file. `scratch` is an empty directory.
   [[nodiscard]] FetchedState fetch(const std::string& file, const std::string& scratch);
   [[nodiscard]] RestorePlan plan(const std::string& scratch);
-  // `options` has the directory, and may have the new cluster's id and `before_writing`.
+  // Writes the data directory `options.directory`. The caller may also set the new cluster's id and
+  // `before_writing`.
   [[nodiscard]] RestoreReport install(const RestorePlan& plan, RestoreOptions options) const;
   [[nodiscard]] archive::Verification verify() { return source_->verify(line_[chosen_].id); }
 
@@ -84,7 +89,7 @@ class RestorePipeline {
   backup::CopyRequest copies_of(const ClusterId& cluster, const std::string& file,
                                 const std::string& scratch) const;
   std::optional<recovery::AccessRows> later_access(const FetchedState& state, const std::string& scratch);
-  void refuse_if_answering(const std::set<std::string>& endpoints) const;
+  void refuse_if_responding(const std::set<std::string>& endpoints) const;
   void refuse_if_uploading();
 
   recovery::Kit kit_;
@@ -92,7 +97,8 @@ class RestorePipeline {
   archive::Point point_;
   std::optional<RestorePlan> snapshot_;
   std::unique_ptr<BackupSource> source_;    // null for a snapshot without targets
-  std::vector<recovery::Generation> line_;  // the latest is last
+  std::vector<recovery::Generation> line_;  // the line of descent, oldest cluster first
+  // The position in line_ of the cluster that is restored.
   size_t chosen_ = 0;
   std::chrono::steady_clock::time_point listed_at_;
 };

@@ -16,7 +16,7 @@ struct WrittenFile {
   std::string FIELD(what);
 };
 
-// Of an application that was removed after the restored time.
+// The new token of an application that was removed after the restore point, and that the restore brings back.
 struct IssuedToken {
   BODY();
   std::string FIELD(app);
@@ -30,7 +30,7 @@ struct RestoreReport {
   std::string FIELD(target);  // empty for a snapshot
   std::string FIELD(lost_cluster_id);
   std::string FIELD(cluster_id);
-  std::string FIELD(node);  // whose copy of the database was used
+  std::string FIELD(node);  // the node whose database copy was restored, if any
   Index FIELD(revision);
   contract::Time FIELD(at);
   Index FIELD(state_revision, contract::kOrNull);  // of the keys
@@ -45,7 +45,7 @@ struct RestoreReport {
   std::vector<IssuedToken> FIELD(tokens);
   bool FIELD(has_new_authority);
   void print(Printer printer);
-  // For people: the credentials that have changed, and what to do with the data directory.
+  // These print text output: which credentials have changed, and how to start a node on the data directory.
   void print_credentials() const;
   void print_next_step(const std::string& directory) const;
 };

@@ -48,7 +48,8 @@ void complete_installation() {
   if (prefix.starts_with("/root/") || prefix.starts_with("/home/") || prefix.starts_with("/tmp/")) return;
   run_program({"systemd-sysusers", prefix + "/lib/sysusers.d/patronus.conf"},
               "failed to create user patronus: ");
-  // The only file target that the node's unit may write to. It must exist when the node starts.
+  // This is the only directory for file:// backups that the node's systemd unit may write to. It must exist
+  // when the node starts.
   if (!is_there(kBackupDirectory)) {
     run_program({"install", "-d", "-m", "0700", "-o", "patronus", "-g", "patronus", kBackupDirectory},
                 "failed to create the backup directory: ");

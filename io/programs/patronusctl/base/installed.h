@@ -7,10 +7,10 @@ namespace patronus::ctl {
 
 inline constexpr const char* kPackagePrefix = "/usr";
 
-// The directory that has bin/patronusctl and share/patronus; that of the package if this program is
-// elsewhere.
+// The directory that contains bin/patronusctl and share/patronus. Returns kPackagePrefix if this program runs
+// from outside an installation.
 [[nodiscard]] const std::string& installation_prefix();
-// A file below share/patronus.
+// The path of a file in the installation's share/patronus directory.
 [[nodiscard]] std::string shared_file(const std::string& name);
 
 // Does for the tarball and `cmake --install` what the package's scripts do: it creates the user, and makes

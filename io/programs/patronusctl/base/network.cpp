@@ -18,7 +18,8 @@ namespace patronus::ctl {
 
 namespace {
 
-// A reset ends it, so that a proxy forwards nothing. But HAProxy would log that as a failed TLS handshake.
+// Closes the test connection with a TCP reset, so that a proxy forwards nothing. A TLS port is closed
+// normally, because HAProxy would log a reset as a failed TLS handshake.
 bool accepts_connection(const Address& address, Duration timeout, bool is_tls) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
@@ -41,14 +42,14 @@ bool accepts_connection(const Address& address, Duration timeout, bool is_tls) {
 
 std::vector<bool> accept_connections(const std::vector<Address>& addresses, Duration timeout,
                                      bool first_is_tls) {
-  std::vector<std::future<bool>> under_way;
-  under_way.reserve(addresses.size());
+  std::vector<std::future<bool>> attempts;
+  attempts.reserve(addresses.size());
   for (const Address& address : addresses)
-    under_way.push_back(std::async(std::launch::async, accepts_connection, std::cref(address), timeout,
-                                   first_is_tls && under_way.empty()));
+    attempts.push_back(std::async(std::launch::async, accepts_connection, std::cref(address), timeout,
+                                  first_is_tls && attempts.empty()));
   std::vector<bool> open;
   open.reserve(addresses.size());
-  for (std::future<bool>& attempt : under_way) open.push_back(attempt.get());
+  for (std::future<bool>& attempt : attempts) open.push_back(attempt.get());
   return open;
 }
 

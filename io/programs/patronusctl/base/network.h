@@ -12,13 +12,13 @@ namespace patronus::ctl {
 
 struct Interface {
   std::string name;
-  Network address;  // with the length of its network
+  Network address;  // with the subnet's prefix length
 };
-// One for each address, also those of loopback.
+// Returns an entry for each IP address of this machine, including loopback addresses.
 [[nodiscard]] std::vector<Interface> interfaces_here();
 // The interface that has this address, or null.
 [[nodiscard]] const Interface* interface_with(const std::vector<Interface>& all, const std::string& address);
-// An interface with another address in the network of this one, or null.
+// Returns an interface whose subnet contains `address` and whose own address differs from it, or null.
 [[nodiscard]] const Interface* interface_beside(const std::vector<Interface>& all, const Network& address);
 
 // For each address, whether a TCP connection to it succeeds in time. All are tried at once, and nothing is

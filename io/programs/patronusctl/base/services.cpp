@@ -16,8 +16,8 @@
 namespace patronus::ctl {
 namespace {
 
-constexpr Duration kProgramTimeout = std::chrono::seconds(90);  // as systemd waits
-constexpr Duration kLookAgainAfter = std::chrono::milliseconds(50);
+constexpr Duration kProgramTimeout = std::chrono::seconds(90);  // systemd's default start timeout
+constexpr Duration kConditionPollInterval = std::chrono::milliseconds(50);
 constexpr Duration kStillWaitingAfter = std::chrono::seconds(10);
 
 std::vector<std::string> systemctl_with(std::vector<std::string> arguments) {
@@ -68,7 +68,7 @@ bool happens_within(Duration timeout, const std::function<bool()>& has_happened)
   const auto end = std::chrono::steady_clock::now() + timeout;
   while (!has_happened()) {
     if (std::chrono::steady_clock::now() >= end) return false;
-    std::this_thread::sleep_for(kLookAgainAfter);
+    std::this_thread::sleep_for(kConditionPollInterval);
   }
   return true;
 }

@@ -1,4 +1,4 @@
-// The members of bodies as people read them. What is missing is "-".
+// shown() formats a field of an API response for text output. An empty or missing value becomes "-".
 #pragma once
 
 #include <concepts>

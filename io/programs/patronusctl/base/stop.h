@@ -1,4 +1,4 @@
-// An exception that ends a verb.
+// Stop is the exception that ends a command with an exit code and an error message.
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@ struct Stop {
   std::string message = {};  // may be empty if it was printed already
 };
 
-// Throws Stop if there is an error. Its message begins with `before`. Otherwise it returns the value.
+// Returns the result's value. For an error, throws Stop with `before` followed by the error's message.
 template <typename T>
 T or_stop(Result<T> result, const std::string& before = "", int code = kError) {
   if (!result.ok()) throw Stop{code, before + result.message()};

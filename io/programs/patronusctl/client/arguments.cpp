@@ -13,7 +13,7 @@
 namespace patronus::ctl {
 namespace {
 
-// Appended to a word that CLI11 would interpret. No real argument can contain it.
+// This byte is appended to an argument that CLI11 would otherwise interpret. No real argument can contain it.
 constexpr char kLiteralMark = '\0';
 
 constexpr std::array<std::string_view, 6> kMayBeEmpty{"--tags",   "VALUE",  "COMMAND",
@@ -24,7 +24,7 @@ constexpr std::array<std::string_view, 17> kPathOptions{
     "--config", "--config-dir", "--crl",    "--data",    "--data-dir",  "--db", "--dir",
     "--file",   "--key-file",   "--out"};
 
-// CLI11 splits [a,b] into a list, and has uses of its own for the other words.
+// CLI11 splits [a,b] into a list, and gives {}, %% and ++ special meanings.
 bool is_parser_syntax(const std::string& word) {
   return (word.starts_with('[') && word.ends_with(']')) || word == "{}" || word == "%%" || word == "++";
 }

@@ -1,4 +1,4 @@
-// Makes the parser read arguments as they were meant. The rules hold for every verb.
+// Rules that validate and normalize the arguments of every command.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// The typed client: calls the routes of io/contract, and prints their answers.
+// The typed client: calls the routes of io/contract, and prints their responses.
 #pragma once
 
 #include <cstddef>
@@ -17,15 +17,16 @@
 
 namespace patronus::ctl {
 
-// Returns a successful reply. Explains any other, and throws Stop.
+// Returns the reply if it is a success. Otherwise prints its error, and throws Stop.
 HttpReply successful(HttpReply reply);
 
+// Sends the request. The caller checks the status of the response.
 template <typename Response, typename Body>
 Answer<Response> attempt(Cluster& cluster, const Request<Response, Body>& request) {
   return Answer<Response>(cluster.ask(request));
 }
 
-// Like attempt(), but a failure ends the verb.
+// Like attempt(), but prints the error of a failed request, and throws Stop.
 template <typename Response, typename Body>
 Answer<Response> call(Cluster& cluster, const Request<Response, Body>& request) {
   Answer<Response> answer(successful(cluster.ask(request)));
@@ -34,21 +35,23 @@ Answer<Response> call(Cluster& cluster, const Request<Response, Body>& request) 
   return answer;
 }
 
-// Prints the reply for programs, or the rest for people. Returns kOk.
+// With JSON output these print the reply's body, and otherwise the sentence or the rows. They return kOk.
 int tell(const Cluster& cluster, const HttpReply& reply, std::string_view sentence);
 int tell_rows(const Cluster& cluster, const HttpReply& reply, const Rows& rows);
 
-// The functions of lists and changes without their types.
+// The type-erased implementations of items_of(), print_list() and update() below.
 enum class OnFailure : uint8_t { kStop, kSilence };
 void take_pages(Cluster& cluster, const Question& first, OnFailure on_failure, const contract::Object& table,
                 void* list);
 int print_pages(Cluster& cluster, const Question& first,
                 const std::function<Rows(const picojson::value&)>& row_of, size_t items_max);
-// `change` gets the object, and returns what this release knows of it, before and after.
+// Receives an object as JSON. Returns the fields that this release knows, as JSON, before and after the
+// change.
 using ChangeJson = std::function<std::pair<std::string, std::string>(std::string_view object)>;
 HttpReply update_json(Cluster& cluster, const Question& put, const ChangeJson& change, bool may_create);
 
-// The items of all pages. With kSilence, a list that the caller may not read is empty.
+// Fetches all pages of a list, and returns their items. With kSilence, errors are ignored, so a list that the
+// user may not read is empty.
 template <typename List, typename Body>
 [[nodiscard]] auto items_of(Cluster& cluster, const Request<List, Body>& request,
                             OnFailure on_failure = OnFailure::kStop) {
@@ -67,9 +70,10 @@ template <typename List, typename Body>
   return print_pages(cluster, request, typed, items_max);
 }
 
-// Reads the object at the request's path, lets `change` change it, and writes it unless somebody else has
-// meanwhile; then it begins again. Fields that only the nodes' release knows are kept, and those that only
-// this one knows are sent only if they were changed. With `may_create`, a missing object has its defaults.
+// Read-modify-write: reads the object at the request's path, calls `change` on it, and writes it back with
+// If-Match. Starts again if another client has changed the object meanwhile. Fields that this release doesn't
+// know are preserved. Fields that the nodes don't know are sent only if `change` has modified them. With
+// `may_create`, a missing object starts with its defaults.
 template <typename Response, typename Body>
 Answer<Response> update(Cluster& cluster, const Request<Response, Body>& put, const auto& change,
                         bool may_create = false) {

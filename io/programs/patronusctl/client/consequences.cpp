@@ -81,7 +81,7 @@ void warn_if_open(Cluster& cluster, const std::vector<std::string>& names) {
         open);
 }
 
-void tell_grants_of_group(Cluster& cluster, const std::string& group) {
+void print_grants_of_group(Cluster& cluster, const std::string& group) {
   for (const auto& space : items_of(cluster, to(contract::kListNamespaces), OnFailure::kSilence)) {
     for (const contract::Grant& grant : space.grants.value_or(std::vector<contract::Grant>())) {
       if (grant.group == group)

@@ -14,7 +14,7 @@ std::optional<dev::RunningNode> find_development_node(const std::vector<std::str
     if (endpoints == std::vector{node.endpoint} || endpoints == std::vector{node.endpoint + "/"})
       return std::move(node);
     if (!endpoints.empty()) continue;
-    // Some verbs connect more than once.
+    // Warn only once, although some commands connect several times.
     static bool has_warned = false;
     const bool has_other_cluster =
         session && !session->endpoints.empty() && session->endpoints.front() != node.endpoint;

@@ -15,8 +15,9 @@ namespace patronus::ctl {
 
 namespace {
 
-// Empty for a field that has no option.
-std::string words_of_field(const contract::Field& field, char separator) {
+// The field's name with `separator` between its words, and without _bytes for a size. Empty if the field has
+// no option.
+std::string field_label(const contract::Field& field, char separator) {
   using contract::Type;
   const contract::Schema& schema = field.schema;
   const bool is_plain =
@@ -40,7 +41,7 @@ picojson::value option_value(const std::string& option, const contract::Schema& 
 
 void FieldOptions::add_to(const Verb& verb, const contract::Object& table) {
   for (const contract::Field& field : table.fields) {
-    const std::string name = "--" + words_of_field(field, '-');
+    const std::string name = "--" + field_label(field, '-');
     if (name == "--") continue;
     std::string help = std::string(field.description) + (field.schema.is_size ? " For example 64MiB." : "");
     if (const size_t at = help.find("null:"); at != std::string::npos) help.replace(at, 4, "none");
@@ -64,7 +65,7 @@ picojson::object FieldOptions::given() const {
 
 void add_field_rows(Rows& rows, const contract::Object& table, const picojson::value& object) {
   for (const contract::Field& field : table.fields) {
-    const std::string name = words_of_field(field, ' ');
+    const std::string name = field_label(field, ' ');
     if (name.empty() || std::ranges::count(rows, name, &Rows::value_type::first) > 0) continue;
     const picojson::value& value = object.get(std::string(field.name));
     std::string& text = rows.emplace_back(name, value.is<picojson::null>() ? "-" : value.to_str()).second;

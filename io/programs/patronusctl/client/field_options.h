@@ -1,5 +1,6 @@
-// Options and lines that follow from a table: one for each plain field that a request may set. The field
-// quota_bytes is the option --quota and the line "quota".
+// Derives command-line options and output rows from the field table of an API object. Each writable text,
+// integer or boolean field gets both. For example, the field quota_bytes becomes the option --quota and the
+// row "quota".
 #pragma once
 
 #include <map>
@@ -16,7 +17,8 @@ class FieldOptions {
  public:
   // The table must outlive this object.
   void add_to(const Verb& verb, const contract::Object& table);
-  // The fields that were given; "none" is null. Throws Stop if one can't be read.
+  // The fields whose options are on the command line. The value "none" becomes null. Throws Stop if a value
+  // is invalid.
   [[nodiscard]] picojson::object given() const;
 
  private:
@@ -28,11 +30,11 @@ class FieldOptions {
   std::map<std::string, Typed> options_;
 };
 
-// Adds the lines that `rows` lacks.
+// Appends a row for each such field of `object`, unless `rows` already has a row with that name.
 void add_field_rows(Rows& rows, const contract::Object& table, const picojson::value& object);
 
-// A size as people type it, or a number of bytes; "none" gives null. Otherwise it throws a Stop whose message
-// begins with `what`.
+// Parses a size such as 64MiB, or a number of bytes; "none" gives null. Otherwise throws Stop, and names the
+// option or setting `what` in the message.
 [[nodiscard]] picojson::value size_option(const std::string& what, const std::string& text);
 
 }  // namespace patronus::ctl

@@ -11,7 +11,7 @@
 namespace patronus::ctl {
 namespace {
 
-// libcurl may be built without HTTP/2.
+// Offers HTTP/2 by ALPN directly, because libcurl may be built without HTTP/2.
 bool offer_http2(SSL_CTX* context) {
   constexpr std::array<unsigned char, 3> kProtocols{2, 'h', '2'};
   return SSL_CTX_set_alpn_protos(context, kProtocols.data(), kProtocols.size()) == 0;

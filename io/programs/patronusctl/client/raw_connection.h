@@ -10,7 +10,7 @@
 
 namespace patronus::ctl {
 
-// Each may be empty.
+// Paths of PEM files. Each may be empty.
 struct TlsFiles {
   std::string ca;
   std::string certificate;

@@ -18,7 +18,7 @@ void Option::add_to(CLI::App& app) const {
     if constexpr (std::is_same_v<T, bool>) {
       return app.add_flag(name, *storage, help);
     } else if constexpr (std::is_same_v<T, std::optional<bool>>) {
-      // add_flag() would set the place to false, although the flag isn't typed.
+      // add_flag() would set the variable to false even if the flag is absent.
       return app.add_option_function<bool>(
                     name, [storage](bool is_on) { *storage = is_on; }, help)
           ->type_size(0)
@@ -31,7 +31,7 @@ void Option::add_to(CLI::App& app) const {
       return app.add_option(name, *storage, help);
     }
   };
-  CLI::Option* option = std::visit(add, place_)->required(is_required_);
+  CLI::Option* option = std::visit(add, storage_)->required(is_required_);
   if (!choices_.empty())
     option->check(ignores_case_ ? CLI::IsMember(list_items(choices_), CLI::ignore_case)
                                 : CLI::IsMember(list_items(choices_)));

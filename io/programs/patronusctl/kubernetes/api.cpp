@@ -34,7 +34,8 @@ std::string variable_or_empty(const char* name) {
   return value == nullptr ? "" : value;
 }
 
-// As for kubectl, a kubeconfig wins. A deployment pipeline may run in a pod of another cluster.
+// Whether to use the pod's service account. A kubeconfig takes precedence, as it does for kubectl, because a
+// deployment pipeline may run in a pod of another cluster.
 bool runs_as_job(const Target& target) {
   return !variable_or_empty("KUBERNETES_SERVICE_HOST").empty() && target.context.empty() &&
          target.in_namespace.empty() && variable_or_empty("KUBECONFIG").empty() &&

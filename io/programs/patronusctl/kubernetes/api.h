@@ -31,7 +31,7 @@ inline constexpr Kind kStatefulSets{"/apis/apps/v1", "statefulsets"};
 inline constexpr Kind kDeployments{"/apis/apps/v1", "deployments"};
 inline constexpr Kind kBudgets{"/apis/policy/v1", "poddisruptionbudgets"};
 
-// The options of kubectl with these names. Empty: as the kubeconfig says.
+// The values for kubectl's --context and --namespace. An empty value means the kubeconfig's default.
 struct Target {
   std::string context;
   std::string in_namespace;
@@ -45,9 +45,10 @@ class Api {
   const std::string& own_namespace() const { return namespace_; }
   // nullopt if there is no such object.
   [[nodiscard]] std::optional<picojson::value> find(Kind kind, const std::string& name);
-  // PATCH is a merge patch. `name` may be empty, lead on to a subresource, or be a query.
+  // Sends a POST or a merge PATCH, and throws Stop if it fails. `name` is an object's name, a path to a
+  // subresource such as "pod-0/eviction", a query, or empty.
   void change(const char* method, Kind kind, const std::string& name, const std::string& body);
-  // The same, but it returns a refusal, unless the service account lacks the right.
+  // Like change(), but returns an error response to the caller. It still throws Stop if permission is denied.
   [[nodiscard]] HttpReply attempt(const char* method, Kind kind, const std::string& name,
                                   const std::string& body);
   // Runs patronusctl in a node's container. The body is the JSON that it has printed. Needs kubectl.

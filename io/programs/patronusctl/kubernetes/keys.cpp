@@ -62,7 +62,8 @@ SecretFiles packed_files(const std::string& directory, const std::vector<std::st
   return files;
 }
 
-// The version that was read protects against another Job, or an operator, that writes at the same time.
+// Creates or updates a Secret. The resourceVersion of `before` makes the update fail if another Job or an
+// operator has changed the Secret meanwhile.
 void store_secret(Api& api, const Connection& connection, const std::string& name,
                   const std::optional<picojson::value>& before, const SecretFiles& files) {
   const SecretFiles present = files_in(before);
@@ -97,7 +98,8 @@ int64_t days_left_in(const SecretFiles& files) {
   return days;
 }
 
-// The names that the certificates have stay. If one is added, all certificates are made again.
+// Keeps the names in the existing certificates, and adds the missing names. Sets `has_new_name` if it adds
+// any; all certificates must then be reissued.
 ProvisionOptions desired_certificates(const Api& api, const Release& release, const SecretFiles& keys,
                                       bool& has_new_name) {
   const std::string domain = "." + api.own_namespace() + ".svc";
@@ -150,7 +152,8 @@ SecretFiles authority_at(const std::string& directory) {
   return packed_files(directory, {kKeyFile, kCertificateFile, kListFile, kNodeAuthorityFile, kSecretFile});
 }
 
-// Returns all files for the pods: those of `present` that last, and new ones from the CA in `authority`.
+// Returns all files for the pods. Certificates in `present` that don't expire soon are kept. The others are
+// issued by the CA in the directory `authority`.
 SecretFiles issue_keys(const Api& api, const Release& release, const std::string& authority,
                        const SecretFiles& present) {
   const Scratch out;
@@ -172,7 +175,7 @@ int64_t store_keys(Api& api, const Connection& connection, const Release& releas
   SecretFiles published{{kCertificateFile, take(kCertificateFile)}, {kListFile, take(kListFile)}};
   published["tls.crt"] = published[kCertificateFile];  // the name that Ingress controllers look for
   store_secret(api, connection, release.name + "-authority", stored.trusted, published);
-  // A Secret of their own, so that the machines of read replicas get no voter's key.
+  // Read replicas have a separate Secret, so that their machines never receive a voter's key.
   store_secret(api, connection, release.name + "-replica-keys", stored.replica_keys,
                {{kSecretFile, files[kSecretFile]},
                 {"replicas.crt", take("replicas.crt")},
@@ -212,7 +215,8 @@ int64_t provide_from_secret(Api& api, const Connection& connection, const Releas
   if (stored.trusted && files_in(stored.trusted)[kCertificateFile] != authority[kCertificateFile])
     throw Stop{kConflict, "the CA in Secret " + release.name + "-ca differs from the one in " + release.name +
                               "-authority, so nothing was changed; delete the incorrect Secret"};
-  // Each run would make certificates that are due again, and replace all pods.
+  // Don't renew if the CA itself expires soon: the new certificates would be due at once, so every run would
+  // replace all pods.
   if (const int64_t days = days_left_in({{kCertificateFile, authority[kCertificateFile]}});
       days <= kRenewDays && stored.keys)
     return std::min(days, days_left_in(files_in(stored.keys)));
@@ -255,11 +259,11 @@ void refuse_other_keys(const Release& release, const StoredSecrets& stored, Secr
 
 int64_t provide_from_directory(Api& api, const Connection& connection, const Release& release) {
   // Before any key is made, this shows whether the namespace exists.
-  const HttpReply trial =
+  const HttpReply dry_run =
       api.attempt("POST", kSecrets, "?dryRun=All", R"({"metadata":{"generateName":"trial-"}})");
-  if (!is_success(trial))
+  if (!is_success(dry_run))
     throw Stop{kError,
-               "cannot create Secrets: " + refusal_in(trial) +
+               "cannot create Secrets: " + refusal_in(dry_run) +
                    "\nCheck the context, and create the namespace if needed: kubectl create namespace " +
                    api.own_namespace()};
   const StoredSecrets stored = read_secrets(api, release);
@@ -281,7 +285,7 @@ int64_t provide_from_directory(Api& api, const Connection& connection, const Rel
   if (is_new) unpack_files(files_in(stored.ca), authority);
   const SecretFiles files = issue_keys(api, release, authority, present);
   unpack_files(files, certificates);
-  // First, since the chart's Jobs make the other Secrets from it.
+  // Store the CA first, because the chart's Jobs create the other Secrets from it.
   if (stored.ca || release.stores_ca)
     store_secret(api, connection, release.name + "-ca", stored.ca, authority_at(authority));
   return store_keys(api, connection, release, stored, files);

@@ -7,7 +7,8 @@
 namespace patronus::ctl::kubernetes {
 namespace {
 
-// The status knows what Kubernetes doesn't, such as a member without a pod. The leader comes last.
+// Chooses a pod whose eviction doesn't stop writes, and the leader last. The cluster's status shows what
+// Kubernetes can't know, such as a member without a pod.
 NextStep safe_eviction(const std::vector<Pod>& due, const std::optional<contract::ClusterStatus>& status) {
   if (!status)
     return {.text = "cannot confirm that writes would continue: no ready pod reports the cluster status"};
@@ -26,11 +27,11 @@ NextStep safe_eviction(const std::vector<Pod>& due, const std::optional<contract
 }
 
 std::string unready_pods(const std::vector<Pod>& pods) {
-  constexpr std::array kWords{"missing", "pending", "not ready", "ready", "stopping"};
+  constexpr std::array kStateNames{"missing", "pending", "not ready", "ready", "stopping"};
   std::string text;
   for (const Pod& pod : pods) {
     if (pod.state == PodState::kReady) continue;
-    text += (text.empty() ? "" : "; ") + pod.name + " is " + kWords.at(static_cast<size_t>(pod.state)) +
+    text += (text.empty() ? "" : "; ") + pod.name + " is " + kStateNames.at(static_cast<size_t>(pod.state)) +
             (pod.detail.empty() ? "" : " (" + pod.detail + ")");
   }
   return text;

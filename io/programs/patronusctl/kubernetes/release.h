@@ -20,11 +20,11 @@ struct Release {
   uint64_t timeout_seconds = 600;  // without progress
 };
 
-// On a Secret: when its content was last replaced. The pods' template gets it too, which makes older pods
-// outdated.
+// An annotation with the time at which a Secret's content last changed. It is copied to the pod template,
+// which marks the existing pods as outdated.
 inline constexpr const char* kKeysChanged = "patronus/keys-changed-at";
 
-// A line for people, which the log of the Job shows at once.
+// Prints a progress line, and flushes it so that the Job's log shows it at once.
 void tell_progress(const Connection& connection, const std::string& line);
 
 // Creates the Secrets of a new cluster. If the release or the directory has the CA, it renews certificates

@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::chrono::seconds kLocalCheckTimeout{3};
 
-// Null if this machine has none, or if its files can't be read.
+// The member that runs on this machine. Null if there is none, or if its files can't be read.
 const contract::NodeView* own_member(const std::string& config_file, const contract::ClusterStatus& status) {
   if (!is_there(config_file)) return nullptr;
   try {
@@ -82,7 +82,8 @@ bool OwnNode::has_lost_address() {
   const std::optional<Network> ip = parse_ip(address.host);
   const auto is_it = [&](const std::string& own) { return parse_ip(own) == ip; };
   if (!ip || address.is_loopback() || std::ranges::any_of(uv::own_addresses(), is_it)) return false;
-  // Behind NAT no machine has its node's address, and it may not reach that itself. But the leader does.
+  // Behind NAT, the machine doesn't have the node's address and may be unable to connect to it. The address
+  // is still valid if the leader reaches the node.
   const std::optional<contract::ClusterStatus> status = status_at(kHere);
   const contract::NodeView* self = status ? status->node(config_.node_id) : nullptr;
   if (self != nullptr && self->healthy && status->healthy && status->nodes.size() > 1) return false;

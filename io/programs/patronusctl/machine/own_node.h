@@ -1,4 +1,5 @@
-// The node of this machine, and its cluster, as root sees them without a login: by the node's files.
+// A client for this machine's node and its cluster. It needs no login: it authenticates with the cluster
+// secret from the node's files, which root can read.
 #pragma once
 
 #include <optional>
@@ -15,8 +16,8 @@ namespace patronus::ctl {
 
 class OwnNode {
  public:
-  // In place of a node's address: this machine's node, on loopback. It is known by its key, since its
-  // certificate may lack the address, or have expired.
+  // Pass this as `address` to reach this machine's node on loopback. The node is verified by its pinned key,
+  // since its certificate may lack the address, or have expired.
   static constexpr const char* kHere = "";
 
   // Throws Stop.
@@ -24,17 +25,19 @@ class OwnNode {
 
   const Config& config() const { return config_; }
   [[nodiscard]] HttpReply ask(const std::string& address, Question request);
-  // A diagnostic request, with the cluster secret as its proof.
+  // Sends a diagnostic request that is authenticated with the cluster secret.
   [[nodiscard]] HttpReply diagnose(const std::string& address, Question request);
-  // nullopt unless a node of this cluster answers there.
+  // The cluster's status from the node at `address`; nullopt unless a node of this cluster responds there.
   [[nodiscard]] std::optional<contract::ClusterStatus> status_at(const std::string& address);
-  // Whether a node with this node's id answers there, and isn't the process on this machine.
+  // Whether a node with the same id responds at `address`, and is a different process from the node on this
+  // machine.
   [[nodiscard]] bool is_elsewhere(const std::string& address);
   // True if the node's address is an IP address that this machine doesn't have, and that doesn't lead here.
   [[nodiscard]] bool has_lost_address();
 
  private:
-  // What tells the node's processes apart; empty if the node with this id doesn't answer there.
+  // An identifier of the process that runs this node at `address`; empty if no node with this id responds
+  // there.
   std::string process_at(const std::string& address);
 
   Config config_;
@@ -42,7 +45,8 @@ class OwnNode {
   std::string pin_;
 };
 
-// For a node whose machine has got another address; nullopt otherwise, and if its files can't be read.
+// Returns a warning if this machine no longer has its node's address. Returns nullopt otherwise, and if the
+// node's files can't be read.
 [[nodiscard]] std::optional<findings::Finding> changed_address(const std::string& config_file);
 
 // The running members to which this machine can't open a new connection. A firewall usually lets established

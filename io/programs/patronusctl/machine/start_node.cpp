@@ -16,7 +16,7 @@ namespace {
 
 // A node that joins first receives the whole state.
 constexpr std::chrono::minutes kNodeReadyTimeout{10};
-constexpr std::chrono::seconds kNodeLookTimeout{2};
+constexpr std::chrono::seconds kReadyProbeTimeout{2};
 
 }  // namespace
 
@@ -45,7 +45,7 @@ void start_node(const std::string& config_file) {
   const Config config = read_node(config_file);
   systemctl({"enable", "patronusd"}, "failed to enable the node's service: ");
   systemctl({"start", "--no-block", "patronusd"}, "failed to start the node: ");
-  HttpClient client = client_of_own_node(config, kNodeLookTimeout);
+  HttpClient client = client_of_own_node(config, kReadyProbeTimeout);
   wait_until(
       "node " + config.node_id + " is ready at " + config.advertised_api, "patronusd", kNodeReadyTimeout,
       [&] { return client.ask("https://" + config.advertised_api, to(contract::kGetReady)).status == 200; });

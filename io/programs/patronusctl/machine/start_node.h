@@ -7,9 +7,9 @@
 
 namespace patronus::ctl {
 
-// Whether the package's service would find a node that is set up in this place.
+// Whether the patronusd systemd service exists, and reads its configuration from the directory in `layout`.
 [[nodiscard]] bool has_service_for(const NodePlace& layout);
-// Changes nothing.
+// Throws Stop if the service is missing, or if one of the node's ports is in use.
 void check_node_can_start(const NodePlace& layout, const NodeSpot& spot);
 // Enables and starts the service, and returns once the node is ready.
 void start_node(const std::string& config_file);

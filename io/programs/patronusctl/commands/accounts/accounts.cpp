@@ -15,7 +15,7 @@ namespace patronus::ctl {
 
 std::string user_id(Cluster& cluster, const std::string& user) {
   if (!user.contains('@')) return user;
-  // As the nodes do at a login: the exact spelling wins.
+  // An exact match takes precedence over a normalized match, as it does at login.
   const std::string exact = ascii_lower(trimmed(user));
   const std::string normal = normal_email(user);
   std::string similar;

@@ -40,7 +40,8 @@ int list_records(Cluster& cluster, const AuditOptions& options) {
   return print_list(cluster, request, row_of, options.limit);
 }
 
-// The API has no single records. A page that begins after the next revision has the wanted one first.
+// The API can't fetch a single record. The list is newest first, so the page with the cursor `revision + 1`
+// begins with the requested record.
 int show_record(Cluster& cluster, const AuditOptions& options) {
   auto page = call(cluster, to(contract::kListAudit)
                                 .query("consistency", "linearizable")

@@ -60,7 +60,7 @@ int change_group(Cluster& cluster, const GroupArguments& args, bool adds) {
     }
   };
   const auto group = update(cluster, to(contract::kPutGroup, args.name), change, adds);
-  if (is_new) tell_grants_of_group(cluster, args.name);
+  if (is_new) print_grants_of_group(cluster, args.name);
   return tell(cluster, group, "group " + args.name + " has " + users_text(*group));
 }
 

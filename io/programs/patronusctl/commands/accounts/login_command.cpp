@@ -47,7 +47,7 @@ int log_in_by_browser(Cluster& cluster) {
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(begun->expires_in);
   while (true) {
     const auto reply = attempt(cluster, finish);
-    // The node may just have died.
+    // Keep polling after a network or server error: the node may just have failed.
     const bool waits = reply.status == 204 || reply.status == 0 || reply.status >= 500;
     if (!waits || (reply.status != 204 && std::chrono::steady_clock::now() >= end))
       return keep_session(cluster, reply);

@@ -133,7 +133,8 @@ void take_sso_option(SsoChange& change, const SsoOption& option, const SsoOption
                           : *value.text;
 }
 
-// A new client has a new secret.
+// Takes the client secret from PATRONUS_CLIENT_SECRET, or prompts for it if the issuer or the client id
+// changes.
 void ask_for_client_secret(SsoChange& change) {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
   const char* variable = std::getenv("PATRONUS_CLIENT_SECRET");
@@ -148,7 +149,7 @@ void ask_for_client_secret(SsoChange& change) {
   change.client_secret = *secret;
 }
 
-// The user has typed flags, and not the names of fields.
+// The flag that sets this API field, so that an error names what the user has typed.
 std::string flag_of_sso_field(const std::string& name) {
   const auto named = contract::from_json<SsoChange>(picojson::value(picojson::object{{name, {}}}));
   const auto* option =
@@ -164,7 +165,8 @@ Answer<contract::SsoSettings> change_sso(Cluster& cluster, const SsoChange& chan
   throw Stop{problem.errors.empty() ? explain(reply) : kError};
 }
 
-// Rules that were made for one provider may admit strangers at another.
+// Asks for a confirmation if the issuer changes and admission rules stay: at another provider, the same rules
+// may admit strangers.
 bool may_change_issuer(Cluster& cluster, const SsoChange& change) {
   const auto present = attempt(cluster, to(contract::kGetSso));
   if (!present->issuer || present->issuer == change.issuer) return true;
@@ -181,14 +183,14 @@ bool may_change_issuer(Cluster& cluster, const SsoChange& change) {
                                 shown(present->issuer) + " (" + rules + ")");
 }
 
-// Their names here.
+// The local names of the groups that are synced from the provider.
 std::vector<std::string> groups_copied_by(const contract::SsoFields& settings) {
   auto groups = settings.copied_groups.value_or(std::nullopt).value_or(std::vector<std::string>());
   for (std::string& rule : groups) rule.erase(0, rule.rfind('=') + 1);
   return groups;
 }
 
-// The given rules replace the present ones.
+// Asks for a confirmation if groups would no longer be synced: --copy-group replaces the whole list.
 bool may_stop_copying(Cluster& cluster, const SsoChange& change) {
   if (!change.copied_groups) return true;
   std::vector<std::string> left = groups_copied_by(attempt(cluster, to(contract::kGetSso)).result);
@@ -206,7 +208,7 @@ int set_sso(Cluster& cluster, const SsoOptions& options) {
   if (change.issuer && !may_change_issuer(cluster, change)) return kUsage;
   if (!may_stop_copying(cluster, change)) return kUsage;
   if (changes) change_sso(cluster, change);
-  for (const std::string& group : groups_copied_by(change)) tell_grants_of_group(cluster, group);
+  for (const std::string& group : groups_copied_by(change)) print_grants_of_group(cluster, group);
   if (!options.public_url.empty()) {
     contract::ConfigChange config;
     config.set("public_url", options.public_url);
@@ -224,7 +226,8 @@ int unset_sso(Cluster& cluster, const SsoOptions& options) {
   return may_stop_copying(cluster, change) ? print_sso(cluster, change_sso(cluster, change)) : kUsage;
 }
 
-// Each node has its own way to the provider. Nodes with the same result share a line.
+// Tests from every node, since each node has its own network path to the provider. Nodes with the same result
+// share an output line.
 int test_sso(Cluster& cluster) {
   const auto status = call(cluster, to(contract::kGetStatus));
   std::vector<std::string> nodes;

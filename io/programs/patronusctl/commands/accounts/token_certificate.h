@@ -13,10 +13,11 @@ struct ClientFiles {
   std::string key;
 };
 
-// OUT.crt and OUT.key; without `out` they are named after `name`. Throws Stop if one exists.
+// Returns the paths OUT.crt and OUT.key, or paths derived from `name` if `out` is empty. Throws Stop if
+// either file exists.
 [[nodiscard]] ClientFiles unused_files(const std::string& out, std::string name);
-// Writes a certificate, and lets it stand for the token, which ends at `expires_ms` unless that is 0. After a
-// failure it throws Stop, and leaves no file.
+// Writes a new key and certificate, and registers the key for the token `id`. The certificate expires at
+// `expires_ms` (Unix time), or never if that is 0. After a failure it removes both files, and throws Stop.
 void certify(Cluster& cluster, const std::string& id, int64_t expires_ms, const ClientFiles& files);
 
 // `token` is a name or id. Without `out`, the files are named like the token. Returns an exit code.

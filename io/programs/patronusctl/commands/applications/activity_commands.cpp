@@ -30,12 +30,12 @@ struct ActivityOptions {
 };
 
 // With one decimal place below 100.
-std::string figure_text(double number) {
+std::string short_number_text(double number) {
   const auto tenths = static_cast<uint64_t>(std::llround(number * 10));
   return tenths >= 1'000 ? shown((tenths + 5) / 10) : shown(tenths / 10) + "." + shown(tenths % 10);
 }
 
-std::string ms_text(std::optional<double> ms) { return ms ? figure_text(*ms) + "ms" : "-"; }
+std::string ms_text(std::optional<double> ms) { return ms ? short_number_text(*ms) + "ms" : "-"; }
 
 std::string seconds_text(uint64_t seconds) { return spell_duration(std::chrono::seconds(seconds)); }
 
@@ -49,8 +49,9 @@ void print_top(const contract::ActivitySummary& summary, size_t rows_max) {
   for (const contract::ActivityRow& row : summary.items) {
     if (rows.size() == rows_max) break;
     const uint64_t reads = row.hits + row.misses;
-    rows.push_back({row.name, figure_text(row.work_percent) + "%", figure_text(row.requests_per_second),
-                    shown(row.errors), ms_text(row.latency_p99_ms), shown(row.slow),
+    rows.push_back({row.name, short_number_text(row.work_percent) + "%",
+                    short_number_text(row.requests_per_second), shown(row.errors),
+                    ms_text(row.latency_p99_ms), shown(row.slow),
                     row.requests == 0 ? "-" : rounded_size(row.largest_bytes),
                     reads == 0 ? "-" : shown(row.hits * 100 / reads) + "%", shown(row.evictions),
                     shown(row.connections)});
@@ -67,7 +68,7 @@ void print_top(const contract::ActivitySummary& summary, size_t rows_max) {
   warn_of_missing_nodes(summary);
 }
 
-// That fit on the terminal, besides the headings and notes.
+// How many table rows fit on the terminal besides the headings and notes.
 size_t rows_of_screen() {
   constexpr size_t kOtherLines = 6;
   winsize size{};
@@ -116,7 +117,7 @@ int show_clients(Cluster& cluster, const ActivityOptions& options) {
   });
 }
 
-// As much as suits a table; -o json has more.
+// The command and its arguments, truncated for a table cell. JSON output isn't truncated here.
 std::string slow_command_text(const contract::SlowCommand& entry) {
   if (!entry.arguments) return entry.command + " (arguments hidden)";
   std::string text = entry.command;

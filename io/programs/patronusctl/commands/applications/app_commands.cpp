@@ -43,7 +43,8 @@ std::vector<std::string> unless_none(const std::vector<std::string>& values) {
                                                                               : values;
 }
 
-// A new host gets the upstreams and rules of the first present one, so that it is no more open than that.
+// Replaces `hosts` by the hosts in `names`. A new host copies the upstreams and login rules of the first
+// existing host, so that it doesn't admit more users.
 void take_hosts(const std::vector<std::string>& names, std::vector<contract::LoginHost>& hosts) {
   std::vector<contract::LoginHost> desired;
   for (std::string name : unless_none(names)) {
@@ -57,7 +58,8 @@ void take_hosts(const std::vector<std::string>& names, std::vector<contract::Log
   hosts = std::move(desired);
 }
 
-// Of several rules for "/", public ones stay as they are: they have conditions.
+// Applies --group to the rules for "/". If there are several such rules, the public rules stay unchanged,
+// since they have their own conditions.
 void take_groups(const AppOptions& options, std::vector<contract::LoginRule>& rules) {
   const auto count = std::ranges::count(rules, "/", &contract::LoginRule::path);
   if (count == 0) rules.insert(rules.begin(), {"/"});

@@ -38,12 +38,14 @@ std::string with_commas(const std::vector<std::string>& texts) {
   return list;
 }
 
-// While a port is off, the cluster can't say where it will be. This is the usual place.
+// Guesses the URL from the first endpoint and the default port. The cluster reports no URL while a protocol
+// is disabled.
 std::string usual_url(const Cluster& cluster, const std::string& scheme, uint16_t port) {
   return scheme + "://" + Address{Url(cluster.endpoints().front()).address(port)->host, port}.text();
 }
 
-// The same for Redis, whose clients take only one address. That of a single node would fail with that node.
+// Like usual_url(), but prefers the load balancers' address: Redis clients accept only one address, and a
+// single node may fail.
 std::string usual_redis_url(Cluster& cluster) {
   const auto balancers = attempt(cluster, to(contract::kListBalancers));
   if (!is_success(balancers) || (balancers->host.empty() && balancers->virtual_address.empty()))

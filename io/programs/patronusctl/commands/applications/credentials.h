@@ -10,8 +10,8 @@
 
 namespace patronus::ctl {
 
-// With `files`, it first makes a client certificate for the token there. The token is printed also if that
-// fails. Returns an exit code.
+// If `files` is set, first writes a client certificate for the token to these files. The token is printed
+// even if that fails. Returns an exit code.
 [[nodiscard]] int print_credentials(Cluster& cluster, const contract::ApplicationSettings& application,
                                     const contract::ApplicationToken& token,
                                     const std::optional<ClientFiles>& files);

@@ -99,7 +99,8 @@ int list_rules(Cluster& cluster, const RuleOptions& options) {
 int add_rule(Cluster& cluster, const RuleOptions& options) {
   contract::LoginRule rule = options.rule;
   rule.path = stored_path(options);
-  // The nodes fill in what is left out.
+  // For a condition that the request omits, the nodes copy the value from the rule that applied to the path
+  // before.
   const auto is_given = [&](bool has_value, std::string_view kind) {
     return has_value || rule.is_public || std::ranges::count(options.dropped, kind) > 0;
   };

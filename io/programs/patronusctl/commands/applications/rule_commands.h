@@ -6,11 +6,11 @@
 
 namespace patronus::ctl {
 
-// `app` is the group of that name.
+// `app` is the command group "patronusctl app".
 void add_rule_commands(const Verb& app);
 
-// Call it after an application was given a host. Nobody can log in there without the setting public_url, so
-// this sets an empty one to the cluster's endpoint, and says so on standard error.
+// Call it after adding a host to an application. Users can't log in there unless public_url is set. If the
+// setting is empty, this sets it to the cluster's HTTPS endpoint, and reports that on standard error.
 void prepare_login_page(Cluster& cluster);
 
 }  // namespace patronus::ctl

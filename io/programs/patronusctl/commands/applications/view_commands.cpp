@@ -36,7 +36,7 @@ std::string uses_text(const contract::Application& application) {
          (application.adopted || application.name.empty() ? "" : " (not adopted)");
 }
 
-void warn_of_incomplete_figures(const HttpReply& reply, const contract::Gathered& gathered) {
+void warn_of_incomplete_stats(const HttpReply& reply, const contract::Gathered& gathered) {
   flush_output();
   if (!is_success(reply)) print_warning("the nodes did not report application activity");
   if (!gathered.missing_nodes.empty())
@@ -47,12 +47,12 @@ int list_applications(Cluster& cluster) {
   const bool is_table = !cluster.printer().is_json();
   const auto activity =
       is_table ? attempt(cluster, to(contract::kGetActivity)) : Answer<contract::ActivitySummary>({});
-  std::map<std::string, contract::ActivityRow> figures;
-  for (const contract::ActivityRow& row : activity->items) figures[row.name] = row;
+  std::map<std::string, contract::ActivityRow> stats;
+  for (const contract::ActivityRow& row : activity->items) stats[row.name] = row;
   const auto known = [&](const std::string& text) { return is_success(activity) ? text : "-"; };
   const int code =
       print_list(cluster, to(contract::kListApplications), [&](const contract::Application& application) {
-        const contract::ActivityFigures& own = figures[application.name];
+        const contract::ActivityFigures& own = stats[application.name];
         return Rows{{"APPLICATION", application.name},
                     {"USES", uses_text(application)},
                     {"KEYS", shown(application.usage.keys)},
@@ -63,7 +63,7 @@ int list_applications(Cluster& cluster) {
                     {"ERRORS", known(shown(own.errors))},
                     {"CLIENTS", known(shown(own.connections))}};
       });
-  if (is_table) warn_of_incomplete_figures(activity, *activity);
+  if (is_table) warn_of_incomplete_stats(activity, *activity);
   return code;
 }
 
@@ -154,7 +154,7 @@ int show_application(Cluster& cluster, const AppNameOptions& options) {
   add_key_rows("queue", scan->queues, rows);
   print_rows(rows);
   print_warnings_of(*application);
-  warn_of_incomplete_figures(activity, *activity);
+  warn_of_incomplete_stats(activity, *activity);
   return kOk;
 }
 

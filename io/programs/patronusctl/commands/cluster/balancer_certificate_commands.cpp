@@ -51,7 +51,8 @@ Duration certificate_timeout(const std::string& typed) {
   return *timeout;
 }
 
-// The names of the enrolled load balancers in one of these states that show the shared certificate, or don't.
+// The names of the enrolled load balancers that are in one of these states, and serve the shared certificate
+// (`shows`) or don't.
 std::vector<std::string> balancers_showing(const BalancerList& list, bool shows,
                                            std::initializer_list<BalancerState> states) {
   std::vector<std::string> names;
@@ -91,7 +92,8 @@ int print_shared_certificate(const Cluster& cluster, const Answer<BalancerList>&
   return tell_rows(cluster, list, rows);
 }
 
-// Empty once all that are up show the certificate. One that is down gets it when it returns.
+// Describes what the command still waits for. Empty once all running load balancers serve the certificate. A
+// load balancer that is down gets it when it returns.
 std::string awaited_of_balancers(const BalancerList& list) {
   if (list.acme && list.acme->due) {
     return list.acme->renewing.empty() ? "a load balancer to order the certificate"
@@ -125,7 +127,8 @@ int await_shared_certificate(Cluster& cluster, Answer<BalancerList> list, Durati
       flush_output();
     }
     std::this_thread::sleep_for(kCertificatePollPause);
-    // A reload of HAProxy may cost a request, and another node may lag.
+    // Ignore a failed request, since HAProxy may be reloading, and ignore an older response from a lagging
+    // node.
     auto next = attempt(cluster, to(contract::kListBalancers));
     if (is_success(next) && next->revision >= list->revision) list = std::move(next);
   }
@@ -159,7 +162,7 @@ int set_shared_certificate(Cluster& cluster, const ChainOptions& options) {
   return await_shared_certificate(cluster, std::move(list), timeout);
 }
 
-// --yes is no agreement, since scripts pass it to every command.
+// --yes doesn't accept the terms, because scripts pass it to every command.
 void agree_to_acme_terms(const Cluster& cluster, contract::AcmeRequest& request) {
   if (request.agree_terms) return;
   const std::string terms = request.directory == kLetsEncrypt
@@ -169,8 +172,8 @@ void agree_to_acme_terms(const Cluster& cluster, contract::AcmeRequest& request)
   request.agree_terms = true;
 }
 
-// Lines such as NAME=VALUE, as in a file for a shell or for systemd. No message quotes a line, which may be
-// secret.
+// Reads NAME=VALUE lines, as in an environment file for a shell or for systemd. Error messages never quote a
+// line, because it may contain a secret.
 std::vector<std::string> read_dns_settings(const std::string& file) {
   std::vector<std::string> settings;
   std::istringstream lines(plain_text(or_stop(read_input(file, limits::kAccountBodyBytesMax), "", kUsage)));

@@ -53,7 +53,7 @@ void add_bundled_node(json::Writer& out, Cluster& cluster, const findings::Exami
   out.field("metrics", ask(to(contract::kGetMetrics)).body).end();
 }
 
-// Without the history of changes, which names users.
+// Omits the history of the settings, because it contains user names.
 void add_bundled_settings(json::Writer& out, Cluster& cluster, const contract::ClusterStatus& status) {
   if (!status.healthy || cluster.token().empty()) return;
   const auto settings = attempt(cluster, to(contract::kGetConfig));

@@ -10,7 +10,8 @@
 
 namespace patronus::ctl {
 
-// Asks the nodes that were examined, after Cluster::ask_status(). Throws Stop if the file can't be written.
+// Collects reports from the nodes in `examined`, and writes them to a new file. Call Cluster::ask_status()
+// first. Throws Stop if the file can't be written.
 void write_bundle(const std::string& path, Cluster& cluster, const std::vector<findings::Examined>& examined,
                   const std::vector<findings::Finding>& found);
 

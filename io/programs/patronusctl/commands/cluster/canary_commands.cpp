@@ -1,4 +1,5 @@
-// patronusctl node weight and upgrade check: tries a new program on one node, with few clients.
+// patronusctl node weight and upgrade check. They test a new release on one node, the canary, with a small
+// share of the clients.
 #include <algorithm>
 #include <chrono>
 #include <iostream>
@@ -28,12 +29,13 @@ using findings::CanaryCheck;
 using findings::Comparison;
 using Clock = std::chrono::steady_clock;
 
-constexpr auto kLookInterval = std::chrono::milliseconds(100);
+constexpr auto kCanaryPollInterval = std::chrono::milliseconds(100);
 // States are compared once in each interval, and the result is reported a moment later.
 constexpr Duration kComparisonTimeout = 3 * limits::kComparisonInterval;
-// For this long after a start, the others may still show the report of a node's former process.
+// For this long after a node restarts, the other nodes may still return the report of its previous process.
 constexpr auto kFormerReportTime = std::chrono::seconds(3);
-// A load balancer may send a request to the very node that fails.
+// A load balancer may send a request to the failing canary itself, so a request that gets a 5xx status is
+// repeated.
 constexpr int kAttemptsPastCanary = 7;
 
 struct CanaryOptions {
@@ -61,14 +63,15 @@ int set_node_weight(Cluster& cluster, const CanaryOptions& options) {
                                        : " out of 100; HAProxy distributes new clients by weight"));
 }
 
-Answer<contract::NodeWithReport> look_at_node(Cluster& cluster, const std::string& id) {
+Answer<contract::NodeWithReport> fetch_node_report(Cluster& cluster, const std::string& id) {
   return Answer<contract::NodeWithReport>(ask_past_canary(cluster, to(contract::kGetNode, id)));
 }
 
-// Watches the nodes for a while.
-class CanaryTrial {
+// Monitors the nodes for a while, and compares the canary's errors, latency and state with those of the
+// voters.
+class CanaryMonitor {
  public:
-  CanaryTrial(Cluster& cluster, std::string canary, const contract::ClusterStatus& status)
+  CanaryMonitor(Cluster& cluster, std::string canary, const contract::ClusterStatus& status)
       : cluster_(cluster), canary_(std::move(canary)), began_at_(status.commit_index) {
     for (const contract::NodeView& node : status.nodes) {
       if (node.voter || node.id == canary_) addresses_[node.id] = node.address;
@@ -84,7 +87,7 @@ class CanaryTrial {
            Clock::now() < (state.result == Comparison::kGood ? end : end + kComparisonTimeout)) {
       if (Clock::now() < settles) follow_new_processes();
       send_requests();
-      std::this_thread::sleep_for(kLookInterval);
+      std::this_thread::sleep_for(kCanaryPollInterval);
       state = check_state();
     }
     return with_traffic(std::move(state));
@@ -92,10 +95,11 @@ class CanaryTrial {
 
  private:
   contract::NodeReport report_of(const std::string& id) {
-    return look_at_node(cluster_, id).result.report.value_or(contract::NodeReport());
+    return fetch_node_report(cluster_, id).result.report.value_or(contract::NodeReport());
   }
 
-  // Of all nodes, since one that has just started may have answered without the others' reports.
+  // Replaces the baseline report of each node that has a new process. This covers all nodes, because a node
+  // that has just started may have responded without the other nodes' reports.
   void follow_new_processes() {
     for (auto& [id, first] : first_) {
       contract::NodeReport report = report_of(id);
@@ -103,8 +107,8 @@ class CanaryTrial {
     }
   }
 
-  // So that a cluster without clients can be judged too. Behind a load balancer, the nodes may be out of
-  // reach.
+  // Sends a read to each node, so that a cluster without clients also has statistics. Skips nodes that were
+  // unreachable, as they may be behind a load balancer.
   void send_requests() {
     for (auto& [id, address] : addresses_) {
       if (!address.empty() &&
@@ -115,7 +119,7 @@ class CanaryTrial {
   }
 
   CanaryCheck check_state() {
-    const auto node = look_at_node(cluster_, canary_);
+    const auto node = fetch_node_report(cluster_, canary_);
     if (node->diverged) return {"state", Comparison::kWorse, "differs from the majority"};
     if (is_success(node) && !node->healthy)
       return {"state", Comparison::kWorse, "the node is down or unreachable"};
@@ -145,8 +149,9 @@ class CanaryTrial {
 
   Cluster& cluster_;
   std::string canary_;
-  std::optional<Index> began_at_;                 // the commit index
+  std::optional<Index> began_at_;                 // the commit index when the check began
   std::map<std::string, std::string> addresses_;  // by id; empty if this program doesn't reach the node
+  // Each node's baseline report, by node id.
   std::map<std::string, contract::NodeReport> first_;
 };
 
@@ -154,7 +159,7 @@ std::string comparison_name(Comparison result) {
   return list_items(findings::kComparisons.choices).at(static_cast<size_t>(result));
 }
 
-struct CanaryVerdict {
+struct CanaryResult {
   BODY();
   std::string FIELD(node);
   Comparison overall = Comparison::kUnknown;
@@ -163,9 +168,9 @@ struct CanaryVerdict {
   std::vector<CanaryCheck> FIELD(checks);
 };
 
-void print_checks(const Cluster& cluster, const CanaryVerdict& verdict) {
-  cluster.printer().result(contract::to_json(verdict), [&] {
-    const auto& [id, overall, is_taken_out, checks] = verdict;
+void print_checks(const Cluster& cluster, const CanaryResult& outcome) {
+  cluster.printer().result(contract::to_json(outcome), [&] {
+    const auto& [id, overall, is_taken_out, checks] = outcome;
     Table rows;
     for (const CanaryCheck& check : checks)
       rows.push_back({check.name, comparison_name(check.result), check.text});
@@ -185,7 +190,7 @@ int check_canary(Cluster& cluster, const CanaryOptions& options) {
   const std::optional<Duration> duration = parse_duration(options.duration);
   if (!duration)
     throw Stop{kUsage, "invalid --for '" + options.duration + "': expected a duration such as 30s or 5m"};
-  const auto found = look_at_node(cluster, options.node);
+  const auto found = fetch_node_report(cluster, options.node);
   if (found.status != 200) return explain(found);
   const Answer<contract::ClusterStatus> status(ask_past_canary(cluster, to(contract::kGetStatus)));
   if (!status->is_complete() || !status->healthy)
@@ -193,7 +198,7 @@ int check_canary(Cluster& cluster, const CanaryOptions& options) {
                "cannot evaluate the node because the cluster has no leader; see patronusctl doctor"};
   std::cerr << "monitoring the nodes for at least " << spell_duration(*duration)
             << ", until their states have been compared\n";
-  const std::vector<CanaryCheck> checks = CanaryTrial(cluster, options.node, *status).run(*duration);
+  const std::vector<CanaryCheck> checks = CanaryMonitor(cluster, options.node, *status).run(*duration);
   const Comparison overall = std::ranges::max(checks, {}, &CanaryCheck::result).result;
   const bool takes_out = overall == Comparison::kWorse && !options.dry_run && found->voter;
   const HttpReply weighed = takes_out ? put_weight(cluster, options.node, 0) : HttpReply();

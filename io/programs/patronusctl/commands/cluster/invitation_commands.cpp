@@ -29,20 +29,20 @@ struct UninviteOptions {
   bool dry_run = false;
 };
 
-contract::InvitationRequest invitation_wanted(const InviteOptions& options) {
-  const std::optional<Duration> life = parse_duration(options.expires);
-  if (!life || *life < limits::kJoinTokenLifeMin || *life > limits::kJoinTokenLifeMax)
+contract::InvitationRequest invitation_request(const InviteOptions& options) {
+  const std::optional<Duration> ttl = parse_duration(options.expires);
+  if (!ttl || *ttl < limits::kJoinTokenLifeMin || *ttl > limits::kJoinTokenLifeMax)
     throw Stop{kUsage, "invalid --expires '" + options.expires +
                            "': expected a duration from 1s to 7d, such as 30m or 12h"};
   contract::InvitationRequest request;
   request.kind = ascii_lower(options.kind) == "balancer" ? InvitationKind::kBalancer : InvitationKind::kNode;
   request.count = options.count;
-  request.expires_in_seconds = std::chrono::ceil<std::chrono::seconds>(*life).count();
+  request.expires_in_seconds = std::chrono::ceil<std::chrono::seconds>(*ttl).count();
   return request;
 }
 
 int invite_machines(Cluster& cluster, const InviteOptions& options) {
-  const contract::InvitationRequest request = invitation_wanted(options);
+  const contract::InvitationRequest request = invitation_request(options);
   const bool is_for_balancers = request.kind == InvitationKind::kBalancer;
   const auto made = call(cluster, to(contract::kCreateJoinToken).with(request));
   const std::string until = "until " + shown(made->expires_at);
@@ -66,7 +66,7 @@ int list_invitations(Cluster& cluster) {
 
 int uninvite_machines(Cluster& cluster, const UninviteOptions& options) {
   const std::string id(trimmed(options.id));
-  // It is a secret, and must not get into a URL or a message.
+  // The user has passed the join token. It is a secret, and must not get into a URL or a message.
   if (id.contains('@'))
     throw Stop{kUsage,
                "expected an invitation id, not the token; to find the id, run patronusctl node invitations"};

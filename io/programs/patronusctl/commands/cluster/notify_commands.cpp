@@ -38,7 +38,7 @@ std::string notify_kind_name(contract::NotifyKind kind) {
   return position < names.size() ? names[position] : "unknown";
 }
 
-// Without the line end that an editor or echo adds.
+// Reads a file, and removes the trailing newlines that an editor or echo adds.
 std::string notify_file_text(const std::string& path) {
   std::string text =
       plain_text(or_stop(read_input(path, 2 * contract::kNotifyAuthorityBytesMax), "", kUsage));
@@ -65,7 +65,8 @@ contract::DesiredNotifyTarget desired_notify_target(const NotifyOptions& options
   return target;
 }
 
-// Prints the result for people, and adds it to `results` for programs. Returns whether it was delivered.
+// Sends a test notification. Prints the result as text, and appends it to `results` for JSON output. Returns
+// whether it was delivered.
 bool send_notify_test(Cluster& cluster, const std::string& name, const std::string& node,
                       picojson::array& results) {
   const auto test = call(cluster, to(contract::kTestNotifyTarget, name).query("node", node));

@@ -26,7 +26,7 @@ using findings::ChecklistItem;
 using findings::Installation;
 using findings::ThisMachine;
 
-ThisMachine look_at_machine() {
+ThisMachine inspect_this_machine() {
   const NodePlace layout;
   ThisMachine here{.is_node = is_there(layout.config_file()), .name = uv::host_name()};
   // Other users can't look into root's home directory.
@@ -58,7 +58,7 @@ Installation gather_installation(Cluster& cluster) {
         attempt(cluster, to(contract::kGetNode, id)).result.report;
     return report ? std::optional(report->is_first_node) : std::nullopt;
   });
-  all.machine = look_at_machine();
+  all.machine = inspect_this_machine();
   all.now_ms = now() * 1000;
   return all;
 }

@@ -16,7 +16,7 @@ namespace {
 
 using contract::Upgrade;
 
-constexpr auto kRiseTimeout = std::chrono::seconds(15);
+constexpr auto kVersionRaiseTimeout = std::chrono::seconds(15);
 
 std::string upgrade_sentence(const Upgrade& upgrade) {
   const std::string text = "the cluster is " + std::string(upgrade.held ? "held " : "") + "at version " +
@@ -50,8 +50,8 @@ int hold_upgrade(Cluster& cluster) {
   return print_upgrade(cluster, cluster.ask(to(contract::kHoldUpgrade).repeatable()));
 }
 
-// As far as it can: a node may speak less than the newest version.
-bool has_risen(const Upgrade& upgrade) {
+// Whether the cluster version is as high as it can get: a node may not support the newest version.
+bool is_version_raised(const Upgrade& upgrade) {
   return upgrade.state == Upgrade::State::kDone ||
          std::ranges::count(upgrade.nodes, upgrade.cluster_version, &contract::Speaker::speaks) > 0;
 }
@@ -59,8 +59,8 @@ bool has_risen(const Upgrade& upgrade) {
 int finish_upgrade(Cluster& cluster) {
   if (!may_go_on(cluster, "finish the upgrade, after which nodes can no longer be downgraded")) return kUsage;
   HttpReply reply = cluster.ask(to(contract::kFinishUpgrade).repeatable());
-  const auto until = std::chrono::steady_clock::now() + kRiseTimeout;
-  while (reply.status == 200 && !has_risen(Answer<Upgrade>(reply).result)) {
+  const auto until = std::chrono::steady_clock::now() + kVersionRaiseTimeout;
+  while (reply.status == 200 && !is_version_raised(Answer<Upgrade>(reply).result)) {
     if (std::chrono::steady_clock::now() > until) {
       (void)print_upgrade(cluster, reply);
       throw Stop{kError,

@@ -23,7 +23,8 @@ struct ListedProcess {
   pid_t session = 0;
 };
 
-// By their parents. The format is that of proc_pid_stat(5); a name may contain anything.
+// Lists all processes, keyed by parent pid. It parses proc_pid_stat(5), whose command name may contain any
+// character, including ')'.
 std::multimap<pid_t, ListedProcess> all_processes() {
   std::multimap<pid_t, ListedProcess> all;
   std::error_code error;

@@ -1,4 +1,4 @@
-// The processes that this one has started, directly or not.
+// Finds and kills the descendants of this process: its children, their children, and so on.
 #pragma once
 
 #include <sys/types.h>
@@ -9,13 +9,15 @@
 
 namespace patronus::ctl {
 
-// Orphans among them stay descendants of this process.
+// Makes this process a subreaper, so that an orphaned descendant is reparented to it and not to init.
 void adopt_orphans();
 
-// Those that have not ended. With `session`, without daemons: only those in this session.
+// The descendants that are still running. With `session`, only the descendants in that session, which
+// excludes daemons.
 [[nodiscard]] std::vector<pid_t> descendants(std::optional<pid_t> session = std::nullopt);
 
-// Kills these, and what they start meanwhile. Gives up on those that this user may not kill.
+// Sends SIGKILL to descendants(session), and to the processes that they start meanwhile. Skips processes that
+// this user may not kill.
 void kill_descendants(std::optional<pid_t> session = std::nullopt);
 
 }  // namespace patronus::ctl

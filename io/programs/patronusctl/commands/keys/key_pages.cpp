@@ -21,7 +21,7 @@ void read_keys(Cluster& cluster, const std::string& ns, std::string* revision,
     }
     if (page.status != 200) throw Stop{explain(page)};
     for (const contract::KeyItem& item : page->items) take(item);
-    if (shows_progress) progress.tell(count += page->items.size(), "read");
+    if (shows_progress) progress.print_if_due(count += page->items.size(), "read");
     cursor = page->cursor;
     if (revision != nullptr) *revision = shown(page->revision);
   } while (!cursor.empty());

@@ -1,4 +1,4 @@
-// Reads all keys of a namespace, and says how far long work on keys is.
+// Reads all keys of a namespace, and reports the progress of long operations on keys.
 #pragma once
 
 #include <chrono>
@@ -15,7 +15,7 @@ namespace patronus::ctl {
 
 class KeyProgress {
  public:
-  void tell(size_t count, const char* what) {
+  void print_if_due(size_t count, const char* what) {
     if (timer_.is_due()) print_error(std::to_string(count) + " keys " + what);
   }
 
@@ -23,7 +23,8 @@ class KeyProgress {
   ProgressTimer timer_;
 };
 
-// Calls `take` with each key. With `revision`, all pages are of one revision, which is stored there.
+// Calls `take` with each key. If `revision` isn't null, all pages are read at one revision, which is stored
+// in it.
 void read_keys(Cluster& cluster, const std::string& ns, std::string* revision,
                const std::function<void(const contract::KeyItem&)>& take, bool shows_progress = true);
 

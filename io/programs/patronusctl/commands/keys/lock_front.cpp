@@ -26,8 +26,9 @@ sigset_t only(int number) {
   return mask;
 }
 
-// A signal to the process group has reached the command already, and must not be passed on. Nothing in a
-// signal says whom it was for. So another process of the group is asked whether it has got it too.
+// A signal to the process group has already reached the command, and must not be forwarded. A signal doesn't
+// show whether it was sent to the process or to its group. So the witness, a helper process in the same
+// group, reports whether it has received the signal too.
 class Witness {
  public:
   Witness() {
@@ -48,7 +49,7 @@ class Witness {
   Witness& operator=(const Witness&) = delete;
 
   [[nodiscard]] bool has_got(int number) const {
-    // It was stopped with the group if only this process was continued.
+    // If the group was stopped and only this process was continued, the witness is still stopped.
     siginfo_t stop{};
     if (pid_ > 0 && ::waitid(P_PID, static_cast<id_t>(pid_), &stop, WSTOPPED | WNOHANG) == 0 &&
         stop.si_pid == pid_) {
@@ -70,10 +71,10 @@ class Witness {
     ::prctl(PR_SET_NAME, "lock-witness");
     close_inherited_descriptors();
     // The kernel signals the members of a group one after the other.
-    constexpr timespec kPatience{0, 10'000'000};
+    constexpr timespec kSignalTimeout{0, 10'000'000};
     for (int number = 0; ::recv(socket, &number, sizeof number, 0) > 0;) {
       const sigset_t mask = only(number);
-      const bool has = ::sigtimedwait(&mask, nullptr, &kPatience) == number;
+      const bool has = ::sigtimedwait(&mask, nullptr, &kSignalTimeout) == number;
       (void)::send(socket, &has, sizeof has, MSG_NOSIGNAL);
     }
     ::_exit(0);
@@ -83,7 +84,7 @@ class Witness {
   int socket_ = -1;
 };
 
-// Returns when this process is continued.
+// Suspends this process with the stop signal `number`. Returns when the process is continued.
 void stop_by(int number) {
   const sigset_t mask = only(number);
   const auto before = std::signal(number, SIG_DFL);
@@ -93,10 +94,10 @@ void stop_by(int number) {
   std::signal(number, before);
 }
 
-// Returns the keeper's status.
+// Forwards signals to the keeper process until it exits. Returns its wait status.
 int follow(pid_t keeper, const Witness& witness, const sigset_t& signals) {
   close_inherited_descriptors();
-  int stop = 0;  // is done once no later report is waiting
+  int stop = 0;  // a stop signal to raise once no other signal is pending
   while (true) {
     int status = 0;
     if (::waitpid(keeper, &status, WNOHANG | WUNTRACED) == keeper) {

@@ -1,4 +1,5 @@
-// The process of "patronusctl lock run" that its caller sees (locked_process.h).
+// "patronusctl lock run" has two processes (see locked_process.h). The front is the process that the caller
+// has started, and it forwards signals. Its child, the keeper, renews the lock and runs the command.
 #pragma once
 
 #include <sys/types.h>
@@ -7,8 +8,8 @@
 
 namespace patronus::ctl {
 
-// Runs `keep` in a child, the keeper, with all signals blocked. It gets this process's id, and returns a
-// status as waitpid() does, with which both processes end. Returns only if no child can be started.
+// Forks the keeper, which calls `keep` with the front's pid and with all signals blocked. `keep` returns a
+// wait status, and both processes exit with that status. Returns only if fork() fails.
 void stand_for(const std::function<int(pid_t front)>& keep);
 
 }  // namespace patronus::ctl

@@ -19,7 +19,7 @@ namespace {
 
 struct NamespaceOptions {
   std::string name;
-  std::vector<std::string> names;  // of set
+  std::vector<std::string> names;  // for namespace set
   FieldOptions fields;
   std::string preset;
   bool is_public = false;
@@ -119,7 +119,7 @@ int set_namespaces(Cluster& cluster, const NamespaceOptions& options) {
   return kOk;
 }
 
-// Gives the grantee this access, or removes its grant if that is empty.
+// Adds or replaces the grantee's grant. Removes the grant if `grant.access` is empty.
 void change_grant(const contract::Grant& grant, const std::string& grantee, contract::Namespace& space) {
   if (!space.grants) throw Stop{kNotAllowed, "only administrators can change grants"};
   auto at = std::ranges::find_if(*space.grants, [&](const contract::Grant& existing) {
@@ -167,7 +167,7 @@ int revoke_access(Cluster& cluster, const NamespaceOptions& options) {
   return update_grant(cluster, without);
 }
 
-// Says what would be deleted, and asks. Ends the verb if nothing must be deleted.
+// Asks the user to confirm the deletion. Throws Stop after a dry run, or if the user declines.
 void confirm_deletion(Cluster& cluster, const NamespaceOptions& options, bool with_settings) {
   const auto space = call(cluster, to(contract::kGetNamespace, options.name));
   const std::string step = "delete " + keys_text(space->usage.keys) +

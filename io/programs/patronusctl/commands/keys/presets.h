@@ -5,8 +5,8 @@
 
 namespace patronus::ctl {
 
-// The API server compacts every five minutes, to the revision of five minutes ago. Until then, the budget
-// must not be used up.
+// Every five minutes, the Kubernetes API server compacts the revisions that are older than five minutes. The
+// history must be large enough to keep all revisions until then.
 inline constexpr uint64_t kKubernetesHistoryBytes = uint64_t{256} * 1024 * 1024;
 
 }  // namespace patronus::ctl

@@ -49,8 +49,8 @@ struct FileKey {
 };
 using FileKeys = std::map<std::string, FileKey>;
 
-// A list lacks the bytes of long strings. This makes the item a plain one, unless it is too large for that or
-// has changed since it was listed.
+// A key list omits the values of long Redis strings. This fetches the value, and returns the item as a plain
+// key. It returns the item unchanged if the value is too large, or has changed since it was listed.
 contract::KeyItem with_long_value(Cluster& cluster, const std::string& ns, contract::KeyItem item) {
   if (item.type != "string" || item.size > limits::kWideValueBytesMax) return item;
   const auto read =
@@ -90,7 +90,7 @@ class SkippedKeys {
   std::map<std::string, std::pair<size_t, std::string>> kinds_;  // how many keys, and the first one
 };
 
-// A name without keys, settings and application is probably mistyped.
+// A namespace that has no keys, no settings and no application is probably a typo.
 void require_namespace(Cluster& cluster, const std::string& ns) {
   const auto space = call(cluster, to(contract::kGetNamespace, ns).query("consistency", "linearizable"));
   if (space->usage.keys == 0 && !space->mod_revision && space->application.empty())
@@ -149,7 +149,7 @@ int export_keys(Cluster& cluster, const StateFileOptions& options) {
   return kOk;
 }
 
-// From the field `name`, or from `name`_base64.
+// Reads bytes from the field `name`, or decodes them from the field `name`_base64.
 std::string bytes_in(json::Fields& in, const std::string& name, size_t bytes_max) {
   if (!in.has(name + "_base64")) return in.required_string(name, {.bytes_max = bytes_max});
   std::optional<std::string> bytes =
@@ -160,7 +160,7 @@ std::string bytes_in(json::Fields& in, const std::string& name, size_t bytes_max
   return std::move(bytes).value_or("");
 }
 
-// An item of a file, or of the API's list.
+// Parses an item of an export file, or of the API's key list, into the key's name and content.
 std::pair<std::string, FileKey> read_file_key(json::Fields& in) {
   for (const char* ignored : {"create_revision", "mod_revision", "version", "lease"})
     (void)in.optional_value(ignored);
@@ -197,7 +197,7 @@ FileKeys keys_of_file(const std::string& path) {
   throw Stop{kError, "nothing was imported; the file contains " + counted(in.errors().size(), "error")};
 }
 
-// Writes as many keys from `next` on as fit into one batch.
+// Builds a batch of puts for as many keys as fit, starting at `next`, and advances `next` past them.
 contract::Batch next_batch(FileKeys::const_iterator& next, FileKeys::const_iterator end) {
   contract::Batch batch;
   size_t bytes = 0;
@@ -220,7 +220,7 @@ void write_keys(Cluster& cluster, const std::string& ns, const FileKeys& keys) {
     if (reply.status != 200)
       throw Stop{explain(reply), shown(written) + " of " + shown(keys.size()) +
                                      " keys were written; run the same command again to resume"};
-    progress.tell(written += batch.then.size(), "written");
+    progress.print_if_due(written += batch.then.size(), "written");
   }
 }
 

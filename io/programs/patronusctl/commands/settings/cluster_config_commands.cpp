@@ -28,7 +28,7 @@ namespace patronus::ctl {
 namespace {
 
 using contract::ClusterConfig;
-// By the settings' names. nullopt stands for the default.
+// New values by setting name. nullopt resets a setting to its default.
 using DesiredSettings = std::map<std::string, std::optional<std::string>>;
 
 // A node that has just started reports its memory within two seconds.
@@ -76,7 +76,7 @@ std::string for_people(const std::string& name, const std::string& value) {
   return name == kQuotaSetting ? rounded_size(bytes_in(value)) : value;
 }
 
-// The nodes that have a value of their own, which differs.
+// Lists the nodes that override this setting with a different value, as "node: value; node: value".
 std::string overrides_of(const ClusterConfig& config, const std::string& name) {
   std::string text;
   for (const contract::SettingOverride& entry : config.overrides) {
@@ -104,7 +104,7 @@ int get_settings(Cluster& cluster, const SettingsOptions& options) {
                       : tell(cluster, config, value_in(*config, name));
 }
 
-// Repeats it while the cluster refuses it for a reason that passes.
+// Sends the request, and retries for a few seconds while the cluster refuses it for a temporary reason.
 Answer<ClusterConfig> send_change(Cluster& cluster, const Question& request) {
   const auto until = std::chrono::steady_clock::now() + kReportTimeout;
   while (true) {
@@ -212,7 +212,7 @@ int show_settings_history(Cluster& cluster) {
   return kOk;
 }
 
-// Of the settings that were changed later.
+// The values at `version` of the settings that have changed since that version.
 DesiredSettings values_at(Cluster& cluster, uint64_t version) {
   DesiredSettings values;
   const auto history = attempt(cluster, to(contract::kGetConfigHistory));

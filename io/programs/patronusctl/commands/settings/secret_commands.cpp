@@ -93,7 +93,7 @@ int show_secrets(Cluster& cluster) {
   return print_secrets(cluster, call(cluster, to(contract::kGetSecrets)));
 }
 
-int post_patiently(Cluster& cluster, const Question& request) {
+int post_with_retries(Cluster& cluster, const Question& request) {
   const auto until = std::chrono::steady_clock::now() + kSecretTimeout;
   HttpReply reply = cluster.ask(request);
   while (reply.status == 409 && problem_of(reply).retryable && std::chrono::steady_clock::now() < until) {
@@ -115,7 +115,7 @@ int switch_to_new_secret(Cluster& cluster, const SecretOptions& options) {
                                   "the same secret on all nodes, or specify its fingerprint"};
     fingerprint = *names.begin();
   }
-  const int code = post_patiently(cluster, to(contract::kSwitchSecret).with({fingerprint}).repeatable());
+  const int code = post_with_retries(cluster, to(contract::kSwitchSecret).with({fingerprint}).repeatable());
   const Answer<contract::KitStatus> kit = attempt(cluster, to(contract::kGetKit));
   if (!kit->targets.empty() && kit->made_at.unix_ms == 0)
     print_warning(
@@ -139,7 +139,7 @@ int retire_previous_secret(Cluster& cluster, const SecretOptions& options) {
   warn_of_outdated_kit(cluster);
   if (options.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kUsage;
-  return post_patiently(cluster, to(contract::kRetireSecret).with({}).repeatable());
+  return post_with_retries(cluster, to(contract::kRetireSecret).with({}).repeatable());
 }
 
 int rotate_key(Cluster& cluster) {

@@ -25,7 +25,7 @@ namespace {
 using contract::AuthorityProgress;
 using contract::AuthorityStep;
 
-constexpr auto kStepLook = std::chrono::milliseconds(500);
+constexpr auto kAuthorityPollInterval = std::chrono::milliseconds(500);
 constexpr std::array kStepTexts{"step 1 of 3: trusting both CAs",
                                 "step 2 of 3: switching to certificates from the new CA",
                                 "step 3 of 3: removing the old CA"};
@@ -35,13 +35,14 @@ class Replacement {
   Replacement(const Connection& connection, const ReplaceOptions& options, Duration timeout)
       : connection_(connection),
         options_(options),
-        patience_(timeout),
+        timeout_(timeout),
         next_(below(options.directory, "next")) {}
 
   int run() {
     std::optional<contract::AuthorityChange> change = ask(to(contract::kGetAuthorityChange)).change;
     read_next(change && change->step != AuthorityStep::kDone);
-    if (!change || change->authorities != tls::with_authorities(wanted_.authorities, wanted_.node_authority))
+    if (!change ||
+        change->authorities != tls::with_authorities(request_.authorities, request_.node_authority))
       change = take(AuthorityStep::kTrust);
     while (change->step != AuthorityStep::kDone) {
       print_error(kStepTexts.at(std::to_underlying(change->step)));
@@ -59,7 +60,7 @@ class Replacement {
   }
 
  private:
-  // With a new client each time, since the file of authorities changes.
+  // Uses a new client for each request, because the file of trusted CAs changes between the steps.
   template <typename Body>
   [[nodiscard]] AuthorityProgress ask(const Request<AuthorityProgress, Body>& request) const {
     Cluster cluster(connection_);
@@ -69,9 +70,9 @@ class Replacement {
 
   [[nodiscard]] std::string own_authorities() const { return Cluster(connection_).ca(); }
 
-  void read_next(bool is_under_way) {
+  void read_next(bool is_in_progress) {
     if (!is_there(below(next_, kCertificateFile))) {
-      if (is_under_way)
+      if (is_in_progress)
         throw Stop{kConflict,
                    "a CA replacement is in progress, but '" + next_ +
                        "' doesn't exist; run this command with the directory that it was started with"};
@@ -80,28 +81,29 @@ class Replacement {
       or_stop(remove_file(below(next_, kSecretFile)));
       print_error("created a new CA in '" + next_ + "'");
     }
-    wanted_.authorities = or_stop(read_text(below(next_, kCertificateFile)));
-    wanted_.node_authority =
+    request_.authorities = or_stop(read_text(below(next_, kCertificateFile)));
+    request_.node_authority =
         or_stop(read_text(below(next_, kNodeAuthorityFile))
                     .suffixed("; it must contain the certificate and key of a CA that signs for the nodes"));
-    wanted_.revocations = uv::pem_in(below(next_, kListFile));
+    request_.revocations = uv::pem_in(below(next_, kListFile));
     const std::string old = uv::pem_in(below(options_.directory, kCertificateFile));
-    wanted_.retired = tls::with_authorities(old.empty() ? uv::pem_in(own_authorities()) : old);
-    wanted_.force = options_.force;
+    request_.retired = tls::with_authorities(old.empty() ? uv::pem_in(own_authorities()) : old);
+    request_.force = options_.force;
   }
 
   contract::AuthorityChange take(AuthorityStep step) {
-    wanted_.step = step;
-    return ask(to(contract::kTakeAuthorityStep).with(wanted_).repeatable())
+    request_.step = step;
+    return ask(to(contract::kTakeAuthorityStep).with(request_).repeatable())
         .change.value_or(contract::AuthorityChange{});
   }
 
-  // Even with --force, those that can follow get their time.
+  // Waits until all machines have applied the current step. Even with --force, it skips machines only after
+  // the timeout.
   void wait_for_all() const {
-    const auto end = std::chrono::steady_clock::now() + patience_;
+    const auto end = std::chrono::steady_clock::now() + timeout_;
     AuthorityProgress progress = ask(to(contract::kGetAuthorityChange));
     while (!progress.waiting.empty() && std::chrono::steady_clock::now() < end) {
-      std::this_thread::sleep_for(kStepLook);
+      std::this_thread::sleep_for(kAuthorityPollInterval);
       progress = ask(to(contract::kGetAuthorityChange));
     }
     if (progress.waiting.empty()) return;
@@ -126,7 +128,8 @@ class Replacement {
     return may_go_on(connection_, "switch to the new CA, which locks out clients that don't trust it");
   }
 
-  // The next CA stays until all is copied, so this can be repeated.
+  // Copies the new CA into the CA directory, and keeps the old files in previous/. next/ is deleted last, so
+  // an interrupted call can be repeated.
   [[nodiscard]] Rows install_next() const {
     const std::string previous = below(options_.directory, "previous");
     or_stop(make_directory(previous));
@@ -152,9 +155,9 @@ class Replacement {
 
   const Connection& connection_;
   const ReplaceOptions& options_;
-  Duration patience_;
+  Duration timeout_;
   std::string next_;
-  contract::AuthorityStepRequest wanted_;
+  contract::AuthorityStepRequest request_;
 };
 
 }  // namespace

@@ -96,7 +96,7 @@ std::optional<std::string> by_solicitation(const Network& address, unsigned inte
   if (::setsockopt(socket.fd(), IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &kNeighbourHopLimit, sizeof(int)) != 0)
     return std::nullopt;
   const std::string_view target = address.address_bytes();
-  // The solicited-node multicast address ends like the wanted one.
+  // The solicited-node multicast address ends with the last three bytes of the target address.
   const std::string group = std::string("\xff\2\0\0\0\0\0\0\0\0\0\1\xff"sv).append(target.substr(13));
   sockaddr_in6 to{};
   to.sin6_family = AF_INET6;

@@ -9,7 +9,8 @@
 namespace patronus::ctl {
 namespace {
 
-// HAProxy keeps variables when it reloads, so the file remembers which ones are its own.
+// HAProxy keeps its environment across reloads. So the generated file lists the variables that it sets in
+// LEARNED, and unsets them on the next load.
 constexpr const char* kForgetLearned =
     "    # Ports for Redis and etcd clients, as the cluster's settings say. Variables of the service win.\n"
     "    .if defined(LEARNED)\n"
@@ -75,7 +76,7 @@ BalancerPorts balancer_ports(const contract::JoinAnswer& cluster, const std::str
                              const std::string& present, const std::function<bool(const Address&)>& is_free,
                              const PortsAround& around) {
   BalancerPorts ports;
-  // The new ports are on no more interfaces than HTTPS.
+  // Bind the new ports to the same host address as HTTPS, so that they are not more exposed.
   const std::string host = host_of_https(defaults);
   const auto open = [&](const std::string& variable, uint16_t port, const std::string& options) {
     const std::string bind = host + ":" + std::to_string(port) + options;
@@ -98,7 +99,8 @@ BalancerPorts balancer_ports(const contract::JoinAnswer& cluster, const std::str
     const std::string variable = is_redis ? "FRONT_REDIS" : "FRONT_ETCD";
     ports.text += node_lines(variable, cluster.nodes, is_redis);
     if (variable_in(defaults, variable)) continue;
-    // Also if it is free: the node may not have opened it yet. Clients of etcd use the nodes anyway.
+    // Leave the port to the local node even if it is free now: the node may not have opened it yet. etcd
+    // needs no warning, because its clients can connect to the nodes directly.
     if (has_port(around.own_nodes, is_redis, port)) {
       if (is_redis) ports.warnings.push_back(node_has_port_warning(port));
       continue;

@@ -18,15 +18,16 @@ struct BalancerPorts {
   std::vector<std::string> warnings;  // about ports that stay closed
 };
 
-// What only an enrolled load balancer heeds.
+// Further inputs that apply only to an enrolled load balancer.
 struct PortsAround {
-  bool has_http = false;                          // port 80
-  bool needs_http = false;                        // so it is a problem if that is in use
+  bool has_http = false;                          // open port 80 if it is free
+  bool needs_http = false;                        // warn if port 80 is in use
   std::vector<contract::Machine> own_nodes = {};  // on this machine; they keep their ports
 };
 
-// `defaults` is the content of /etc/default/haproxy, whose variables win, and `present` that of patronus.cfg.
-// HAProxy doesn't start if one of its ports is in use, so such a port is left out.
+// Generates the settings that open the ports. `defaults` is the content of /etc/default/haproxy, whose
+// variables take precedence, and `present` is the current content of patronus.cfg. HAProxy doesn't start if
+// one of its ports is in use, so such a port is left out.
 [[nodiscard]] BalancerPorts balancer_ports(const contract::JoinAnswer& cluster, const std::string& defaults,
                                            const std::string& present,
                                            const std::function<bool(const Address&)>& is_free,
@@ -34,9 +35,9 @@ struct PortsAround {
 
 [[nodiscard]] std::string node_has_port_warning(uint16_t port);
 
-// The value of a variable in such `defaults`.
+// The value of a variable in `defaults`, the content of /etc/default/haproxy; nullopt if it isn't set.
 [[nodiscard]] std::optional<std::string> variable_in(const std::string& defaults, const std::string& name);
-// Of the first address in FRONT_BIND. Empty: all interfaces.
+// The host of the first address in FRONT_BIND. An empty host means all interfaces.
 [[nodiscard]] std::string host_of_https(const std::string& defaults);
 
 }  // namespace patronus::ctl

@@ -50,7 +50,8 @@ std::string failure_of(const HttpReply& reply) {
 }
 
 HttpClient client_of_nodes(Duration timeout) {
-  // Without usable lists it must still be able to fetch others.
+  // If the revocation lists are unusable, connect without them: the client must still be able to fetch new
+  // lists.
   const auto revoked = read_revoked_nodes("", kAuthoritiesFile);
   return {kAuthoritiesFile, timeout, revoked.ok() ? *revoked : nullptr};
 }

@@ -36,7 +36,7 @@ Site site_of(const Enrolment& self) {
                                    read_text(shared_file(kPackagedScript)).value_or(""))};
 }
 
-// Without what changes all the time or has a file of its own.
+// The configuration without the fields that change often or are stored in separate files.
 Wanted lasting_part(Wanted cluster) {
   cluster.authorities.clear();
   cluster.revocations.clear();
@@ -45,7 +45,8 @@ Wanted lasting_part(Wanted cluster) {
   return cluster;
 }
 
-// So that after a restart the agent knows the nodes, and none that lags can turn the files back.
+// Stores the configuration. After a restart the agent then knows the nodes, and ignores older configurations
+// from lagging nodes.
 void remember(const Wanted& cluster) {
   Wanted stored = stored_configuration();
   stored.revision = cluster.revision;
@@ -75,7 +76,8 @@ void write_keepalived_file(const std::string& text) {
   ::unlink(kKeepalivedDraft);
 }
 
-// Also completes what an earlier call has left undone.
+// Writes keepalived's configuration, or deletes it if `text` is empty, and applies it. Also completes a
+// reload that an earlier call left pending.
 void set_keepalived_file(const std::string& text, Rows& written) {
   if (text != text_of(kKeepalivedFile)) {
     if (text.empty()) {
@@ -161,7 +163,8 @@ void write_haproxy_files(const Enrolment& self, const Wanted& cluster, const Fet
     all.push_back({kOwnPem, fetched.own->certificate + self.key, kPrivate,
                    "client-facing certificate, valid until " + shown(fetched.own->not_after)});
   }
-  // A file exists for as long as patronus.cfg names it, whenever the machine may lose its power.
+  // Write the shared certificate's files before patronus.cfg refers to them, and delete them only afterwards.
+  // Then a power loss can't leave patronus.cfg with a missing file.
   const auto position = static_cast<ptrdiff_t>(all.size());
   all.push_back({kNodesFile, plan.text, kPublic, "node addresses and ports"});
   all.insert(

@@ -14,9 +14,11 @@
 
 namespace patronus::ctl::balancer {
 
-// Waits until no other process changes the files. The lock lasts as long as the result.
+// Takes an exclusive lock on the load balancer's files, and blocks until it is available. Closing the
+// returned file releases the lock.
 [[nodiscard]] File lock_files();
 
+// The result of applying the cluster's configuration to this machine.
 struct Followed {
   Rows written;
   uint16_t redis_port = 0;
@@ -30,15 +32,18 @@ struct Fetched {
 };
 [[nodiscard]] bool lacks_own_certificate(const Wanted& cluster);
 [[nodiscard]] bool lacks_shared_certificate(const Wanted& cluster);
-// While the CA is replaced: its own certificate must be replaced now; HAProxy has all that the step needs.
+// While the CA is being replaced: whether the load balancer's certificate is from the old CA, and must be
+// reissued now.
 [[nodiscard]] bool has_retired_certificate(const Wanted& cluster);
+// Whether HAProxy has loaded everything that the current step of the CA replacement requires.
 [[nodiscard]] bool has_applied_authority_change(const Wanted& cluster);
 [[nodiscard]] contract::OwnCertificate fetch_own_certificate(const Enrolment& self, const Nodes& nodes);
 [[nodiscard]] contract::SharedCertificate fetch_shared_certificate(const Enrolment& self, const Nodes& nodes);
 
-// HAProxy can't start without such a list.
+// Throws Stop if `revocations` is empty: HAProxy can't start without a certificate revocation list.
 void require_revocations(const std::string& revocations);
-// Writes HAProxy's files. The caller reloads or restarts it. Without an enrolment, `self` has only the key.
+// Writes HAProxy's files. The caller then reloads or restarts HAProxy. If the load balancer isn't enrolled,
+// only `self.key` is set.
 void write_haproxy_files(const Enrolment& self, const Wanted& cluster, const Fetched& fetched,
                          Followed& result);
 // Writes keepalived's file, and starts, reloads or stops it.

@@ -140,7 +140,8 @@ std::string with_our_configuration(const std::string& defaults) {
          shared_file(kPackagedConfiguration) + "\"\nFRONT_USER=haproxy\n";
 }
 
-// In this order, so that another load balancer has the virtual address before HAProxy stops.
+// Stop keepalived first, so that another load balancer takes over the virtual IP address before HAProxy
+// stops.
 void stop_services() {
   if (!has_systemd()) return;
   for (const char* service : {kAgentService, kKeepalivedService}) stop_for_good(service);
@@ -151,7 +152,7 @@ void stop_services() {
 void remove_files() {
   or_stop(write_file(kHaproxyDefaults, without_our_configuration(text_of(kHaproxyDefaults)), kPublic,
                      IfThere::kReplace));
-  // The file of the nodes goes last: while it exists, the removal can be repeated.
+  // Delete kNodesFile last: while it exists, an interrupted removal can be repeated.
   for (const char* path : {kOwnDirectory, kOwnPem, kSharedPem, kCertificateList, kAuthoritiesFile,
                            kRevocationsFile, kHaproxyReloadDue, kUnitFile, kNodesFile}) {
     std::error_code error;
@@ -197,10 +198,10 @@ std::optional<HaproxyState> haproxy_state() {
   std::from_chars(count.data(), count.data() + count.size(), state.ready_nodes);
   constexpr std::array kFrontends{"x-https", "x-redis", "x-etcd"};
   for (size_t i = 0; i < kFrontends.size(); ++i) {
-    std::istringstream figures{std::string(reply.header(kFrontends.at(i)))};
+    std::istringstream stats{std::string(reply.header(kFrontends.at(i)))};
     uint64_t open = 0;
     uint64_t per_second = 0;
-    if (!(figures >> open >> per_second)) continue;
+    if (!(stats >> open >> per_second)) continue;
     state.accepts.at(i) = per_second > 0;
     state.connections = state.connections.value_or(0) + open;
   }
@@ -224,11 +225,11 @@ std::string streams_of_worker(pid_t worker) {
     return "";
   ::shutdown(socket.fd(), SHUT_WR);
   std::string text;
-  std::array<char, 16'384> piece{};
+  std::array<char, 16'384> chunk{};
   while (text.size() < kStreamListBytesMax) {
-    const ssize_t count = ::recv(socket.fd(), piece.data(), piece.size(), 0);
+    const ssize_t count = ::recv(socket.fd(), chunk.data(), chunk.size(), 0);
     if (count <= 0) return count == 0 ? text : "";
-    text.append(piece.data(), static_cast<size_t>(count));
+    text.append(chunk.data(), static_cast<size_t>(count));
   }
   return "";
 }

@@ -12,12 +12,12 @@ inline constexpr const char* kPackagedScript = "haproxy/login.lua";
 inline constexpr const char* kCheckScript = "haproxy/check.sh";
 
 inline constexpr const char* kCertificatesDirectory = "/etc/haproxy/certs";
-inline constexpr const char* kOwnPem = "/etc/haproxy/certs/dashboard.pem";  // these two have their keys
+inline constexpr const char* kOwnPem = "/etc/haproxy/certs/dashboard.pem";  // with its key, like kSharedPem
 inline constexpr const char* kSharedPem = "/etc/haproxy/certs/public.pem";
 inline constexpr const char* kCertificateList = "/etc/haproxy/certs/list";
 inline constexpr const char* kAuthoritiesFile = "/etc/haproxy/certs/ca.crt";
 inline constexpr const char* kRevocationsFile = "/etc/haproxy/certs/ca.crl";
-// Stays until HAProxy has read the files; it ignores this one.
+// A marker that exists while a reload of HAProxy is pending. HAProxy itself ignores this file.
 inline constexpr const char* kHaproxyReloadDue = "/etc/haproxy/certs/.reload";
 
 // Only an enrolled load balancer has these.
@@ -29,9 +29,9 @@ inline constexpr const char* kKeepalivedFile = "/etc/haproxy/patronus/keepalived
 inline constexpr const char* kKeepalivedDraft = "/etc/haproxy/patronus/keepalived.draft";
 inline constexpr const char* kKeepalivedReloadDue = "/etc/haproxy/patronus/.reload";
 inline constexpr const char* kYieldedFile = "/etc/haproxy/patronus/.yielded";
-// While it exists, check.sh lowers the VRRP priority. It disappears with the agent.
+// While this file exists, check.sh lowers the VRRP priority. The file disappears when the agent stops.
 inline constexpr const char* kYieldsFile = "/run/patronus-agent/yields";
-// systemd removes it when the service stops.
+// keepalived's runtime directory. systemd removes it when the service stops.
 inline constexpr const char* kKeepalivedRuntime = "/run/patronus-keepalived";
 
 inline constexpr const char* kAgentService = "patronus-agent";

@@ -21,13 +21,14 @@
 namespace patronus::ctl::balancer {
 namespace {
 
-constexpr int64_t kOwnRenewSeconds = int64_t{120} * 24 * 3600;  // before the end, as for nodes
+constexpr int64_t kOwnRenewSeconds = int64_t{120} * 24 * 3600;  // before expiry, as for nodes
 // Each old worker keeps its WebSockets and Redis connections for up to an hour.
 constexpr int kOldWorkersMax = 10;
 
-// A priority is the sum of these three, and the highest one gets the address. So a load balancer with a ready
-// node takes it from one without, and otherwise it stays where it is. The ranks differ so that only one of
-// the others takes it when its holder is gone.
+// The load balancer with the highest VRRP priority holds the virtual IP address. Its priority is its rank,
+// plus kReadyWeight if it has a ready node, plus kHolderWeight if it already holds the address. So the
+// address moves away from a load balancer without a ready node, and otherwise stays. The ranks differ, so
+// that exactly one peer takes over when the holder fails.
 constexpr size_t kReadyWeight = 128;
 constexpr size_t kHolderWeight = 64;
 constexpr size_t kRankMax = 61;
@@ -55,13 +56,13 @@ std::string comparable(const std::string& name) {
   return address ? address->address_text() : ascii_lower(name);
 }
 
-// HAProxy keeps variables when it reloads, so one without a value is removed.
+// HAProxy keeps its environment across reloads, so a variable without a value must be unset.
 std::string variable_line(const std::string& name, const std::string& value) {
   return value.empty() ? "    unsetenv " + name + "\n" : "    setenv " + name + " " + value + "\n";
 }
 
-// All peers share the address, whatever happens to the cluster's id or authority. Two clusters in one network
-// have different ones.
+// Derives the VRRP router id from the virtual IP address. All peers agree on that address even if the
+// cluster's id or CA changes, and two clusters in one network have different addresses.
 int router_id(const Network& shared) {
   return 1 + static_cast<unsigned char>(shared.address_bytes().back()) % 255;
 }
@@ -121,21 +122,21 @@ Result<> check_texts(const Wanted& cluster) {
   return {};
 }
 
-std::optional<Wanted> newest_of(const std::vector<Wanted>& answers, const Wanted& known) {
+std::optional<Wanted> newest_of(const std::vector<Wanted>& responses, const Wanted& known) {
   const auto is_same_cluster = [&](const Wanted& response) {
     return response.cluster_id == known.cluster_id;
   };
   // A recovered or restored cluster has another id, and may have a lower revision.
-  const bool is_replaced = std::ranges::none_of(answers, is_same_cluster);
+  const bool is_replaced = std::ranges::none_of(responses, is_same_cluster);
   const Wanted* best = nullptr;
-  for (const Wanted& response : answers) {
+  for (const Wanted& response : responses) {
     const bool counts = is_replaced || response.revision > known.revision ||
                         (response.revision == known.revision && is_same_cluster(response));
     if (counts && (best == nullptr || response.revision > best->revision)) best = &response;
   }
   if (best == nullptr) return std::nullopt;
   Wanted newest = *best;
-  for (const Wanted& response : answers)
+  for (const Wanted& response : responses)
     newest.revocations = newest_revocations(newest.revocations, response.revocations, newest.authorities);
   return newest;
 }
@@ -147,7 +148,8 @@ std::string newest_revocations(const std::string& present, const std::string& of
   const auto after = lists_in(offered, authorities);
   if (before == nullptr) return offered.empty() ? present : offered;
   if (after == nullptr || !after->older_than(*before).empty()) return present;
-  // Of two that are equally new the same one always wins, or nodes that differ would cause reloads for ever.
+  // Break ties between equally new lists deterministically. Otherwise nodes with different lists would cause
+  // endless reloads.
   const bool is_newer = !before->older_than(*after).empty() ||
                         std::pair(offered.size(), offered) > std::pair(present.size(), present);
   return is_newer ? offered : present;
@@ -182,7 +184,8 @@ HaproxyPlan plan_haproxy(const Wanted& cluster, const Site& site) {
   text += variable_line("ACME_THUMBPRINT", cluster.acme_thumbprint);
   if (!variable_in(site.defaults, "FRONT_FAILOVER"))
     text += variable_line("FRONT_FAILOVER", cluster.fast_failover ? "fast" : "");
-  // So an upgrade that changes them changes this file, and HAProxy is checked and reloaded.
+  // With this hash, a package upgrade that changes the rules also changes this file, so HAProxy is checked
+  // and reloaded.
   text += "# For the package's rules " + to_hex(site.packaged_rules) + "\n";
   if (site.has_shared_certificate && variable_in(site.defaults, "FRONT_CERT"))
     ports.warnings.emplace_back(
@@ -198,7 +201,8 @@ KeepalivedPlan plan_keepalived(const Wanted& cluster, const Site& site) {
   if (!shared || self == cluster.balancers.end()) return {""};
   const std::string cannot = "cannot claim the virtual IP address: ";
   const Interface* own = interface_with(site.interfaces, self->address);
-  // Its own address may be missing only for a moment, and a mistyped virtual one must not end the former one.
+  // Keep the current configuration in these cases: the machine's own address may be missing only briefly, and
+  // a mistyped virtual IP address must not remove the working address.
   if (own == nullptr || !is_word(own->name, "._-"))
     return {std::nullopt, cannot + "no interface has the load balancer's address " + self->address};
   if (own->address.is_v6 != shared->is_v6)
@@ -217,7 +221,8 @@ KeepalivedPlan plan_keepalived(const Wanted& cluster, const Site& site) {
     if (peer && peer->is_v6 == shared->is_v6 && peer->bytes != own->address.bytes)
       peers += "        " + peer->address_text() + "\n";
   }
-  // Without a peer keepalived would use multicast, and give up the address when it gets its first one.
+  // Without a unicast peer, keepalived would use multicast, and would release the address when the first peer
+  // is added.
   if (peers.empty()) peers = shared->is_v6 ? "        ::1\n" : "        127.0.0.1\n";
   const size_t step = (kRankMax - 1) / std::max<size_t>(cluster.balancers.size() - 1, 1);
   const size_t rank = kRankMax - step * static_cast<size_t>(self - cluster.balancers.begin());

@@ -1,5 +1,8 @@
-// The agent's decisions: which answer of the nodes counts, and what the files of HAProxy and keepalived must
-// contain. Nothing here touches the machine.
+// The decisions of the load balancer's agent: which node's response to apply, and what the files of HAProxy
+// and keepalived must contain. Nothing here changes the machine.
+//
+// Wanted is the configuration that the cluster sends. A Site describes the local machine. A plan is the file
+// content that follows from both.
 #pragma once
 
 #include <cstdint>
@@ -19,13 +22,15 @@ namespace patronus::ctl::balancer {
 
 using Wanted = contract::BalancerConfiguration;
 
-// Succeeds if its texts may get into a configuration file. The functions below need that.
+// Checks that all strings from the cluster are safe to write into a configuration file. Call it before the
+// functions below.
 Result<> check_texts(const Wanted& cluster);
 
-// The newest of the nodes' answers, with the newest revocations of all; nullopt if all are behind `known`.
-[[nodiscard]] std::optional<Wanted> newest_of(const std::vector<Wanted>& answers, const Wanted& known);
-// `present`, unless `offered` is newer. A node may have missed the latest list, and what was revoked must
-// stay so.
+// The newest of the nodes' responses, with the newest revocation list among them; nullopt if all responses
+// are older than `known`.
+[[nodiscard]] std::optional<Wanted> newest_of(const std::vector<Wanted>& responses, const Wanted& known);
+// Returns the revocation list `offered` if it is newer, and otherwise `present`. A node may have missed the
+// latest list, and a revoked certificate must stay revoked.
 [[nodiscard]] std::string newest_revocations(const std::string& present, const std::string& offered,
                                              const std::string& authorities);
 
@@ -35,7 +40,7 @@ Result<> check_texts(const Wanted& cluster);
 struct Site {
   Enrolment self = {};        // without a name if the load balancer is not enrolled
   std::string defaults = {};  // the content of /etc/default/haproxy
-  std::string present = {};   // and of patronus.cfg
+  std::string present = {};   // the current content of patronus.cfg
   bool has_shared_certificate = false;
   std::vector<Interface> interfaces = {};
   std::function<bool(const Address&)> is_free = {};
@@ -48,7 +53,8 @@ struct HaproxyPlan {
   std::vector<std::string> problems;
 };
 [[nodiscard]] HaproxyPlan plan_haproxy(const Wanted& cluster, const Site& site);
-// Clients that ask for a name of the shared certificate get that, and all others the load balancer's own.
+// The content of HAProxy's crt-list. A client whose SNI name matches the shared certificate gets that
+// certificate. All other clients get the load balancer's own certificate.
 [[nodiscard]] std::string certificate_list();
 
 struct KeepalivedPlan {

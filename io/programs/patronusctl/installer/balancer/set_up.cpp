@@ -42,11 +42,11 @@ namespace patronus::ctl::balancer {
 namespace {
 
 constexpr size_t kCredentialRandomBytes = 32;
-// A new cluster needs a moment for its version and its authority.
+// A new cluster needs a moment to raise its version and to store its CA.
 constexpr std::chrono::seconds kYoungClusterTimeout{15};
 constexpr std::chrono::milliseconds kEnrolPause{250};
 constexpr std::chrono::seconds kServeTimeout{30};
-constexpr std::chrono::seconds kServeLookTimeout{2};
+constexpr std::chrono::seconds kServeProbeTimeout{2};
 
 using SendEnrolment = std::function<HttpReply(const contract::BalancerEnrolment&)>;
 
@@ -54,13 +54,14 @@ bool has_authority(const Address& server, const std::string& root) {
   Question request = to(contract::kGetAuthorities);
   request.trusts_anyone = true;
   const auto all = tls::parse_certificates(
-      HttpClient("", kServeLookTimeout).ask("https://" + server.text(), request).body);
+      HttpClient("", kServeProbeTimeout).ask("https://" + server.text(), request).body);
   return all.ok() && std::ranges::any_of(*all, [&](const tls::Certificate& certificate) {
            return pin_for(certificate.get()) == root;
          });
 }
 
-// Key and credential are stored before the request, since a used invitation works only for the same ones.
+// Stores the key and the credential before the request is sent: a retry can reuse a spent invitation only
+// with the same key and credential.
 Enrolment pending_enrolment() {
   if (std::optional<Enrolment> earlier = stored_enrolment(kPendingEnrolmentFile)) return std::move(*earlier);
   auto own = or_stop(tls::make_signing_request(), "OpenSSL failed to generate a key: ");
@@ -72,8 +73,9 @@ Enrolment pending_enrolment() {
   return self;
 }
 
-// With the same credential, the cluster lets a load balancer that is up enrol again. `root` is the
-// fingerprint of the cluster's authority: another cluster must not see the credential.
+// Reuses the stored credential, because the cluster lets a running load balancer enrol again only with the
+// same credential. `root` is the fingerprint of the cluster's CA: the credential must not be sent to another
+// cluster.
 void reuse_enrolment(const std::string& name, const std::string& root) {
   const std::optional<Enrolment> present = stored_enrolment(kEnrolmentFile);
   if (!present || present->name != name || is_there(kPendingEnrolmentFile)) return;
@@ -81,7 +83,7 @@ void reuse_enrolment(const std::string& name, const std::string& root) {
   or_stop(write_file(kPendingEnrolmentFile, contract::to_json(*present), kPrivate, IfThere::kReplace));
 }
 
-// Returns the answer, and what it is for.
+// Sends the enrolment request. Returns the identity that was enrolled, and the cluster's response.
 std::pair<Enrolment, contract::OwnCertificate> ask_to_enrol(const Front& front, const std::string& node,
                                                             const SendEnrolment& send) {
   if (!is_node_id(front.name))
@@ -108,7 +110,7 @@ void start_services(const Enrolment& self, const Wanted& cluster, Followed& resu
   systemctl({"restart", "haproxy"}, "failed to start HAProxy: ");
   ::unlink(kHaproxyReloadDue);
   try {
-    // It may be stopped although its file is right.
+    // Force a reload: keepalived may be stopped although its file is up to date.
     or_stop(write_file(kKeepalivedReloadDue, "", kPublic, IfThere::kReplace));
     follow_with_keepalived(self, cluster, result);
   } catch (const Stop& stop) {
@@ -117,11 +119,12 @@ void start_services(const Enrolment& self, const Wanted& cluster, Followed& resu
   systemctl({"restart", kAgentService}, "failed to start the agent: ");
 }
 
-// Nothing is sent that needs to know the server, whose certificate may be the operator's.
+// The request has no secrets, so the server isn't verified. Its certificate may be from the operator's own
+// CA.
 bool leads_to_ready_node(const Address& listener) {
   Question request = to(contract::kGetReady);
   request.trusts_anyone = true;
-  return HttpClient("", kServeLookTimeout).ask("https://" + listener.text(), request).status == 200;
+  return HttpClient("", kServeProbeTimeout).ask("https://" + listener.text(), request).status == 200;
 }
 
 void wait_for_service(const Wanted& cluster) {
@@ -234,7 +237,7 @@ void check_programs(bool with_keepalived) {
 }
 
 Result<> check_ports() {
-  // Then HAProxy may have them itself.
+  // On a machine that is already set up, HAProxy itself may hold the ports.
   if (is_there(kNodesFile)) return {};
   const std::string defaults = text_of(kHaproxyDefaults);
   Address https = https_listener(defaults);

@@ -17,16 +17,16 @@ inline constexpr const char* kNodeSettings =
     "one.\n"
     "PATRONUS_REDIS_OWN_PORT=16379\n";
 
-// What the operator has typed. Each may be empty.
+// The names and addresses of a load balancer, from the command line. Each may be empty.
 struct Front {
-  std::string host = {};  // that clients use
+  std::string host = {};  // the public host name that clients use
   std::vector<std::string> names = {};
   std::string virtual_address = {};
   std::string address = {};  // of this machine
   std::string name = {};     // of this load balancer
 };
 
-// These change nothing.
+// Validates the names and addresses. Like all check_ functions here, it changes nothing.
 void check_front(const Front& front);
 // Fails if another machine has the virtual IP address, unless that is a load balancer of the cluster whose
 // authority has this fingerprint. `root` may be empty.
@@ -40,9 +40,10 @@ Result<> check_ports();
 // the endpoints; empty if there is none.
 [[nodiscard]] std::string address_for(const Front& front, const std::vector<std::string>& endpoints);
 
-// These return the files that they have written, once HAProxy serves.
+// These enrol the machine, and wait until HAProxy serves requests. They return the files that they have
+// written.
 [[nodiscard]] Rows enrol_with_token(Front front, const auth::JoinToken& token, Duration timeout);
-// The node must run.
+// Authenticates with the cluster secret of the node on this machine, which must be running.
 [[nodiscard]] Rows enrol_beside_node(Front front, const std::string& config_file, Duration timeout);
 
 }  // namespace patronus::ctl::balancer

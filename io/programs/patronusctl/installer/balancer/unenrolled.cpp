@@ -22,7 +22,8 @@
 namespace patronus::ctl::balancer {
 namespace {
 
-// `with_certificate`: the new certificate, which is for `key`, replaces the present one.
+// Writes HAProxy's files. If `with_certificate` is true, the response's certificate, whose private key is
+// `key`, replaces the current certificate.
 Followed follow_response(const contract::JoinAnswer& response, const std::string& key,
                          bool with_certificate) {
   const Wanted cluster{.authorities = response.authorities,
@@ -46,7 +47,8 @@ HttpReply ask_known_nodes(const contract::JoinRequest& body, Duration timeout) {
   return nodes.ask(to(contract::kJoinCluster).with(body));
 }
 
-// patronusctl app add gives applications this address.
+// Reports to the cluster on which port this load balancer serves Redis. `patronusctl app add` prints that
+// address for applications.
 int report_redis_port(const Connection& connection, const contract::JoinAnswer& answer, uint16_t port,
                       contract::JoinRequest renewal) {
   if (answer.served_redis_port.value_or(0) == port) return kOk;
@@ -81,7 +83,7 @@ int renew_unenrolled(const Connection& connection, bool always) {
   const tls::Certificate certificate = certificate_in(pem, kOwnPem);
   const X509* present = certificate.get();
   const auto key = or_stop(tls::parse_private_key_of(present, pem), "'" + std::string(kOwnPem) + "' ");
-  // With the same key, since the request's signature proves that this machine has it.
+  // Reuse the key: the request's signature proves that this machine owns the certificate.
   const auto own =
       or_stop(tls::make_signing_request_for(key.get()), "OpenSSL failed to create a signing request: ");
   const contract::JoinRequest body{.certificate = tls::to_pem(present), .certificate_request = own.request};

@@ -12,7 +12,7 @@ namespace patronus::ctl::balancer {
 
 [[nodiscard]] int set_up_unenrolled(const Connection& connection, const auth::JoinToken& token,
                                     const std::string& host, const std::vector<std::string>& names);
-// `always`: also if the certificate lasts for long.
+// Updates HAProxy's files, and renews the certificate if it expires soon or if `always` is true.
 [[nodiscard]] int renew_unenrolled(const Connection& connection, bool always);
 
 }  // namespace patronus::ctl::balancer

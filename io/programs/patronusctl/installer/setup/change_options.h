@@ -55,7 +55,8 @@ inline void add_change_options(const Verb& setup, ChangeWish& options) {
            .under(kHeading)});
 }
 
-// `typed` has the options that a first setup has too.
+// Runs --remove or --reconfigure. `typed` holds the options that these share with a first setup, such as
+// --address.
 inline int change_setup(const Connection& connection, const ChangeWish& options, ReconfigureOptions typed) {
   if (options.removes) return remove_setup(connection, {typed.place, options.is_dry_run, options.is_forced});
   if (!options.reconfigures) throw Stop{kUsage, "--dry-run and --force require --reconfigure or --remove"};

@@ -81,8 +81,8 @@ std::string certificate_from_authority(OwnNode& node, const std::string& directo
   if (std::ranges::find_first_of(files.secrets, node.config().cluster_secrets) == files.secrets.end())
     throw Stop{kNotAllowed,
                "'" + (kit.empty() ? directory : kit) + "' belongs to another cluster; nothing was changed"};
-  // A kit may lack the CA's keys. It has still shown that an operator is at work, so the node signs for
-  // itself.
+  // A kit may lack the CA's keys. Its cluster secret still proves that the user is an operator, so the node
+  // signs its own certificate.
   const Answer<contract::JoinAnswer> answer(
       request_certificate(node, OwnNode::kHere, to(contract::kRenewOwnCertificate), names));
   if (answer.status == 0)

@@ -1,5 +1,5 @@
-// The certificate of a node whose names have changed. It keeps its key, so a key that is revoked stays
-// useless.
+// Reissues the certificate of a node whose names have changed. The node keeps its private key, so a revoked
+// key stays revoked. The functions return a chain in PEM form, or throw Stop.
 #pragma once
 
 #include <string>
@@ -9,11 +9,11 @@
 
 namespace patronus::ctl {
 
-// From the node at this address, which must have a leader. Empty if the cluster signs no certificates. These
-// functions return a chain in PEM form, or throw Stop.
+// Requests the certificate from the node at `address`, which must have a leader. Returns "" if the cluster
+// doesn't sign certificates.
 [[nodiscard]] std::string certificate_from_cluster(OwnNode& node, const std::string& address,
                                                    const std::vector<std::string>& names);
-// From the recovery kit in the file `kit` if that is named, and otherwise from the CA's directory.
+// Signs with the CA from the recovery kit in the file `kit`, or from the CA directory if `kit` is empty.
 [[nodiscard]] std::string certificate_from_authority(OwnNode& node, const std::string& directory,
                                                      const std::string& kit,
                                                      const std::vector<std::string>& names);

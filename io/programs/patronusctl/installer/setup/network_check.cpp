@@ -28,7 +28,7 @@ namespace {
 
 constexpr int kListenerPollMs = 20;
 
-// On all addresses of both families, if the machine has IPv6. Closed if the port is in use.
+// Listens on all addresses, dual-stack if the machine has IPv6. Returns a closed File if the port is in use.
 File listener_on(uint16_t port) {
   for (const bool is_v6 : {true, false}) {
     File socket(::socket(is_v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0),
@@ -45,7 +45,8 @@ File listener_on(uint16_t port) {
   return {};
 }
 
-// nullopt if that node doesn't do the check.
+// Asks a node for the cluster's members and time, and to connect to `connect_to` if that isn't empty. Returns
+// nullopt if the node doesn't run the check.
 std::optional<contract::JoinCheckResult> join_check(const auth::JoinToken& token,
                                                     const std::string& connect_to, Duration timeout) {
   try {
@@ -57,7 +58,8 @@ std::optional<contract::JoinCheckResult> join_check(const auth::JoinToken& token
   }
 }
 
-// False only if the node has tried, and no connection has come.
+// Whether the node can connect to this machine at `own`. Returns false only if the node has tried, and no
+// connection has arrived.
 bool can_connect_here(auth::JoinToken token, const contract::RunningNode& node, const Address& own,
                       Duration timeout) {
   const File listener = listener_on(own.port);

@@ -46,7 +46,7 @@ constexpr std::chrono::seconds kMoveWait =
 
 using PeerAddresses = std::map<NodeId, Address>;
 
-// What the node's files are to say.
+// The new address, certificate names and patronusd.conf of the node, and which of them must be rewritten.
 struct MovePlan {
   Address api;
   std::vector<std::string> names;  // of the certificate; the host comes first
@@ -57,7 +57,7 @@ struct MovePlan {
 
 constexpr std::chrono::seconds kReconnectTimeout{60};
 
-// A node that has a leader, and the status that it gives.
+// The address of a node that has a leader, and the cluster status from that node.
 struct Majority {
   std::string address;
   contract::ClusterStatus status;
@@ -171,7 +171,8 @@ bool restart_stops_writes(const Majority& majority, const NodeId& id) {
          contract::count_voters(majority.status.nodes) > 2;
 }
 
-// After all machines have moved, the last one may not have found the others yet.
+// Waits until the cluster can tolerate this node's restart. After all machines have changed their addresses,
+// the nodes may still be reconnecting.
 void await_spare_node(OwnNode& node, Majority& majority) {
   const NodeId& id = node.config().node_id;
   if (!restart_stops_writes(majority, id)) return;
@@ -183,7 +184,7 @@ void await_spare_node(OwnNode& node, Majority& majority) {
   });
 }
 
-// Changes nothing.
+// Throws Stop if the plan is unsafe. Changes nothing.
 void check_move(OwnNode& node, const ReconfigureOptions& options, const MovePlan& plan,
                 const PeerAddresses& typed, const std::optional<Majority>& majority,
                 const std::optional<contract::ClusterStatus>& status) {
@@ -197,9 +198,9 @@ void check_move(OwnNode& node, const ReconfigureOptions& options, const MovePlan
     if (status && status->node(peer) == nullptr)
       throw Stop{kUsage, "invalid --peer: " + peer + " is not a member of the cluster"};
   }
-  std::set<std::string> places{node.config().advertised_api, plan.api.text()};
-  if (member != nullptr) places.insert(member->address);
-  for (const std::string& address : places) {
+  std::set<std::string> addresses{node.config().advertised_api, plan.api.text()};
+  if (member != nullptr) addresses.insert(member->address);
+  for (const std::string& address : addresses) {
     if (!node.is_elsewhere(address)) continue;
     throw Stop{kConflict,
                std::string("node ").append(id).append(" is still responding at ").append(address) +
@@ -232,7 +233,7 @@ std::string new_certificate(OwnNode& node, const ReconfigureOptions& options, co
                     : ". If other machines also have new addresses, specify each with --peer NODE=ADDRESS")};
 }
 
-// It keeps the file's owner and mode.
+// Replaces a file, and keeps its owner and mode.
 void replace_node_file(const std::string& path, const std::string& content) {
   struct stat before{};
   const bool is_known = ::stat(path.c_str(), &before) == 0;
@@ -241,7 +242,8 @@ void replace_node_file(const std::string& path, const std::string& content) {
     throw Stop{kError, "cannot restore the ownership of '" + path + "'"};
 }
 
-// The leader must reach the node, the cluster must list the new address, and that must lead here.
+// Whether the move is complete: the leader reaches the node, the cluster lists its new address, and the node
+// is ready.
 bool has_arrived(OwnNode& node) {
   const Config& config = node.config();
   const std::optional<contract::ClusterStatus> status = node.status_at(OwnNode::kHere);
@@ -266,7 +268,8 @@ void await_arrival(OwnNode& node, bool had_majority) {
   }
 }
 
-// Enrols the load balancer again if its address is no longer the right one. It keeps its own names.
+// Enrols the load balancer again if its address or names must change. Without --name, it keeps its own
+// certificate names.
 Rows move_balancer(OwnNode& node, const ReconfigureOptions& options, const std::string& old_host,
                    Duration timeout) {
   const std::optional<balancer::Enrolment> self = balancer::stored_enrolment(balancer::kEnrolmentFile);

@@ -12,7 +12,7 @@ namespace patronus::ctl {
 
 struct ReconfigureOptions {
   NodePlace place = {};
-  std::string host = {};  // empty: the present one, or if the machine has lost that, its new one
+  std::string host = {};                // empty: keep the address, or detect the new one if it is gone
   std::vector<std::string> names = {};  // empty: the present ones
   std::vector<std::string> peers = {};  // each as ID=HOST or ID=HOST:PORT
   std::string authority = {};           // these two are needed only without a majority
@@ -21,11 +21,12 @@ struct ReconfigureOptions {
   bool is_forced = false;
 };
 
-// The content of patronusd.conf with these variables, which are named without PATRONUS_. Other lines stay.
+// Returns `text`, the content of patronusd.conf, with these variables set. Their names omit the prefix
+// PATRONUS_. Other lines are kept.
 [[nodiscard]] std::string with_settings(const std::string& text,
                                         const std::vector<std::pair<std::string, std::string>>& settings);
 
-// It can be repeated, and then goes on where it has stopped. Returns the exit code, or throws Stop.
+// After an interruption, a second call resumes the work. Returns the exit code, or throws Stop.
 [[nodiscard]] int reconfigure(const Connection& connection, const ReconfigureOptions& options);
 
 }  // namespace patronus::ctl

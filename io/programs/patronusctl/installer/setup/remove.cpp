@@ -51,7 +51,8 @@ void delete_tree(const std::string& path) {
   if (error) throw Stop{kError, "cannot delete '" + path + "': " + error.message()};
 }
 
-// Whether the cluster can be changed. It must be this machine's, although a login may lead to another one.
+// Whether this machine can be removed from the cluster's membership. Returns false only with --force. The
+// login must be for this machine's cluster, and not for another cluster.
 bool can_leave(Cluster& cluster, const RemovalOptions& options, const std::string& own_cluster,
                const Answer<contract::ClusterStatus>& status) {
   if (status->healthy && !own_cluster.empty() && status->cluster_id != own_cluster)
@@ -111,7 +112,8 @@ void add_balancer_steps(Cluster& cluster, bool may_leave, RemovalSteps& steps) {
   steps.push_back({"delete HAProxy's certificates and Patronus settings", balancer::remove_files});
 }
 
-// Only what setup has written. The settings go last: while they exist, the removal can be repeated.
+// Deletes only the files that setup has written. The settings are deleted last: while they exist, the removal
+// can be repeated.
 void add_file_steps(const NodePlace& layout, const Config& config, RemovalSteps& steps) {
   std::vector<std::string> paths;
   if (std::filesystem::path(config.data_dir).filename() == "raft")
@@ -125,7 +127,7 @@ void add_file_steps(const NodePlace& layout, const Config& config, RemovalSteps&
   steps.push_back(
       {"delete the node's data: " + shown(paths), [paths] { std::ranges::for_each(paths, delete_tree); }});
   std::vector<std::string> files{layout.config_file(), layout.tls("node.key"), layout.tls("node.crt")};
-  // With its key, the directory is the CA's own.
+  // If the directory contains the CA's key, it is the CA's own directory, and its files must be kept.
   if (!is_there(layout.tls(kKeyFile))) {
     for (const char* name : {kCertificateFile, kListFile, kNodeAuthorityFile, kSecretFile})
       files.push_back(layout.tls(name));

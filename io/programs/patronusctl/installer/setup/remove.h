@@ -12,7 +12,7 @@ struct RemovalOptions {
   bool is_forced = false;
 };
 
-// It can be repeated, and then goes on where it has stopped. Returns the exit code, or throws Stop.
+// After an interruption, a second call resumes the removal. Returns the exit code, or throws Stop.
 [[nodiscard]] int remove_setup(const Connection& connection, const RemovalOptions& options);
 
 }  // namespace patronus::ctl

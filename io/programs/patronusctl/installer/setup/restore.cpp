@@ -19,8 +19,8 @@
 namespace patronus::ctl {
 namespace {
 
-// The cluster's own authority if that is at hand; otherwise empty. A load balancer needs the revocation list,
-// which the state doesn't have.
+// Returns the files of the lost cluster's CA if the kit or the directory has them, and otherwise an empty
+// kit. They must include the revocation list: load balancers need it, and the state doesn't contain it.
 recovery::Kit surviving_authority(const recovery::Kit& kit, const Store& latest,
                                   const std::string& directory) {
   const std::optional<api::StoredAuthority> stored = api::stored_authority(latest);
@@ -61,8 +61,9 @@ NodeFiles files_from(const recovery::Kit& authority, const tls::Request& request
   return files;
 }
 
-// Before the replay, which may take long.
-void check_places(const RestoreRequest& request, const NodePlace& layout, const std::string& authority) {
+// Checks the data and CA directories. It runs before the replay, which may take long.
+void check_restore_directories(const RestoreRequest& request, const NodePlace& layout,
+                               const std::string& authority) {
   const std::string directory = layout.data_directory();
   require_empty(directory);
   if (request.replaces_credentials &&
@@ -115,9 +116,9 @@ RestoredNode restore_cluster(const RestoreRequest& request, const NodePlace& lay
                              const std::string& authority, const tls::Request& certificate) {
   const recovery::Kit kit = kit_for(request);
   require_secrets(kit.secrets);
-  check_places(request, layout, authority);
+  check_restore_directories(request, layout, authority);
   RestorePipeline pipeline(kit, request);
-  // Beside the data, where there is space for it.
+  // Put the scratch directory next to the data directory, whose file system has enough space.
   const Scratch scratch = Scratch::beside(layout.data_directory(), "restore");
   RestorePlan plan = pipeline.plan(scratch.path());
   const recovery::Secrets& secrets = plan.access.node_secrets;
@@ -133,7 +134,7 @@ RestoredNode restore_cluster(const RestoreRequest& request, const NodePlace& lay
   NodeFiles files = files_from(signer, certificate);
   files.cluster_secret = secret_lines(secrets);
   const Store restored = or_stop(plan.access.rows.state());
-  // The node then stores the one in its files.
+  // Erase a stored CA that differs from the signer. The node then stores the CA from its own files.
   if (api::stored_authority(restored).value_or(api::StoredAuthority{}).pin != root_of(signer.authority))
     plan.access.rows.erase_key(kJoinNamespace, api::kAuthorityKey);
 

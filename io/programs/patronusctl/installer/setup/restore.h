@@ -20,8 +20,8 @@ struct RestoredNode {
   std::vector<std::string> next_steps;
 };
 
-// Writes the data directory, and a new authority into the directory `authority` if it needs one. The node's
-// certificate is for `certificate`.
+// Writes the data directory. If the lost cluster's CA isn't available or must be replaced, creates a new CA
+// in the directory `authority`. `certificate` describes the node certificate to issue.
 [[nodiscard]] RestoredNode restore_cluster(const RestoreRequest& request, const NodePlace& layout,
                                            const std::string& authority, const tls::Request& certificate);
 

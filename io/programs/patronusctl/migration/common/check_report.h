@@ -24,7 +24,7 @@ struct CheckReport {
   BODY();
   std::vector<CheckFinding> FIELD(findings);
   uint64_t FIELD(keys);               // at the source
-  uint64_t FIELD(bytes);              // that these keys count in a quota
+  uint64_t FIELD(bytes);              // the quota usage of these keys
   uint64_t FIELD(estimated_seconds);  // for the copy and the comparison
 
   void add(CheckFinding::Level level, std::string code, std::string message) {

@@ -22,7 +22,7 @@ struct Difference {
   };
   Kind FIELD_OR(kind, Kind::kNotCopied, contract::one_of("not_copied exists changed differs extra"));
   std::optional<int64_t> FIELD(database, contract::kOptional);  // only of Redis
-  contract::AnyBytes key;                                       // blank: it is about the database
+  contract::AnyBytes key;                                       // blank: the whole database differs
   ROW("key", key.text, contract::kOptional);
   ROW("key_base64", key.base64, contract::kOptional);
   std::string FIELD(reason);
@@ -33,8 +33,9 @@ struct Difference {
 // Prints a few differences of each kind and reason, and counts the others.
 void print_differences(const std::vector<Difference>& differences);
 
-// Prints what helps, and throws Stop unless there are none. `if_changed` is for a source that has changed.
-// Keys that only the destination has are a warning, since it may have other users, unless `refuses_extra`.
+// Prints advice for each kind of difference, and throws Stop if there are differences. `if_changed` is the
+// advice for keys that changed at the source. Keys that only the destination has cause just a warning, since
+// other clients may own them, unless `refuses_extra` is true.
 void judge_differences(const std::vector<Difference>& differences, const std::string& if_changed,
                        bool refuses_extra = false);
 

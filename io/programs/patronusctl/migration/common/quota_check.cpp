@@ -26,7 +26,7 @@ void judge_quota(const std::string& owner, const QuotaUse& quota, CheckReport& r
   const uint64_t total_bytes = quota.used_bytes + quota.added_bytes;
   const std::string facts = "the import adds " + rounded_size(quota.added_bytes) + ", and the quota for " +
                             owner + " has " + rounded_size(free_bytes) + " free";
-  // Half as much again leaves space for growth.
+  // Suggest 150% of the total, which leaves space for growth.
   const std::string remedy = "; raise it with patronusctl " + quota.raising_command + " " +
                              std::to_string((total_bytes + total_bytes / 2) / limits::kMiB + 1) + "MiB";
   if (quota.added_bytes > free_bytes) {

@@ -11,7 +11,7 @@
 
 namespace patronus::ctl {
 
-// For each namespace, the bytes that an import adds to what it counts in its quota.
+// The bytes that an import adds to the quota usage, by namespace.
 using AddedBytes = std::map<std::string, uint64_t>;
 
 // Adds a finding "quota" for each quota that applies: a problem if the keys don't fit, and a warning if they

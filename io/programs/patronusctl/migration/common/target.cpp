@@ -26,7 +26,7 @@ std::string protocol_name(MovedProtocol protocol) {
   return protocol == MovedProtocol::kRedis ? "Redis" : "etcd";
 }
 
-// Of clients whose token has no namespace of its own.
+// The namespace that clients use if their token has no namespace of its own.
 std::string shared_namespace(MovedProtocol protocol) {
   return protocol == MovedProtocol::kRedis ? "redis" : std::string(kSharedEtcdNamespace);
 }

@@ -21,9 +21,9 @@ struct TargetOptions {
 };
 
 struct MoveTarget {
-  std::string ns;  // with Redis, that of database 0
-  // "namespace" (ok), or the warning "namespace_missing" or "namespace_unread". For an export,
-  // "namespace_missing" is a problem.
+  std::string ns;  // for Redis, the namespace of database 0
+  // Its code is "namespace" if all is well. The warning "namespace_unread" means that no application reads
+  // the namespace. "namespace_missing" is a warning for an import, and a problem for an export.
   CheckFinding finding;
 
   [[nodiscard]] bool is_doubtful() const { return finding.level != CheckFinding::Level::kPassed; }

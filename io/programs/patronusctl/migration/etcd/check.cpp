@@ -26,7 +26,7 @@ namespace {
 // The time of reads is measured. Writes can't be tried, so these are typical for a local network and an SSD.
 constexpr double kSecondsPerWrite = 0.005;
 constexpr double kWrittenBytesPerSecond = 20e6;
-// What a lease counts in a quota, roughly.
+// The approximate quota usage of a lease.
 constexpr uint64_t kLeaseQuotaBytes = 400;
 // etcd's defaults. A request takes some bytes besides its key and value.
 constexpr uint64_t kEtcdDefaultQuotaBytes = uint64_t{2'048} * limits::kMiB;
@@ -49,8 +49,8 @@ struct Scan {
   std::map<std::string, KeyTally> not_copied;  // by reason
   KeyTally conflicts;
   KeyTally extra;
-  KeyTally large;     // for etcd's default limit
-  KeyTally expiring;  // without a lease
+  KeyTally large;     // above etcd's default request limit
+  KeyTally expiring;  // with a TTL, but without a lease
   size_t candidates = 0;
   size_t written_keys = 0;
   uint64_t written_bytes = 0;
@@ -89,7 +89,7 @@ Scan scan_sides(Side& source, Side& destination, const MoveOptions& options, Che
     const auto there = present.extract(key.key);
     scan_key(key, destination, there.empty() ? nullptr : &there.mapped(), scan, report);
     if (key.lease != 0) leases.insert(key.lease);
-    progress.tell(report.keys, "checked");
+    progress.print_if_due(report.keys, "checked");
   });
   for (const auto& [key, content] : present) scan.extra.add(key);
   if (const auto all = options.prefix.empty() ? source.leases() : std::nullopt)
@@ -97,7 +97,7 @@ Scan scan_sides(Side& source, Side& destination, const MoveOptions& options, Che
   for (const uint64_t lease : leases) {
     if (const std::optional<int64_t> seconds = source.lease_seconds(lease))
       scan.lease_seconds.push_back(*seconds);
-    progress.tell(report.keys, "checked; now checking leases");
+    progress.print_if_due(report.keys, "checked; now checking leases");
   }
   source.for_each_key(options.prefix, Side::Read::kNames, [&](MovedKey&& key) {
     scan.has_writers = scan.has_writers || key.mod_revision > source.snapshot_revision();

@@ -14,8 +14,9 @@
 namespace patronus::ctl::etcd_move {
 namespace {
 
-// The source may go on after the copy, for example while its clients are switched one by one. So the new
-// revisions leave a margin. They begin at a round number, so that a repeated import changes nothing.
+// The source may accept writes after the copy, for example while its clients are switched one by one. So the
+// new revisions start above the source's revision plus a margin. They are rounded up to kRevisionStep, so
+// that a repeated import changes nothing.
 constexpr uint64_t kRevisionMargin = 1'000'000;
 constexpr uint64_t kRevisionStep = 1'000'000'000;
 // etcd recommends no larger --max-request-bytes.
@@ -87,7 +88,7 @@ MovedKey ClusterSide::key_of(const contract::KeyItem& item, Read read) {
 }
 
 void ClusterSide::for_each_key(const std::string& prefix, Read read, const Visit& visit) {
-  (void)leases();  // for their ids
+  (void)leases();  // loads the mapping of lease ids
   if (read == Read::kSnapshot) snapshot_revision_.clear();
   read_keys(
       cluster_, ns_, read == Read::kSnapshot ? &snapshot_revision_ : nullptr,

@@ -22,9 +22,9 @@ class ClusterSide final : public Side {
  public:
   ClusterSide(Cluster& cluster, std::string ns) : cluster_(cluster), ns_(std::move(ns)) {}
 
-  // False until prepare(), so also after an import that has changed nothing.
+  // Whether prepare() has raised the revisions. It is false after an import that has changed nothing.
   [[nodiscard]] bool has_raised_revisions() const { return has_raised_revisions_; }
-  // What etcd's clients saw when the last read began.
+  // The revision that clients of the cluster's etcd API saw when the last read began.
   [[nodiscard]] uint64_t etcd_revision() const { return etcd_revision_; }
 
   [[nodiscard]] std::string name() const override { return "the cluster"; }
@@ -49,7 +49,8 @@ class ClusterSide final : public Side {
   std::string ns_;
   std::string snapshot_revision_;
   uint64_t etcd_revision_ = 0;
-  // Of the leases that have another id in the HTTP API.
+  // These map a lease's etcd id to its id in the HTTP API, and back. They contain only leases whose two ids
+  // differ.
   std::map<uint64_t, std::string> stored_ids_;
   std::map<std::string, uint64_t> etcd_ids_;
   std::set<uint64_t> displaced_;

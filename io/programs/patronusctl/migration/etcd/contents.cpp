@@ -34,7 +34,7 @@ Contents read_contents(Side& side, const std::string& prefix) {
   side.for_each_key(prefix, Side::Read::kContents, [&](MovedKey&& key) {
     const Content content(key);
     all.emplace_hint(all.end(), std::move(key.key), content);
-    progress.tell(all.size(), "read for comparison");
+    progress.print_if_due(all.size(), "read for comparison");
   });
   return all;
 }

@@ -43,16 +43,16 @@ class Copier {
 
  private:
   struct Seen {
-    bool may_end = false;  // by its lease or its time to live
+    bool may_end = false;  // the key has a lease or a TTL
     bool is_still_there = false;
   };
 
-  // Before the first change, so that a refusal leaves the destination as it is.
+  // Asks before the first write, so that the destination stays unchanged if the user declines.
   void confirm_deletions(const Contents& present) {
     size_t source_keys = 0;
     size_t extra = present.size();
     source_.for_each_key(options_.prefix, Side::Read::kNames, [&](const MovedKey& key) {
-      progress_.tell(++source_keys, "listed");
+      progress_.print_if_due(++source_keys, "listed");
       extra -= present.count(key.key);
     });
     // run() refuses an empty source.
@@ -72,7 +72,8 @@ class Copier {
     report_.differences.push_back({kind, {}, contract::AnyBytes::of(key), std::move(reason)});
   }
 
-  // It is created before the next keys are written. Returns false if it has ended.
+  // Queues the lease, which is created before the next keys are written. Returns false if the lease has ended
+  // at the source.
   bool copy_lease(uint64_t lease) {
     if (const auto known = leases_.find(lease); known != leases_.end()) return known->second;
     const std::optional<int64_t> seconds = source_.lease_seconds(lease);
@@ -81,7 +82,8 @@ class Copier {
     return leases_[lease] = seconds.has_value();
   }
 
-  // Whether the destination's keys with this id belong to the copy of the lease, which only copying it shows.
+  // Whether the destination's existing keys with this lease id belong to the copied lease. That is known only
+  // after the lease is copied, so this copies it.
   bool keeps_lease(uint64_t lease) {
     if (lease != 0 && copy_lease(lease) && !waiting_leases_.empty()) write_waiting();
     return !destination_.has_displaced(lease);
@@ -94,14 +96,14 @@ class Copier {
                            "; skipping leases that have no keys");
     for (const uint64_t lease : *all) {
       copy_lease(lease);
-      progress_.tell(seen_.size(), "copied; now copying leases");
+      progress_.print_if_due(seen_.size(), "copied; now copying leases");
     }
     write_waiting();
   }
 
   void copy(MovedKey&& key, const Contents& present) {
     seen_.emplace_hint(seen_.end(), key.key, Seen{key.lease != 0 || key.ttl_seconds != 0});
-    progress_.tell(seen_.size(), "copied");
+    progress_.print_if_due(seen_.size(), "copied");
     report_.has_kubernetes = report_.has_kubernetes || is_of_kubernetes(key.key);
     if (const std::string error = destination_.check_key(key).value_or(key.error); !error.empty())
       return add_difference(Difference::Kind::kNotCopied, key.key, error);
@@ -160,7 +162,7 @@ class Copier {
     const size_t earlier = report_.differences.size();
     size_t count = 0;
     source_.for_each_key(options_.prefix, Side::Read::kNames, [&](MovedKey&& key) {
-      progress_.tell(++count, "checked for changes");
+      progress_.print_if_due(++count, "checked for changes");
       if (key.mod_revision > report_.revision)
         add_difference(Difference::Kind::kChanged, key.key,
                        "modified in " + source_.name() + " during the copy");
@@ -217,7 +219,7 @@ class Copier {
         const size_t count = std::min(extra.size(), limits::kBatchOpsMax);
         destination_.remove(extra.first(count));
         extra = extra.subspan(count);
-        progress_.tell(report_.deleted += count, "deleted");
+        progress_.print_if_due(report_.deleted += count, "deleted");
       }
     } else if (options_.mirrors && !extra.empty()) {
       print_warning("--mirror did not delete any keys because the source changed during the copy");
@@ -236,7 +238,7 @@ class Copier {
   size_t confirmed_deletions_ = 0;
   std::map<std::string, Seen, std::less<>> seen_;  // the source's keys
   Contents expected_;
-  std::map<uint64_t, bool> leases_;               // whether each lives
+  std::map<uint64_t, bool> leases_;               // whether each lease is alive at the source
   std::multimap<uint64_t, MovedKey> candidates_;  // by the revision of their creation
   std::vector<MovedLease> waiting_leases_;
   std::vector<MovedKey> waiting_;

@@ -17,15 +17,15 @@ struct CopyReport {
   bool FIELD_AS("finished", is_finished);
   uint64_t FIELD_AS("source_revision", revision);  // of the source
   size_t FIELD(copied);
-  size_t FIELD(unchanged);  // they were there already
-  size_t FIELD(expired);    // their lease has ended meanwhile
+  size_t FIELD(unchanged);  // keys that the destination already had
+  size_t FIELD(expired);    // keys that expired during the copy
   size_t FIELD(verified);
   size_t FIELD_AS("other_keys", others);  // keys that only the destination has
   size_t FIELD(deleted);
   size_t FIELD(leases);
   std::vector<Difference> FIELD(differences);
-  std::vector<std::string> FIELD(restart);  // the clients that need it
-  // For that advice.
+  std::vector<std::string> FIELD(restart);  // descriptions of the clients to restart
+  // `restart` is derived from these. Candidates are keys that hold or wait for a lock or an election.
   size_t candidates = 0;
   bool has_kubernetes = false;
 };

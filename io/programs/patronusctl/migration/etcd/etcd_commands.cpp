@@ -39,7 +39,8 @@ struct MoveArguments {
   TlsFiles tls;
 };
 
-// As etcdctl takes it: of a list the first, and TLS if there is a file for it.
+// Parses an endpoint in etcdctl's syntax. Uses the first endpoint of a list, and enables TLS if a CA or
+// certificate file is given.
 RawConnection::Options read_endpoint(const MoveArguments& args, Duration timeout) {
   const Url url(ascii_lower(trimmed(std::string_view(args.endpoint).substr(0, args.endpoint.find(',')))));
   const bool has_files = !(args.tls.ca + args.tls.certificate).empty();

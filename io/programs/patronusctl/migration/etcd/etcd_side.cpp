@@ -19,7 +19,7 @@ constexpr uint64_t kEtcdPageKeysMin = 8;
 constexpr uint64_t kEtcdPageKeysMax = 10'000;
 constexpr uint64_t kEtcdPageBytes = 8 * limits::kMiB;
 
-// Its --max-txn-ops may be lower than the default.
+// etcd's error if its --max-txn-ops is lower than the size of our batch.
 constexpr std::string_view kTooManyOperations = "too many operations in txn request";
 
 grpc::Fields fields_of(std::string_view message) {
@@ -28,7 +28,7 @@ grpc::Fields fields_of(std::string_view message) {
   return std::move(*fields);
 }
 
-// Of a list in a message.
+// Parses each element of the repeated message field `number`.
 std::vector<grpc::Fields> items_of(const grpc::Fields& message, uint32_t number) {
   std::vector<grpc::Fields> items;
   for (const grpc::Fields::One& field : message.all()) {
@@ -68,12 +68,12 @@ Result<std::string, grpc::Status> EtcdSide::try_call(std::string_view method, co
       if (!client_.feed(bytes)) throw Stop{kError, name_ + " did not return a valid gRPC response"};
     }
   } catch (Stop& stop) {
-    if (!has_answered_)
+    if (!has_responded_)
       stop.message += has_tls_ ? "; check the port and whether the server requires --etcd-cert"
                                : "; check the port, and use https:// for TLS";
     throw;
   }
-  has_answered_ = true;
+  has_responded_ = true;
   grpc::Status status = client_.status(id).value_or(grpc::Status{});
   std::optional<std::string> response = client_.take_message(id);
   client_.forget(id);

@@ -37,9 +37,9 @@ class EtcdSide final : public Side {
   [[nodiscard]] std::optional<std::vector<uint64_t>> leases() override;
   [[nodiscard]] std::optional<int64_t> lease_seconds(uint64_t lease) override;
 
-  // Its limit of size is a setting that clients can't read.
+  // Accepts every key: etcd's size limit is a server setting that clients can't read.
   [[nodiscard]] std::optional<std::string> check_key(const MovedKey&) const override { return std::nullopt; }
-  // Its API can't raise revisions.
+  // Does nothing: etcd's API can't raise the revision.
   void prepare(uint64_t) override {}
   void add_leases(std::span<const MovedLease> leases) override;
   [[nodiscard]] std::optional<WriteRefusal> write(std::span<const MovedKey> keys) override;
@@ -57,7 +57,7 @@ class EtcdSide final : public Side {
   RawConnection connection_;
   grpc::Client client_;
   grpc::Client::Metadata metadata_;
-  bool has_answered_ = false;
+  bool has_responded_ = false;
   uint64_t snapshot_revision_ = 0;
   std::map<int64_t, uint64_t> leases_by_end_;
 };

@@ -29,7 +29,7 @@ struct MovedLease {
 // Why a write has changed nothing.
 struct WriteRefusal {
   bool has_lease_ended = false;
-  std::string reason = {};  // otherwise
+  std::string reason = {};  // set unless a lease has ended
 };
 
 class Side {
@@ -50,20 +50,21 @@ class Side {
   [[nodiscard]] virtual std::string name() const = 0;
   // Visits the keys that begin with the prefix, in ascending order.
   virtual void for_each_key(const std::string& prefix, Read read, const Visit& visit) = 0;
-  // Of the last read of the kind kSnapshot, from its first visit on.
+  // The revision of the last read with Read::kSnapshot. It is valid once that read has visited its first key.
   [[nodiscard]] virtual uint64_t snapshot_revision() const = 0;
-  // Also those without keys; nullopt if they can't be listed.
+  // The ids of all leases, including leases without keys; nullopt if they can't be listed.
   [[nodiscard]] virtual std::optional<std::vector<uint64_t>> leases() = 0;
-  // The seconds that it was granted; nullopt if it has ended.
+  // The TTL in seconds with which the lease was granted; nullopt if the lease has ended.
   [[nodiscard]] virtual std::optional<int64_t> lease_seconds(uint64_t lease) = 0;
 
   // Why this side certainly can't store the key; nullopt if it may.
   [[nodiscard]] virtual std::optional<std::string> check_key(const MovedKey& key) const = 0;
-  // Call it once, before the first change.
+  // Raises this side's revision above `source_revision`, if it can. Call it once, before the first change.
   virtual void prepare(uint64_t source_revision) = 0;
-  // Each has its whole time to live afterwards, also if it has existed.
+  // Creates the leases, and renews any that already exist. Afterwards, every lease has its full TTL.
   virtual void add_leases(std::span<const MovedLease> leases) = 0;
-  // True if the id named another lease until add_leases(). Keys that were read earlier belong to that one.
+  // True if this id belonged to a different lease before add_leases(). Keys that were read before that call
+  // belong to the old lease.
   [[nodiscard]] virtual bool has_displaced(uint64_t /*lease*/) const { return false; }
   // These take at most limits::kBatchOpsMax keys.
   [[nodiscard]] virtual std::optional<WriteRefusal> write(std::span<const MovedKey> keys) = 0;

@@ -73,7 +73,7 @@ class HistoryFeed : public ChangeFeed {
 
   Read read_;
   std::string application_;
-  std::map<int64_t, int64_t> revisions_;  // for each database: its changes up to this one were returned
+  std::map<int64_t, int64_t> revisions_;  // by database: the last revision that poll() has returned
 };
 
 class ClusterSide : public Side {
@@ -151,10 +151,10 @@ class ClusterSide : public Side {
     request.is_safe_to_repeat = !writes;
     for (int attempt = 1;; ++attempt) {
       HttpReply reply = cluster_.ask(request);
-      if (reply.status == 200) has_answered_ = true;
+      if (reply.status == 200) has_responded_ = true;
       const bool passes =
           reply.status == 0 || reply.status == 429 || (reply.status >= 502 && reply.status <= 504);
-      if (!passes || !has_answered_ || attempt == limits::kMoveAttempts) return reply;
+      if (!passes || !has_responded_ || attempt == limits::kMoveAttempts) return reply;
       // A load balancer's error has no code.
       const contract::Problem problem = problem_of(reply);
       const bool did_nothing =
@@ -168,7 +168,7 @@ class ClusterSide : public Side {
     }
   }
 
-  // At least one.
+  // Parses the Redis replies in an HTTP response. Returns at least one reply.
   static Replies replies_in(const HttpReply& reply) {
     // Callers send some commands to either side, such as INFO, which the HTTP API doesn't serve.
     if (reply.status == 422 && problem_of(reply).code == "invalid_command")
@@ -183,7 +183,7 @@ class ClusterSide : public Side {
     return replies;
   }
 
-  // A single command that is larger than an entry of the log.
+  // Runs a single command that is larger than a Raft log entry.
   Reply run_large(std::string body, bool writes) {
     const size_t bytes = body.size();
     const auto refuse = [&](size_t bytes_max) {
@@ -196,7 +196,8 @@ class ClusterSide : public Side {
     return std::move(replies_in(reply).front());
   }
 
-  // A node may run only the first commands of a request.
+  // Sends the commands in batches. A node may run only the first commands of a batch; the rest are sent
+  // again.
   Replies exchange(const Commands& commands, bool writes) {
     Replies replies;
     while (replies.size() < commands.size()) {
@@ -223,7 +224,7 @@ class ClusterSide : public Side {
   bool is_source_;
   std::string ns_;
   std::set<int64_t> closed_;  // databases that the user may not read
-  bool has_answered_ = false;
+  bool has_responded_ = false;
 };
 
 }  // namespace

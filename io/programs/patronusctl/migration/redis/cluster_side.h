@@ -9,7 +9,8 @@
 
 namespace patronus::ctl::moving {
 
-// `application` is the namespace of database 0. A source warns of databases that the user may not read.
+// `application` is the namespace of database 0. If `is_source` is true, listing the databases throws Stop if
+// the user may not read all of them.
 [[nodiscard]] std::unique_ptr<Side> cluster_side(Cluster& cluster, std::string application, bool is_source);
 
 }  // namespace patronus::ctl::moving

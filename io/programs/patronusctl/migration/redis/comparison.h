@@ -11,7 +11,9 @@
 
 namespace patronus::ctl::moving {
 
-// What the copy did with a key, and what the key was then.
+// What the copy did with a key, and the key's digest and expiry at that time. kAbsent: the source didn't have
+// the key. kStored: the key was written. kTaken: the destination already had the key, and kept it. kFailed:
+// the key couldn't be copied.
 struct CopyRecord {
   enum class State : uint8_t { kAbsent, kStored, kTaken, kFailed };
 
@@ -45,7 +47,7 @@ struct Comparison {
 
 [[nodiscard]] Comparison compare_key(const Reading& source, const Reading& copy, const CopyRecord& record,
                                      const DestinationLimits& destination);
-// For a key that the source doesn't have any more.
+// Classifies a key that the source no longer has: it has expired, or a client has deleted it.
 [[nodiscard]] Comparison compare_vanished_key(const CopyRecord& record);
 // Whether the destination has the key as the copy has left it, apart from expiry.
 [[nodiscard]] bool is_as_recorded(const Reading& copy, const CopyRecord& record,

@@ -20,10 +20,10 @@ Result<> Copier::check_servers() {
 void Copier::run() {
   or_stop(check_servers());
   find_databases();
-  // First, so that the new keys can use the quota that the old ones leave.
+  // Delete first, so that the new keys can use the quota that this frees.
   if (options_.mirrors) delete_extra_keys();
   for (auto& [number, database] : databases_) database.copy_all();
-  // One that was empty may have keys by now.
+  // A database that was empty may have keys by now.
   find_databases();
   for (auto& [number, database] : databases_) database.verify_all();
   or_stop(context_.from.check_current());
@@ -83,8 +83,8 @@ std::optional<std::string> Copier::mirror_refusal(int64_t source_keys) {
 }
 
 void Copier::delete_extra_keys() {
-  // The list is complete before the source is judged, so nothing that happens to the source afterwards can
-  // make it longer.
+  // Build the whole list of extra keys before mirror_refusal() checks the source. Then a source that loses
+  // keys after that check can't cause more deletions.
   const int64_t source_keys = key_count(context_.from);
   std::map<int64_t, KeyNames> extra;
   size_t count = 0;

@@ -15,11 +15,12 @@
 namespace patronus::ctl::moving {
 
 struct CopyOptions {
-  std::optional<int64_t> database;  // without it, all that have keys at either side
+  std::optional<int64_t> database;  // nullopt: all databases that have keys on either side
   bool replaces = false;
   bool mirrors = false;
   bool follows = false;
-  // Asked before --mirror deletes keys. It gets the step, as may_go_on() does.
+  // Called before --mirror deletes keys, with a phrase such as "delete 3 of the 5 keys". Returns whether the
+  // user agrees.
   std::function<bool(const std::string&)> confirm = {};
   bool refuses_extra = false;  // keys that only the destination has are a failure
 };
@@ -33,16 +34,17 @@ class Copier {
 
   // Fails if the source may be outdated, or if the destination would lose the copy. Call it first.
   [[nodiscard]] Result<> check_servers();
-  // A whole move without --follow.
+  // Copies and verifies all databases. --follow uses follow() instead.
   void run();
   // What was done so far.
   [[nodiscard]] CopyReport report() const;
 
   // Adds the databases that have got keys at either side, and returns their numbers.
   std::vector<int64_t> find_databases();
-  // The number of keys in those databases.
+  // The number of keys that `side` has in the databases that find_databases() has found.
   [[nodiscard]] int64_t key_count(Side& side);
-  // Why --mirror must not trust the source, whose keys were counted before it was read.
+  // The reason why --mirror must not delete keys, such as an empty source; nullopt if it may. `source_keys`
+  // is the source's key count from before the scan.
   [[nodiscard]] std::optional<std::string> mirror_refusal(int64_t source_keys);
   // Deletes the keys that only the destination has.
   void delete_extra_keys();

@@ -37,7 +37,7 @@ KeyNames absent_keys(Side& side, KeySpan keys) {
 
 std::vector<Reading> read_whole(Side& side, KeySpan keys, const std::function<void(size_t)>& count) {
   std::vector<Reading> all = Reading::look_up(side, keys);
-  Reading::read_to_end(side, all, [&](size_t, std::vector<Element>&& piece) { count(piece.size()); });
+  Reading::read_to_end(side, all, [&](size_t, std::vector<Element>&& chunk) { count(chunk.size()); });
   return all;
 }
 
@@ -86,7 +86,7 @@ void DatabaseCopy::copy_all() {
   CopyProgress progress("copying", database_, context_.from.key_count());
   context_.from.scan_keys([&](KeyNames& keys) {
     std::erase_if(keys, [&](const std::string& key) { return !keys_.try_emplace(key).second; });
-    // Their changes up to this moment are part of the copy.
+    // The copy below includes all changes to these keys so far.
     for (const std::string& key : keys) outdated_.erase(key);
     copy_keys(keys, [&](size_t count) { progress.add(0, count); });
     progress.add(keys.size(), 0);
@@ -101,7 +101,7 @@ void DatabaseCopy::copy_keys(KeySpan keys, const CountElements& count) {
                         },
                         [this] { check_sides(); }};
   KeyNames vanished;
-  std::vector<Reading> all = look_up_wanted(keys);
+  std::vector<Reading> all = look_up_for_copy(keys);
   for (size_t first = 0, end = 0; first < all.size(); first = end) {
     end = Reading::group_end(all, first);
     const std::span group = std::span(all).subspan(first, end - first);
@@ -110,7 +110,7 @@ void DatabaseCopy::copy_keys(KeySpan keys, const CountElements& count) {
     writing_.insert(names.begin(), names.end());
     bool is_repeated = false;
     retry_uncertain([&] {
-      if (std::exchange(is_repeated, true)) std::ranges::move(look_up_wanted(names), group.begin());
+      if (std::exchange(is_repeated, true)) std::ranges::move(look_up_for_copy(names), group.begin());
       const std::vector<Written> results =
           copy_group(context_.from, context_.to, group, context_.replaces, hooks);
       for (size_t i = 0; i < group.size(); ++i) record(group[i], results[i]);
@@ -124,8 +124,9 @@ void DatabaseCopy::copy_keys(KeySpan keys, const CountElements& count) {
   if (context_.check_sides) delete_missing(vanished);
 }
 
-// Marks the keys that the destination won't take, so that they aren't read.
-std::vector<Reading> DatabaseCopy::look_up_wanted(KeySpan keys) {
+// Looks up the keys at the source. Marks the keys that the destination refuses or keeps, so that their values
+// aren't read.
+std::vector<Reading> DatabaseCopy::look_up_for_copy(KeySpan keys) {
   std::vector<Reading> all = Reading::look_up(context_.from, keys);
   Commands commands;
   std::vector<Reading*> queried;
@@ -297,9 +298,9 @@ KeyNames DatabaseCopy::changed_streams(Side& side, uint64_t GroupDigests::* dige
   for_each_batch(names, [&](KeySpan batch) {
     std::vector<Reading> all = Reading::look_up(side, batch);
     for (Reading& stream : all) stream.skip_entries();
-    while (Reading::read_pieces(side, all, [](size_t, std::vector<Element>&&) {})) continue;
+    while (Reading::read_chunks(side, all, [](size_t, std::vector<Element>&&) {})) continue;
     for (const Reading& stream : all) {
-      // A deletion has a notification.
+      // A deleted stream is skipped here, because the change feed reports it.
       if (stream.exists && stream.group_digest() != streams_[stream.key].*digest)
         changed.push_back(stream.key);
     }

@@ -23,12 +23,12 @@ struct CopyReport {
   BODY();
   bool FIELD_AS("finished", is_finished);
   size_t FIELD(copied);
-  size_t FIELD(verified);   // equal on both sides, with those that are `unchanged`
+  size_t FIELD(verified);   // keys that are equal on both sides, including `unchanged`
   size_t FIELD(unchanged);  // the destination had them already
   size_t FIELD(expired);    // during the copy
   size_t FIELD(shortened);  // their time to live is longer than the destination's limit
   size_t FIELD(deleted);    // at the destination
-  // Only with --follow: until it was ready for the cut-over, and the cut-over itself.
+  // Only with --follow: the time until the copy was ready for the cutover, and the duration of the cutover.
   std::optional<int64_t> FIELD(copy_ms, contract::kOptional);
   std::optional<int64_t> FIELD(cutover_ms, contract::kOptional);
   std::vector<Difference> FIELD(differences);
@@ -50,14 +50,16 @@ class DatabaseCopy {
  public:
   DatabaseCopy(CopyContext& context, int64_t database) : context_(context), database_(database) {}
 
-  // False, with a difference, if a side lacks this database. All other calls then do nothing.
+  // Selects this database on both sides. If a side lacks it, records a difference and returns false; all
+  // other calls then do nothing.
   bool select();
   void copy_all();
   // Compares both ways, except for outdated keys.
   void verify_all();
-  // The keys that only the destination has, with unfinished collections of an earlier copy.
+  // The keys that only the destination has, including unfinished collections that an interrupted copy has
+  // left.
   [[nodiscard]] KeyNames find_extra_keys();
-  // Deletes those of the keys that the source says it lacks, and that the destination has.
+  // Deletes each of these keys at the destination, if the source confirms that it doesn't have the key.
   void delete_missing(std::span<const std::string> keys);
   void add_to(CopyReport& report) const;
 
@@ -71,7 +73,8 @@ class DatabaseCopy {
   // Copies or deletes the outdated keys, and compares them. Unless `is_final`, a large collection waits if it
   // was copied a short time ago. Returns the number of keys.
   size_t update_outdated(bool is_final);
-  // Compares the outdated keys without copying them. Returns one that the source has changed, if any.
+  // Compares the outdated keys without copying them. Returns a key that has changed at the source, if there
+  // is any.
   [[nodiscard]] std::optional<std::string> verify_outdated();
 
   [[nodiscard]] bool is_writing(const std::string& key) const { return writing_.contains(key); }
@@ -101,7 +104,7 @@ class DatabaseCopy {
   [[nodiscard]] DestinationLimits destination_limits();
 
   void copy_keys(std::span<const std::string> keys, const CountElements& count);
-  [[nodiscard]] std::vector<Reading> look_up_wanted(std::span<const std::string> keys);
+  [[nodiscard]] std::vector<Reading> look_up_for_copy(std::span<const std::string> keys);
   void record(const Reading& source, const Written& result);
   void verify_keys(std::span<const std::string> keys, const CountElements& count);
   void take_comparison(const std::string& key, const Comparison& comparison);

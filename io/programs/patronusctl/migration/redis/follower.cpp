@@ -19,7 +19,7 @@
 namespace patronus::ctl::moving {
 namespace {
 
-std::string place_of_key(int64_t database, const std::string& key) {
+std::string location_of_key(int64_t database, const std::string& key) {
   return "database " + std::to_string(database) + ", key " +
          Difference{.database = database, .key = contract::AnyBytes::of(key), .reason = {}}.shown_key();
 }
@@ -44,7 +44,7 @@ class Follower {
     prepare_destination();
     for (auto& [number, database] : databases_) database.copy_all();
     for (auto& [number, database] : databases_) database.verify_all();
-    // Each round has less to do than the one before, until it only keeps up with the writers.
+    // Catch up in rounds. Stop when a round is small, or no smaller than the previous round.
     for (size_t before = SIZE_MAX, count = update(); count > limits::kMoveScanKeys && count < before;)
       before = std::exchange(count, update());
     warn_of_failures();
@@ -69,7 +69,7 @@ class Follower {
     check_sides();
     for (auto& [number, database] : databases_) {
       if (const auto key = database.find_foreign_stream_write())
-        refuse_foreign_write(place_of_key(number, *key));
+        refuse_foreign_write(location_of_key(number, *key));
       database.mark_changed_streams();
       database.mark_different();
     }
@@ -78,12 +78,12 @@ class Follower {
     watch_until(began_ms + limits::kFollowSourceQuietMs);
     if (const std::optional<int64_t> number = add_new_databases())
       return "database " + std::to_string(*number);
-    // Expiry marks keys too, so a mark alone doesn't show a writer.
+    // An expiry also marks a key as outdated, so compare the keys to find out whether a client still writes.
     std::optional<std::string> changed;
     for (auto& [number, database] : databases_) database.mark_changed_streams();
     for (check_sides(); !changed && outdated_count() > 0;) {
       for (auto& [number, database] : databases_) {
-        if (const auto key = database.verify_outdated()) changed = place_of_key(number, *key);
+        if (const auto key = database.verify_outdated()) changed = location_of_key(number, *key);
       }
     }
     return changed;
@@ -113,7 +113,7 @@ class Follower {
     } while (steady_ms() < end_ms);
   }
 
-  // Returns the number of keys.
+  // Copies the keys that have changed at the source. Returns their number.
   size_t update() {
     if (steady_ms() - listed_ms_ >= limits::kFollowDatabasesMs) add_new_databases();
     check_sides();
@@ -122,7 +122,8 @@ class Follower {
     return count;
   }
 
-  // Returns one of them.
+  // Copies the databases that have received their first keys. Returns the number of one such database, if
+  // there is any.
   std::optional<int64_t> add_new_databases() {
     std::optional<int64_t> added;
     for (const int64_t number : copier_.find_databases()) {
@@ -152,7 +153,7 @@ class Follower {
     }
     for (const auto& [number, keys] : suspects) {
       if (const auto key = databases_.at(number).find_foreign_write(keys))
-        refuse_foreign_write(place_of_key(number, *key));
+        refuse_foreign_write(location_of_key(number, *key));
     }
   }
 
@@ -174,7 +175,7 @@ class Follower {
     return count;
   }
 
-  // The user must learn of these before stopping the application.
+  // Warns about keys that can't be copied. The user must know that before stopping the application.
   void warn_of_failures() const {
     std::vector<Difference> failures = copier_.report().differences;
     std::erase_if(failures,

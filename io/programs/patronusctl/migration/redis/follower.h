@@ -14,7 +14,7 @@
 namespace patronus::ctl::moving {
 
 struct FollowTimes {
-  int64_t copy_ms = 0;  // until it was ready for the cut-over
+  int64_t copy_ms = 0;  // until the copy was ready for the cutover
   int64_t cutover_ms = 0;
 };
 

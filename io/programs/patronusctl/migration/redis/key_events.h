@@ -8,7 +8,7 @@
 
 namespace patronus::ctl::moving {
 
-// Says what copy_key_events() would do.
+// Adds findings to `report` that describe what copy_key_events() would do.
 void check_key_events(Side& from, Side& to, bool replaces, CheckReport& report);
 // Unless `replaces`, a destination that has another setting keeps it. Prints what it did, or a warning.
 void copy_key_events(Side& from, Side& to, bool replaces);

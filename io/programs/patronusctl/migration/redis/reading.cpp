@@ -14,7 +14,7 @@
 namespace patronus::ctl::moving {
 namespace {
 
-// By ValueType, but for streams.
+// The command that returns a key's size, indexed by ValueType. Streams use XINFO instead.
 constexpr std::array<const char*, 5> kSizeCommands{"STRLEN", "HLEN", "SCARD", "LLEN", "ZCARD"};
 
 std::optional<ValueType> type_called(std::string_view name) {
@@ -24,7 +24,7 @@ std::optional<ValueType> type_called(std::string_view name) {
   return std::nullopt;
 }
 
-// Versions of Redis write the same score with different digits.
+// Normalizes a score: versions of Redis print the same score with different digits.
 std::string usual_score(const std::string& text) {
   const double score = std::strtod(text.c_str(), nullptr);
   return redis::real_text(score == 0 ? 0 : score);
@@ -35,9 +35,9 @@ uint64_t hash_of_element(const Element& element, uint64_t hash = 0) {
   return hash;
 }
 
-Expiry expiry_after(int64_t left_ms, int64_t asked_ms, int64_t answered_ms) {
+Expiry expiry_after(int64_t left_ms, int64_t sent_ms, int64_t received_ms) {
   left_ms = std::min(left_ms, INT64_MAX / 2);
-  return {asked_ms + left_ms, answered_ms + left_ms};
+  return {sent_ms + left_ms, received_ms + left_ms};
 }
 
 }  // namespace
@@ -53,9 +53,9 @@ std::vector<Reading> Reading::look_up(Side& side, std::span<const std::string> k
     commands.push_back({"TYPE", key});
     commands.push_back({"PTTL", key});
   }
-  const int64_t asked_ms = steady_ms();
+  const int64_t sent_ms = steady_ms();
   Replies replies = side.read(commands);
-  const int64_t answered_ms = steady_ms();
+  const int64_t received_ms = steady_ms();
   std::vector<Reading> all(keys.size());
   std::vector<Reading*> measured;
   commands.clear();
@@ -74,7 +74,7 @@ std::vector<Reading> Reading::look_up(Side& side, std::span<const std::string> k
       reading.is_of_module = true;
     } else {
       reading.type = *known;
-      if (ttl.number >= 0) reading.expiry = expiry_after(ttl.number, asked_ms, answered_ms);
+      if (ttl.number >= 0) reading.expiry = expiry_after(ttl.number, sent_ms, received_ms);
       commands.push_back(reading.type == ValueType::kStream
                              ? Command{"XINFO", "STREAM", reading.key}
                              : Command{kSizeCommands.at(static_cast<size_t>(reading.type)), reading.key});
@@ -84,7 +84,8 @@ std::vector<Reading> Reading::look_up(Side& side, std::span<const std::string> k
   replies = side.read(commands);
   for (size_t i = 0; i < measured.size(); ++i) {
     Reading& reading = *measured[i];
-    // The short form has two entries, the first and the last.
+    // The short form of XINFO STREAM includes the first and the last entry, and may be too large. FULL COUNT
+    // 1 includes only one entry.
     if (replies[i].text.starts_with("TOOLARGE"))
       replies[i] = side.read_one({"XINFO", "STREAM", reading.key, "FULL", "COUNT", "1"});
     if (replies[i].text.starts_with("TOOLARGE")) reading.fault = replies[i].text;
@@ -106,7 +107,7 @@ size_t Reading::group_end(std::span<const Reading> all, size_t first) {
   return end;
 }
 
-bool Reading::read_pieces(Side& side, std::span<Reading> group,
+bool Reading::read_chunks(Side& side, std::span<Reading> group,
                           const std::function<void(size_t, std::vector<Element>&&)>& take) {
   Commands commands;
   std::vector<size_t> positions;
@@ -116,11 +117,11 @@ bool Reading::read_pieces(Side& side, std::span<Reading> group,
     positions.push_back(i);
   }
   Replies replies = side.read(commands);
-  std::vector<std::vector<Element>> pieces(group.size());
+  std::vector<std::vector<Element>> chunks(group.size());
   for (size_t i = 0; i < positions.size(); ++i)
-    pieces[positions[i]] = group[positions[i]].take_reply(std::move(replies[i]));
-  read_field_expiries(side, group, pieces);
-  for (const size_t position : positions) take(position, std::move(pieces[position]));
+    chunks[positions[i]] = group[positions[i]].take_reply(std::move(replies[i]));
+  read_field_expiries(side, group, chunks);
+  for (const size_t position : positions) take(position, std::move(chunks[position]));
   return !positions.empty();
 }
 
@@ -128,20 +129,20 @@ void Reading::read_to_end(Side& side, std::span<Reading> all,
                           const std::function<void(size_t, std::vector<Element>&&)>& take) {
   for (size_t first = 0, end = 0; first < all.size(); first = end) {
     end = group_end(all, first);
-    const auto take_of_group = [&](size_t at, std::vector<Element>&& piece) {
-      take(first + at, std::move(piece));
+    const auto take_of_group = [&](size_t at, std::vector<Element>&& chunk) {
+      take(first + at, std::move(chunk));
     };
-    while (read_pieces(side, all.subspan(first, end - first), take_of_group)) continue;
+    while (read_chunks(side, all.subspan(first, end - first), take_of_group)) continue;
   }
 }
 
 void Reading::read_field_expiries(Side& side, std::span<Reading> group,
-                                  std::span<std::vector<Element>> pieces) {
+                                  std::span<std::vector<Element>> chunks) {
   Commands commands;
   std::vector<std::pair<Reading*, std::span<Element>>> queried;
   for (size_t i = 0; i < group.size(); ++i) {
-    if (group[i].type != ValueType::kHash || pieces[i].empty() || !side.has_field_expiry()) continue;
-    for (std::span<Element> rest = pieces[i]; !rest.empty();) {
+    if (group[i].type != ValueType::kHash || chunks[i].empty() || !side.has_field_expiry()) continue;
+    for (std::span<Element> rest = chunks[i]; !rest.empty();) {
       Command command{"HPTTL", group[i].key, "FIELDS", ""};
       size_t count = 0;
       size_t bytes = 0;
@@ -156,9 +157,9 @@ void Reading::read_field_expiries(Side& side, std::span<Reading> group,
       rest = rest.subspan(count);
     }
   }
-  const int64_t asked_ms = steady_ms();
+  const int64_t sent_ms = steady_ms();
   const Replies replies = side.read(commands);
-  const int64_t answered_ms = steady_ms();
+  const int64_t received_ms = steady_ms();
   for (size_t i = 0; i < queried.size(); ++i) {
     const auto [hash, fields] = queried[i];
     // No read over HTTP can name a huge field. The hash is still copied.
@@ -170,7 +171,7 @@ void Reading::read_field_expiries(Side& side, std::span<Reading> group,
     for (size_t n = 0; n < std::min(fields.size(), replies[i].items.size()); ++n) {
       const int64_t left_ms = replies[i].items[n].number;
       if (left_ms >= 0) {
-        const Expiry when = expiry_after(left_ms, asked_ms, answered_ms);
+        const Expiry when = expiry_after(left_ms, sent_ms, received_ms);
         hash->field_expiries[hash_of_element(fields[n])] = when;
         fields[n].push_back(std::to_string(when.latest_ms));
       } else if (left_ms == -2) {
@@ -178,7 +179,7 @@ void Reading::read_field_expiries(Side& side, std::span<Reading> group,
       }
     }
   }
-  for (std::vector<Element>& piece : pieces) std::erase(piece, Element());
+  for (std::vector<Element>& chunk : chunks) std::erase(chunk, Element());
 }
 
 bool Reading::is_read_in_ranges() const {
@@ -198,15 +199,15 @@ void Reading::skip_entries() {
 
 Command Reading::next_command() const {
   if (reads_groups_) return groups_.next_command(key);
-  const size_t count = limits::kMovePieceElements >> halvings_;
+  const size_t count = limits::kMoveChunkElements >> halvings_;
   const std::string first = std::to_string(offset_);
   const std::string last = std::to_string(offset_ + count - 1);
   if (is_read_in_ranges())
-    return {"GETRANGE", key, first, std::to_string(offset_ + limits::kMoveStringPieceBytes - 1)};
+    return {"GETRANGE", key, first, std::to_string(offset_ + limits::kMoveStringChunkBytes - 1)};
   if (type == ValueType::kBytes) return {"GET", key};
   if (type == ValueType::kList) return {"LRANGE", key, first, last};
   if (type == ValueType::kSortedSet) return {"ZRANGE", key, first, last, "WITHSCORES"};
-  // Without the entries that were added since its last id was read.
+  // End at the last id that look_up() has seen, so that entries added since then are left out.
   if (type == ValueType::kStream) {
     return {"XRANGE",
             key,
@@ -224,7 +225,7 @@ void Reading::take_error(const std::string& error) {
   const bool is_too_large = error.starts_with("TOOLARGE");
   if (error.starts_with("WRONGTYPE") || error == "ERR no such key") {
     exists = false;  // it was deleted or replaced meanwhile
-  } else if (is_too_large && (limits::kMovePieceElements >> halvings_) > 1) {
+  } else if (is_too_large && (limits::kMoveChunkElements >> halvings_) > 1) {
     ++halvings_;
   } else if (is_too_large && type == ValueType::kHash && !needs_fields_) {
     needs_fields_ = true;
@@ -238,28 +239,28 @@ std::vector<Element> Reading::take_reply(Reply&& reply) {
     take_error(reply.text);
     return {};
   }
-  std::vector<Element> piece;
+  std::vector<Element> chunk;
   if (reads_groups_) {
-    piece = groups_.take_reply(reply);
+    chunk = groups_.take_reply(reply);
     is_complete_ = groups_.is_complete();
-    return piece;
+    return chunk;
   }
   const bool is_grouped = has_groups();
   for (Element& element : elements_in(std::move(reply))) {
     if (is_grouped) groups_.note_entry(element.front());
-    if (add_to_digest(element)) piece.push_back(std::move(element));
+    if (add_to_digest(element)) chunk.push_back(std::move(element));
   }
   if (is_complete_) seen_ = std::unordered_set<uint64_t>();
   if (is_grouped) reads_groups_ = std::exchange(is_complete_, false);
-  return piece;
+  return chunk;
 }
 
 std::vector<Element> Reading::elements_in(Reply&& reply) {
-  const size_t count = limits::kMovePieceElements >> halvings_;
+  const size_t count = limits::kMoveChunkElements >> halvings_;
   std::vector<Element> found;
   if (is_read_in_ranges()) {
     offset_ += reply.text.size();
-    is_complete_ = reply.text.size() < limits::kMoveStringPieceBytes;
+    is_complete_ = reply.text.size() < limits::kMoveStringChunkBytes;
     if (!reply.text.empty()) found.push_back({std::move(reply.text)});
   } else if (type == ValueType::kBytes) {
     is_complete_ = true;

@@ -68,7 +68,8 @@ RedisUrl checked_url(const MoveArguments& args) {
   return url;
 }
 
-// Such a namespace has an application's other keys, such as those of its etcd clients.
+// Refuses --mirror into a namespace that an application owns but doesn't use for Redis. It may hold the
+// application's etcd keys.
 void refuse_mirror_of_other_keys(Cluster& cluster, const MoveTarget& target) {
   const std::string owner = attempt(cluster, to(contract::kGetNamespace, target.ns)).result.application;
   if (owner.empty() || !target.is_doubtful()) return;
@@ -76,7 +77,7 @@ void refuse_mirror_of_other_keys(Cluster& cluster, const MoveTarget& target) {
                          target.finding.message};
 }
 
-// Prints what helps after a finished copy, and throws Stop if it has left differences.
+// Prints advice after a finished copy, and throws Stop if differences remain.
 void judge_move(Cluster& cluster, const MoveArguments& args, const MoveTarget& target,
                 const CopyReport& report) {
   std::vector<std::string> databases;
@@ -104,7 +105,7 @@ int copy_and_report(Cluster& cluster, const MoveArguments& args, const MoveTarge
     } else {
       copier.run();
     }
-    // Last, so that the copy's own writes notify nobody.
+    // Copy the setting last, so that the copy's own writes cause no keyspace notifications.
     copy_key_events(copier.context().from, copier.context().to, copier.context().replaces);
   } catch (Stop& thrown) {
     stop = std::move(thrown);

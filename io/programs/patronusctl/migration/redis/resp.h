@@ -27,7 +27,8 @@ struct Reply {
 
   [[nodiscard]] bool is_error() const { return kind == Kind::kError; }
   [[nodiscard]] bool is_null() const { return kind == Kind::kNull; }
-  // These return a null if there is none. field() is for an array of names and values.
+  // These return a null reply if the item doesn't exist. field() is for an array of alternating names and
+  // values.
   [[nodiscard]] const Reply& at(size_t position) const;
   [[nodiscard]] const Reply& field(std::string_view name) const;
 };
@@ -40,7 +41,7 @@ class ReplyReader {
   explicit ReplyReader(Fill fill, std::string first = {})
       : fill_(std::move(fill)), buffer_(std::move(first)) {}
 
-  // Throws Stop if the bytes are no reply.
+  // Reads the next reply. Throws Stop if the bytes are not valid RESP.
   [[nodiscard]] Reply next() { return read(0); }
   [[nodiscard]] bool has_bytes() const { return at_ < buffer_.size(); }
 

@@ -13,7 +13,7 @@
 namespace patronus::ctl::moving {
 namespace {
 
-// It never connects again, so a restart of the server always ends the command.
+// A connection that never reconnects, so a restart of the server always ends the command.
 class ServerConnection {
  public:
   ServerConnection(const RawConnection::Options& options, const RedisUrl& url) : connection_(options) {
@@ -32,7 +32,7 @@ class ServerConnection {
   ServerConnection& operator=(const ServerConnection&) = delete;
   ~ServerConnection() = default;
 
-  // Redis goes on reading while its replies wait.
+  // Pipelines the commands. This can't deadlock, because Redis keeps reading while its replies are buffered.
   Replies exchange(const Commands& commands) {
     std::string bytes;
     for (const Command& command : commands) append_command(bytes, command);

@@ -21,7 +21,8 @@ using Commands = std::vector<Command>;
 using Replies = std::vector<Reply>;
 using KeyNames = std::vector<std::string>;
 
-// Any of the commands of a Side::write() may have taken effect, as when the cluster's leader has died.
+// Thrown by Side::write() if any of its commands may or may not have taken effect, for example after the
+// cluster's leader has failed.
 struct UncertainWrite : Stop {};
 
 struct ChangedKey {
@@ -59,22 +60,24 @@ class Side {
   [[nodiscard]] virtual Result<> check_current() { return {}; }
   // For a destination. Fails if it is a replica, whose own writes the next synchronization discards.
   [[nodiscard]] virtual Result<> check_writable() { return {}; }
-  // Those that have keys.
+  // The numbers of the databases that have keys.
   virtual Result<std::vector<int64_t>> databases() = 0;
-  // False if it can't have this database, or if databases() has found that the user may not read it.
+  // False if this side has no such database, or if databases() has found that the user may not read it.
   [[nodiscard]] virtual bool can_read(int64_t database) = 0;
   // Fails if it has no such database.
   virtual Result<> select(int64_t database) = 0;
-  // They return a reply for each command.
+  // These run commands in the selected database, and return a reply for each command.
   [[nodiscard]] virtual Replies read(const Commands& commands) = 0;
   [[nodiscard]] virtual Replies write(const Commands& commands) = 0;
-  // From this moment on. Without `database`, of all databases. The side must outlive the feed.
+  // Starts a feed of the changes from now on, in `database` or else in all databases. The side must outlive
+  // the feed.
   [[nodiscard]] virtual std::unique_ptr<ChangeFeed> changes(std::optional<int64_t> database) = 0;
 
-  // Why it can't store this key. `bytes` is the size of a string, and 0 for other types.
+  // The reason why this side can't store the key; nullopt if it can. `bytes` is the size of a string, and 0
+  // for other types.
   [[nodiscard]] virtual std::optional<std::string> refusal(std::string_view key, size_t bytes) const = 0;
   [[nodiscard]] virtual int64_t ttl_ms_max() const = 0;
-  // Whether XSETID takes more than the last id.
+  // Whether this side supports the stream counters of Redis 7: ENTRIESADDED, MAXDELETEDID and ENTRIESREAD.
   [[nodiscard]] virtual bool has_stream_counters() const = 0;
 
   // Whether it has the commands for the expiry of hash fields. A database must be selected.

@@ -98,7 +98,8 @@ class DatabaseScan {
   }
 
  private:
-  // Each number is 0 if the key doesn't exist.
+  // Returns each key's size at the destination for an import, or 1 for an export. The number is 0 if the key
+  // doesn't exist.
   Replies usage_at_destination(std::span<const std::string> keys) {
     Commands commands;
     for (const std::string& key : keys)
@@ -117,10 +118,10 @@ class DatabaseScan {
           context_.to.refusal(keys[i], all[i].type == ValueType::kBytes ? all[i].size : 0).value_or("");
       all[i].fault = refusals[i];
     }
-    Reading::read_to_end(context_.from, all, [&](size_t i, std::vector<Element>&& piece) {
-      progress.add(0, piece.size());
-      scan_.elements += piece.size();
-      for (const Element& element : piece) {
+    Reading::read_to_end(context_.from, all, [&](size_t i, std::vector<Element>&& chunk) {
+      progress.add(0, chunk.size());
+      scan_.elements += chunk.size();
+      for (const Element& element : chunk) {
         costs[i] += element_cost(all[i].type, element);
         if (imports_ && refusals[i].empty()) refusals[i] = element_refusal(all[i].type, element);
       }

@@ -24,8 +24,8 @@ struct SourceScan {
   uint64_t bytes = 0;  // as Patronus counts them in a quota
   // For each database, what the copy adds to the destination's usage. Exact only if that is the cluster.
   std::map<int64_t, int64_t> added_bytes;
-  int64_t source_ms = 0;       // that the reads of the source took
-  int64_t destination_ms = 0;  // that one short read of each key took
+  int64_t source_ms = 0;       // the duration of all reads at the source
+  int64_t destination_ms = 0;  // the duration of one short read per key at the destination
   KeyTally of_modules;
   KeyTally refused;  // the destination can't store them
   KeyTally unreadable;

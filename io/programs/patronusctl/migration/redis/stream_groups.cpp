@@ -26,7 +26,7 @@ void GroupReading::note_entry(const std::string& id) { entries_.insert(hash64(id
 Command GroupReading::next_command(const std::string& key) const {
   if (!has_names_) return {"XINFO", "GROUPS", key};
   if (cursor_.empty()) return {"XINFO", "CONSUMERS", key, names_[next_group_]};
-  return {"XPENDING", key, names_[next_group_], cursor_, "+", std::to_string(limits::kMovePieceElements)};
+  return {"XPENDING", key, names_[next_group_], cursor_, "+", std::to_string(limits::kMoveChunkElements)};
 }
 
 std::vector<Element> GroupReading::take_reply(const Reply& reply) {
@@ -48,7 +48,7 @@ std::vector<Element> GroupReading::take_reply(const Reply& reply) {
       found.push_back({"pending", names_[next_group_], pending.at(1).text, pending.at(0).text,
                        std::to_string(pending.at(3).number), std::to_string(pending.at(2).number)});
     }
-    cursor_ = reply.items.size() < limits::kMovePieceElements ? "" : id_after(reply.items.back().at(0).text);
+    cursor_ = reply.items.size() < limits::kMoveChunkElements ? "" : id_after(reply.items.back().at(0).text);
     if (cursor_.empty()) ++next_group_;
   }
   const auto add_to = [&](uint64_t& digest) {

@@ -12,23 +12,28 @@
 
 namespace patronus::ctl::moving {
 
-// The words of an element, as the command that adds it takes them.
+// An element of a collection, as the arguments of the command that adds it. For example, a hash field is its
+// name and its value.
 using Element = std::vector<std::string>;
 
-// Empty after the highest id. Redis before 6.2 has no ranges that leave out their start.
+// The next possible stream id, or "" after the highest id. It is needed because Redis before 6.2 has no
+// exclusive ranges.
 [[nodiscard]] std::string id_after(const std::string& id);
 
 class GroupReading {
  public:
-  // The stream has this entry. No command can make a deleted entry pending, so those are left out.
+  // Records that the stream has this entry. Pending entries that were deleted from the stream are left out of
+  // the copy, because no command can recreate them.
   void note_entry(const std::string& id);
 
   [[nodiscard]] bool is_complete() const { return has_names_ && next_group_ == names_.size(); }
   [[nodiscard]] Command next_command(const std::string& key) const;
   [[nodiscard]] std::vector<Element> take_reply(const Reply& reply);
-  // Without times, and without counters that only Redis 7 has. 0 before anything was read.
+  // A hash of the elements read so far, without idle times and without the counters that only Redis 7 has. It
+  // is 0 before the first read.
   [[nodiscard]] uint64_t digest() const { return digest_; }
-  // The same with the pending entries that were deleted, so it doesn't depend on note_entry().
+  // Like digest(), but includes pending entries that were deleted from the stream, so it doesn't depend on
+  // note_entry().
   [[nodiscard]] uint64_t unfiltered_digest() const { return unfiltered_digest_; }
 
  private:
@@ -41,9 +46,10 @@ class GroupReading {
   uint64_t unfiltered_digest_ = 0;
 };
 
-// Of a stream's elements: true unless it is an entry.
+// For an element of a stream: true for a group, a consumer or a pending entry, and false for a stream entry.
 [[nodiscard]] bool is_of_group(const Element& element);
-// `has_counters`: Side::has_stream_counters().
+// The command that recreates such an element in the stream `key`. `has_counters` is
+// Side::has_stream_counters().
 [[nodiscard]] Command group_command(const Element& element, const std::string& key, bool has_counters);
 
 }  // namespace patronus::ctl::moving

@@ -12,7 +12,7 @@
 namespace patronus::ctl::moving {
 namespace {
 
-// By ValueType, for collections.
+// The command that adds elements to a collection, indexed by ValueType.
 constexpr std::array<const char*, 6> kAddCommands{"", "HSET", "SADD", "RPUSH", "ZADD", "XADD"};
 
 class GroupCopy {
@@ -30,21 +30,21 @@ class GroupCopy {
     prefix_ = std::string(kDraftPrefix) + std::to_string(device()) + "-" + std::to_string(device()) + ":";
   }
 
-  void add_piece(size_t at, std::vector<Element>&& piece) {
+  void add_chunk(size_t at, std::vector<Element>&& chunk) {
     const ValueType type = group_[at].type;
-    if (piece.empty()) return;
-    if (group_[at].is_read_in_ranges()) return append_range(at, piece.front().front());
-    if (type == ValueType::kBytes) return set_string(at, std::move(piece.front().front()));
-    if (type == ValueType::kStream && is_of_group(piece.front())) {
-      // Servers lower a group's count of read entries to the stream's count, so that comes first.
+    if (chunk.empty()) return;
+    if (group_[at].is_read_in_ranges()) return append_range(at, chunk.front().front());
+    if (type == ValueType::kBytes) return set_string(at, std::move(chunk.front().front()));
+    if (type == ValueType::kStream && is_of_group(chunk.front())) {
+      // Set the stream's counters first: servers cap a group's entries-read at the stream's entries-added.
       end_stream(at);
-      for (const Element& element : piece)
+      for (const Element& element : chunk)
         queue(at, group_command(element, draft(at), to_.has_stream_counters()));
       return keep_draft(at);
     }
     size_t bytes = 0;  // of the last command
     Commands field_expiries;
-    for (Element& element : piece) {
+    for (Element& element : chunk) {
       if (type == ValueType::kHash && element.size() == 3) {
         const std::string ttl = ttl_until(exact_number(element.back()).value_or(0));
         if (to_.has_field_expiry())
@@ -172,11 +172,11 @@ class GroupCopy {
   const CopyHooks& hooks_;
   std::vector<Written> results_;
   std::vector<bool> has_draft_;
-  std::vector<bool> has_end_;         // of streams
+  std::vector<bool> has_end_;         // whether a stream's XSETID is queued
   std::vector<size_t> string_bytes_;  // of the drafts of strings
   std::string prefix_;
   Commands commands_;
-  std::vector<size_t> owners_;  // of the commands: positions in the group
+  std::vector<size_t> owners_;  // each command's key, as a position in group_
 };
 
 }  // namespace
@@ -184,12 +184,12 @@ class GroupCopy {
 std::vector<Written> copy_group(Side& from, Side& to, std::span<Reading> group, bool replaces,
                                 const CopyHooks& hooks) {
   GroupCopy copy(to, group, replaces, hooks);
-  const auto take = [&](size_t at, std::vector<Element>&& piece) {
-    hooks.on_elements(piece.size());
-    copy.add_piece(at, std::move(piece));
+  const auto take = [&](size_t at, std::vector<Element>&& chunk) {
+    hooks.on_elements(chunk.size());
+    copy.add_chunk(at, std::move(chunk));
   };
   try {
-    while (Reading::read_pieces(from, group, take)) copy.flush();
+    while (Reading::read_chunks(from, group, take)) copy.flush();
     return copy.finish();
   } catch (const UncertainWrite&) {
     copy.delete_drafts();

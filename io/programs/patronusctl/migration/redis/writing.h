@@ -1,5 +1,5 @@
-// Copies keys to a side. A collection is built under another name that expires, and then renamed. So nobody
-// sees half of it, and a copy that is interrupted leaves nothing that stays.
+// Copies keys to a side. A collection is first built as a draft, under a temporary key with a TTL, and then
+// renamed. So clients never see half of a collection, and the drafts of an interrupted copy expire.
 #pragma once
 
 #include <cstddef>
@@ -20,11 +20,12 @@ struct Written {
 };
 
 struct CopyHooks {
-  std::function<void(size_t count)> on_elements;  // so many were read
+  std::function<void(size_t count)> on_elements;  // called with the number of elements read
   std::function<void()> before_publishing;        // the next write changes keys that clients see; may throw
 };
 
-// Reads the keys and writes them. One that has neither a result nor a fault has vanished at the source.
+// Copies the keys in `group`, and returns a result for each. If no member of a result is set, the key has
+// vanished at the source.
 [[nodiscard]] std::vector<Written> copy_group(Side& from, Side& to, std::span<Reading> group, bool replaces,
                                               const CopyHooks& hooks);
 
