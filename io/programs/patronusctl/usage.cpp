@@ -1,11 +1,13 @@
 #include "io/programs/patronusctl/usage.h"
-#include "io/base/text.h"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <numeric>
 #include <string_view>
 #include <vector>
+
+#include "core/base/text.h"
+#include "io/base/text.h"
 
 namespace patronus::ctl {
 namespace {
@@ -73,18 +75,16 @@ size_t distance(const std::string& a, const std::string& b) {
 
 // Suggests the most similar name, or all of them.
 std::string suggestion(const std::vector<std::string>& names, const std::string& typed) {
-  std::string all;
   std::string nearest;
   size_t errors = kTypingErrorsMax + 1;
   for (const std::string& name : names) {
-    all += (all.empty() ? "" : ", ") + name;
     const size_t off = distance(typed, name);
     if (off < errors && off < name.size()) {
       errors = off;
       nearest = name;
     }
   }
-  return nearest.empty() ? "expected one of " + all : "did you mean " + nearest + "?";
+  return nearest.empty() ? "expected one of " + join(names) : "did you mean " + nearest + "?";
 }
 
 std::string suggestion(const CLI::App& group, const std::string& typed) {

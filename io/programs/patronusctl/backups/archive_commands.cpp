@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/base/time_text.h"
 #include "io/base/values/duration.h"
@@ -85,9 +86,7 @@ std::string location_of_url(const std::string& url) {
 }
 
 contract::DesiredTargets desired_targets(Cluster& cluster, const SetArguments& args) {
-  std::string list;
-  for (const std::string& url : args.targets) list += url + " ";
-  const std::vector<std::string> urls = list_items(list);
+  const std::vector<std::string> urls = list_items(join(args.targets, " "));
   (void)or_stop(api::targets_after({}, urls, false), "", kUsage);
   const contract::StoredTargets before = call(cluster, to(contract::kGetBackupTargets)).result;
   std::vector<backup::Target> stored;

@@ -74,7 +74,7 @@ void check_earlier_kit(Cluster& cluster, const KitOptions& options, const contra
                        const recovery::Kit& earlier) {
   const contract::SecretStatus known = call(cluster, to(contract::kGetSecrets)).result;
   const auto is_known = [&](const std::string& name) {
-    return name == known.active || name == known.previous || std::ranges::count(known.retired, name) > 0;
+    return name == known.active || name == known.previous || std::ranges::contains(known.retired, name);
   };
   if (earlier.cluster != needs.cluster_id && std::ranges::none_of(content_of_kit(earlier).secrets, is_known))
     throw Stop{kConflict, "'" + options.file + "' is the recovery kit for a different cluster (" +

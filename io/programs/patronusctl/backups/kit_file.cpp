@@ -1,10 +1,10 @@
 #include "io/programs/patronusctl/backups/kit_file.h"
 
-#include <cstdlib>
 #include <optional>
 #include <utility>
 
 #include "io/base/text.h"
+#include "io/programs/patronusctl/base/environment.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/password_prompt.h"
 #include "io/programs/patronusctl/base/stop.h"
@@ -15,14 +15,9 @@ namespace {
 // An attacker who gets the file can guess passphrases offline, without a rate limit.
 constexpr size_t kKitPassphraseBytesMin = 12;
 
-std::string passphrase_in_environment() {
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
-  const char* value = std::getenv("PATRONUS_KIT_PASSPHRASE");
-  return value == nullptr ? "" : value;
-}
-
 std::string ask_for_passphrase(const std::string& prompt, const std::string& alternative = "") {
-  if (std::string passphrase = passphrase_in_environment(); !passphrase.empty()) return passphrase;
+  if (std::string passphrase = variable_or_empty("PATRONUS_KIT_PASSPHRASE"); !passphrase.empty())
+    return passphrase;
   std::optional<std::string> typed = read_at_terminal(prompt);
   if (!typed)
     throw Stop{

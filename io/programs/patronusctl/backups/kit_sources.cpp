@@ -8,6 +8,7 @@
 #include <sstream>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/base/json/base64.h"
 #include "io/base/text.h"
 #include "io/contract/cluster/nodes.h"
@@ -68,7 +69,7 @@ recovery::Secrets gather_secrets(const Cluster& cluster, const contract::KitStat
                                  const KitSources& sources) {
   recovery::Secrets all = sources.earlier.secrets;
   const auto add = [&](const std::string& secret) {
-    if (std::ranges::count(all, secret) == 0) all.push_back(secret);
+    if (!std::ranges::contains(all, secret)) all.push_back(secret);
   };
   for (const std::string& directory : {sources.authority, default_authority()}) {
     for (const std::string& secret :
@@ -81,7 +82,7 @@ recovery::Secrets gather_secrets(const Cluster& cluster, const contract::KitStat
   if (!sources.secret_file.empty()) std::ranges::for_each(read_cluster_secrets(sources.secret_file), add);
   // The node on this machine may belong to another cluster.
   const recovery::Secrets own = has_cluster_secret() ? read_cluster_secrets("") : recovery::Secrets();
-  if (std::ranges::count(own, needs.secrets.front(), &recovery::fingerprint_of) > 0)
+  if (std::ranges::contains(own, needs.secrets.front(), &recovery::fingerprint_of))
     std::ranges::for_each(own, add);
   const auto move_to_end = [&](const std::string& name) {
     const auto found = std::ranges::find(all, name, &recovery::fingerprint_of);
@@ -271,10 +272,7 @@ void unpack_authority(const std::string& directory, const std::vector<KitFile>& 
 }
 
 std::string secret_lines(const std::vector<std::string>& secrets) {
-  std::string lines;
-  for (const std::string& secret : secrets)
-    lines += (lines.empty() ? "" : "\n") + format_cluster_secret(secret);
-  return lines;
+  return join(secrets, "\n", [](const std::string& secret) { return format_cluster_secret(secret); });
 }
 
 }  // namespace patronus::ctl

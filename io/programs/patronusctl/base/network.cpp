@@ -21,15 +21,10 @@ namespace {
 // Closes the test connection with a TCP reset, so that a proxy forwards nothing. A TLS port is closed
 // normally, because HAProxy would log a reset as a failed TLS handshake.
 bool accepts_connection(const Address& address, Duration timeout, bool is_tls) {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* first = nullptr;
-  if (getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &first) != 0)
-    return false;
-  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> list(first, freeaddrinfo);
+  const AddressList list = resolve_address(address, SOCK_STREAM);
   const timeval wait{in_ms(timeout) / 1000, in_ms(timeout) % 1000 * 1000};
   const linger reset{is_tls ? 0 : 1, 0};
-  for (const addrinfo* entry = first; entry != nullptr; entry = entry->ai_next) {
+  for (const addrinfo* entry = list.get(); entry != nullptr; entry = entry->ai_next) {
     const File socket(::socket(entry->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0), address.text());
     setsockopt(socket.fd(), SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof(wait));
     setsockopt(socket.fd(), SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
@@ -39,6 +34,14 @@ bool accepts_connection(const Address& address, Duration timeout, bool is_tls) {
 }
 
 }  // namespace
+
+AddressList resolve_address(const Address& address, int socket_type) {
+  addrinfo hints{};
+  hints.ai_socktype = socket_type;
+  addrinfo* first = nullptr;
+  const int code = getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &first);
+  return {code == 0 ? first : nullptr, freeaddrinfo};
+}
 
 std::vector<bool> accept_connections(const std::vector<Address>& addresses, Duration timeout,
                                      bool first_is_tls) {
@@ -90,14 +93,9 @@ const Interface* interface_beside(const std::vector<Interface>& all, const Netwo
 
 std::string source_towards(const std::string& endpoint) {
   const std::optional<Address> address = parse_address(endpoint);
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_DGRAM;
-  addrinfo* first = nullptr;
-  if (!address ||
-      getaddrinfo(address->host.c_str(), std::to_string(address->port).c_str(), &hints, &first) != 0)
-    return "";
-  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> list(first, freeaddrinfo);
-  for (const addrinfo* entry = first; entry != nullptr; entry = entry->ai_next) {
+  if (!address) return "";
+  const AddressList list = resolve_address(*address, SOCK_DGRAM);
+  for (const addrinfo* entry = list.get(); entry != nullptr; entry = entry->ai_next) {
     const File socket(::socket(entry->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0), endpoint);
     sockaddr_storage own{};
     socklen_t size = sizeof(own);

@@ -1,6 +1,9 @@
 // The interfaces of this machine.
 #pragma once
 
+#include <netdb.h>
+
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -20,6 +23,10 @@ struct Interface {
 [[nodiscard]] const Interface* interface_with(const std::vector<Interface>& all, const std::string& address);
 // Returns an interface whose subnet contains `address` and whose own address differs from it, or null.
 [[nodiscard]] const Interface* interface_beside(const std::vector<Interface>& all, const Network& address);
+
+// The results of getaddrinfo() for a socket type such as SOCK_STREAM; null if the host can't be resolved.
+using AddressList = std::unique_ptr<addrinfo, void (*)(addrinfo*)>;
+[[nodiscard]] AddressList resolve_address(const Address& address, int socket_type);
 
 // For each address, whether a TCP connection to it succeeds in time. All are tried at once, and nothing is
 // sent.

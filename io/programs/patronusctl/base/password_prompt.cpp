@@ -7,9 +7,9 @@
 
 #include <array>
 #include <csignal>
-#include <cstdlib>
 #include <optional>
 
+#include "io/programs/patronusctl/base/environment.h"
 #include "io/programs/patronusctl/base/stop.h"
 
 namespace patronus::ctl {
@@ -115,7 +115,7 @@ std::optional<std::string> read_at_terminal(const std::string& prompt) {
 }
 
 std::string read_password(const std::string& prompt) {
-  if (const char* given = std::getenv("PATRONUS_PASSWORD"); given != nullptr && *given != '\0') return given;
+  if (std::string given = variable_or_empty("PATRONUS_PASSWORD"); !given.empty()) return given;
   std::optional<std::string> password = read_at_terminal(prompt);
   if (!password) throw Stop{kUsage, "cannot prompt for a password without a terminal; set PATRONUS_PASSWORD"};
   if (password->empty()) throw Stop{kUsage, "no password was entered"};
@@ -124,8 +124,7 @@ std::string read_password(const std::string& prompt) {
 
 std::string read_new_password(const std::string& prompt) {
   std::string first = read_password(prompt);
-  const char* given = std::getenv("PATRONUS_PASSWORD");
-  if (given != nullptr && *given != '\0') return first;
+  if (!variable_or_empty("PATRONUS_PASSWORD").empty()) return first;
   if (first != read_password("confirm password"))
     throw Stop{kUsage, "the passwords do not match; nothing was changed"};
   return first;

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdlib>
+#include <filesystem>
 #include <sstream>
 #include <thread>
 
@@ -45,6 +46,12 @@ void run_program(const std::vector<std::string>& command, const std::string& fai
   std::string_view output = done.output;
   while (output.starts_with("[NOTICE]") && output.contains('\n')) output.remove_prefix(output.find('\n') + 1);
   throw Stop{kError, failure + std::string(trimmed(output))};
+}
+
+void delete_tree(const std::string& path) {
+  std::error_code error;
+  std::filesystem::remove_all(path, error);
+  if (error) throw Stop{kError, "cannot delete '" + path + "': " + error.message()};
 }
 
 bool has_systemd() { return is_there("/run/systemd/system"); }

@@ -1,4 +1,4 @@
-// Programs and systemd services of this machine. The functions throw Stop.
+// Programs, files and systemd services of this machine. The functions throw Stop.
 #pragma once
 
 #include <functional>
@@ -13,6 +13,9 @@ namespace patronus::ctl {
 [[nodiscard]] std::string find_program(const std::string& name);
 // Runs a program. If it fails, throws Stop with `failure` followed by the program's output.
 void run_program(const std::vector<std::string>& command, const std::string& failure);
+
+// Deletes a file, or a directory with its content. The path needn't exist.
+void delete_tree(const std::string& path);
 
 [[nodiscard]] bool has_systemd();
 void systemctl(const std::vector<std::string>& arguments, const std::string& failure);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/text.h"
 #include "core/base/types.h"
 #include "io/base/time_text.h"
 #include "io/base/values/size.h"
@@ -29,11 +30,7 @@ template <typename Tag>
   return std::to_string(counter.value);
 }
 
-[[nodiscard]] inline std::string shown(const std::vector<std::string>& texts) {
-  std::string list;
-  for (const std::string& text : texts) list += (list.empty() ? "" : ", ") + text;
-  return shown(list);
-}
+[[nodiscard]] inline std::string shown(const std::vector<std::string>& texts) { return shown(join(texts)); }
 
 template <typename T>
 [[nodiscard]] std::string shown(const std::optional<T>& value) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "core/base/types.h"
 #include "io/base/time_text.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
@@ -79,12 +80,7 @@ constexpr int64_t kBrowserDaysMax = 398;
 std::string random_hex(size_t bytes) {
   std::array<unsigned char, 64> random{};
   if (bytes > random.size() || RAND_bytes(random.data(), static_cast<int>(bytes)) != 1) return "";
-  static constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (size_t i = 0; i < bytes; ++i) {
-    text += kDigits[random[i] >> 4];
-    text += kDigits[random[i] & 15];
-  }
+  std::string text = hex_encoded({reinterpret_cast<const char*>(random.data()), bytes});
   OPENSSL_cleanse(random.data(), random.size());
   return text;
 }

@@ -2,12 +2,12 @@
 
 #include <openssl/crypto.h>
 
-#include <cstdlib>
 #include <ctime>
 #include <utility>
 
 #include "core/base/limits.h"
 #include "io/base/json/writer.h"
+#include "io/programs/patronusctl/base/environment.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/stop.h"
@@ -17,9 +17,8 @@ namespace patronus::ctl {
 std::string below(const std::string& directory, const std::string& name) { return directory + "/" + name; }
 
 std::string default_authority() {
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
-  const char* home = std::getenv("HOME");
-  return below(home == nullptr || *home == '\0' ? "/root" : home, "patronus-authority");
+  const std::string home = variable_or_empty("HOME");
+  return below(home.empty() ? "/root" : home, "patronus-authority");
 }
 
 int64_t now() { return std::time(nullptr); }

@@ -66,7 +66,7 @@ Result<> give_with_parent(const std::string& directory) {
 
 std::vector<std::string> with_local_names(std::vector<std::string> names) {
   for (const std::string& name : {std::string("localhost"), std::string("127.0.0.1"), uv::host_name()}) {
-    if (tls::is_alternative_name(name) && std::ranges::count(names, name) == 0) names.push_back(name);
+    if (tls::is_alternative_name(name) && !std::ranges::contains(names, name)) names.push_back(name);
   }
   return names;
 }

@@ -55,18 +55,16 @@ Result<> look_at(const std::string& path, int64_t now, Shown& shown) {
   const std::string pem = TRY(read_text(path));
   const bool has_list = pem.find("-----BEGIN X509 CRL-----") != std::string::npos;
   if (has_list) {
-    const auto lists = tls::parse_lists(pem);
-    if (!lists.ok()) return lists.error().prefixed("'" + path + "' ");
-    for (const tls::Crl& one : *lists) {
+    const auto lists = TRY(tls::parse_lists(pem).prefixed("'" + path + "' "));
+    for (const tls::Crl& one : lists) {
       tls::RevocationInfo info = tls::describe(one.get());
       const Remaining left = remaining(info.this_update, info.next_update, now);
       shown.lists.push_back({path, std::move(info), left});
     }
     if (pem.find("-----BEGIN CERTIFICATE-----") == std::string::npos) return {};
   }
-  const auto certificates = tls::parse_certificates(pem);
-  if (!certificates.ok()) return certificates.error().prefixed("'" + path + "' ");
-  for (const tls::Certificate& one : *certificates) {
+  const auto certificates = TRY(tls::parse_certificates(pem).prefixed("'" + path + "' "));
+  for (const tls::Certificate& one : certificates) {
     tls::CertificateInfo info = tls::describe(one.get());
     const Remaining left = remaining(info.not_before, info.not_after, now);
     shown.certificates.push_back({path, std::move(info), left});

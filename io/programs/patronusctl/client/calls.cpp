@@ -42,8 +42,7 @@ HttpReply successful(HttpReply reply) {
 }
 
 int tell(const Cluster& cluster, const HttpReply& reply, std::string_view sentence) {
-  cluster.printer().result(reply.body, sentence);
-  return kOk;
+  return cluster.printer().result(reply.body, sentence);
 }
 
 int tell_rows(const Cluster& cluster, const HttpReply& reply, const Rows& rows) {

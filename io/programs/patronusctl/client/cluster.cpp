@@ -64,7 +64,7 @@ constexpr const char* kNodeAuthorities = "/etc/patronus/tls/ca.crt";  // patronu
 bool is_unknown_to_node(const contract::Problem& problem) {
   const std::string& code = problem.code;
   return code == "no_such_path" || code == "unknown_parameter" || code == "unexpected_body" ||
-         std::ranges::count(problem.errors, "is not a known field", &contract::WrongField::reason) > 0;
+         std::ranges::contains(problem.errors, "is not a known field", &contract::WrongField::reason);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "core/base/text.h"
 #include "core/state/accounts/api_token.h"
 #include "io/base/limits.h"
 #include "io/base/percent.h"
@@ -26,9 +27,7 @@ void add_loss_of_keys(const contract::Namespace& space, std::optional<uint64_t> 
 }  // namespace
 
 bool may_take_steps(const Cluster& cluster, const Steps& steps) {
-  std::string all;
-  for (const std::string& step : steps) all += (all.empty() ? "" : ",\nand ") + step;
-  return all.empty() || may_go_on(cluster, all);
+  return steps.empty() || may_go_on(cluster, join(steps, ",\nand "));
 }
 
 Steps losses_of_namespace(Cluster& cluster, const contract::Namespace& before,

@@ -66,7 +66,7 @@ picojson::object FieldOptions::given() const {
 void add_field_rows(Rows& rows, const contract::Object& table, const picojson::value& object) {
   for (const contract::Field& field : table.fields) {
     const std::string name = field_label(field, ' ');
-    if (name.empty() || std::ranges::count(rows, name, &Rows::value_type::first) > 0) continue;
+    if (name.empty() || std::ranges::contains(rows, name, &Rows::value_type::first)) continue;
     const picojson::value& value = object.get(std::string(field.name));
     std::string& text = rows.emplace_back(name, value.is<picojson::null>() ? "-" : value.to_str()).second;
     if (value.is<bool>()) text = shown(value.get<bool>());

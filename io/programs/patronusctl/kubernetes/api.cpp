@@ -2,13 +2,13 @@
 
 #include <array>
 #include <chrono>
-#include <cstdlib>
 #include <string_view>
 #include <thread>
 #include <utility>
 
 #include "io/base/json/members.h"
 #include "io/base/text.h"
+#include "io/programs/patronusctl/base/environment.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/cluster.h"
@@ -29,11 +29,6 @@ std::string account_file(const char* name) {
   return std::string(trimmed(or_stop(read_text(std::string(kAccountDirectory) + name))));
 }
 
-std::string variable_or_empty(const char* name) {
-  const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): no thread changes the environment
-  return value == nullptr ? "" : value;
-}
-
 // Whether to use the pod's service account. A kubeconfig takes precedence, as it does for kubectl, because a
 // deployment pipeline may run in a pod of another cluster.
 bool runs_as_job(const Target& target) {
@@ -44,8 +39,8 @@ bool runs_as_job(const Target& target) {
 
 std::string api_endpoint() {
   const std::string host = variable_or_empty("KUBERNETES_SERVICE_HOST");
-  const bool is_v6 = host.contains(':');
-  return "https://" + (is_v6 ? "[" + host + "]" : host) + ":" + variable_or_empty("KUBERNETES_SERVICE_PORT");
+  return "https://" + (host.contains(':') ? "[" + host + "]" : host) + ":" +
+         variable_or_empty("KUBERNETES_SERVICE_PORT");
 }
 
 }  // namespace
@@ -116,7 +111,7 @@ Api::Api(const Target& target) : namespace_(target.in_namespace) {
 
 HttpReply Api::run_kubectl(const ChildCommand& arguments, const std::string& input) const {
   ChildCommand command = kubectl_;
-  command.insert(command.end(), arguments.begin(), arguments.end());
+  command.append_range(arguments);
   return reply_from_kubectl(or_stop(
       run_child(command, kKubectlTimeout, {}, {.output_bytes_max = kKubectlOutputBytesMax, .input = input})));
 }

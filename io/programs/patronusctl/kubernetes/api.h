@@ -24,7 +24,6 @@ struct Kind {
   const char* plural;
 };
 inline constexpr Kind kSecrets{"/api/v1", "secrets"};
-inline constexpr Kind kConfigMaps{"/api/v1", "configmaps"};
 inline constexpr Kind kPods{"/api/v1", "pods"};
 inline constexpr Kind kClaims{"/api/v1", "persistentvolumeclaims"};
 inline constexpr Kind kStatefulSets{"/apis/apps/v1", "statefulsets"};

@@ -122,7 +122,7 @@ ProvisionOptions desired_certificates(const Api& api, const Release& release, co
                                    "127.0.0.1"};
   for (const std::string& name : release.names) desired.push_back(ascii_lower(name));
   for (const std::string& name : desired) {
-    if (std::ranges::count(options.names, name) > 0) continue;
+    if (std::ranges::contains(options.names, name)) continue;
     options.names.push_back(name);
     has_new_name = true;
   }

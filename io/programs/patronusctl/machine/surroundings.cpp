@@ -3,6 +3,7 @@
 #include <sstream>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "core/base/types.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/client/commands.h"
@@ -87,8 +88,7 @@ std::string prometheus_config(const NodeAddresses& nodes, const PrometheusPeers&
   text +=
       "scrape_configs:\n"
       "  - job_name: patronus\n    scheme: https\n    tls_config: {ca_file: ca.crt}\n    static_configs:\n";
-  std::string addresses;
-  for (const ListedNode& node : nodes) addresses += (addresses.empty() ? "'" : ", '") + node.address + "'";
+  const std::string addresses = join(nodes, ", ", [](const auto& node) { return "'" + node.address + "'"; });
   return text + "      - targets: [" + addresses + "]\n" +
          plain_job("patronus-haproxy", "FRONT_STATS of HAProxy", others.balancers) +
          plain_job("patronus-litestream", "PATRONUS_BACKUP_METRICS_ADDR of the nodes", others.litestream);

@@ -1,7 +1,5 @@
 #include "io/programs/patronusctl/commands/accounts/access_commands.h"
 
-#include <algorithm>
-#include <iterator>
 #include <vector>
 
 #include "io/contract/accounts/access_reports.h"
@@ -68,11 +66,10 @@ int show_user_access(Cluster& cluster, const std::string& user) {
   contract::UserAccessReport report = call(cluster, to(contract::kGetUserAccess, id)).result;
   while (!report.cursor.empty()) {
     const auto page = call(cluster, to(contract::kGetUserAccess, id).query("cursor", report.cursor));
-    std::ranges::copy(page->items, std::back_inserter(report.items));
+    report.items.append_range(page->items);
     report.cursor = page->cursor;
   }
-  cluster.printer().result(contract::to_json(report), [&] { print_user_access(report); });
-  return kOk;
+  return cluster.printer().result(contract::to_json(report), [&] { print_user_access(report); });
 }
 
 int show_application_access(Cluster& cluster, const std::string& name) {

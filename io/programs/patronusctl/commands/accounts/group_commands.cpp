@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "io/contract/accounts/users.h"
+#include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/client/consequences.h"
 #include "io/programs/patronusctl/client/verbs.h"
@@ -20,10 +21,6 @@ struct GroupArguments {
   std::vector<std::string> users;
   bool dry_run = false;
 };
-
-std::string users_text(const contract::Group& group) {
-  return shown(group.users.size()) + (group.users.size() == 1 ? " user" : " users");
-}
 
 int list_groups(Cluster& cluster) {
   return print_list(cluster, to(contract::kListGroups), [](const contract::Group& group) {
@@ -52,16 +49,16 @@ int change_group(Cluster& cluster, const GroupArguments& args, bool adds) {
     is_new = group.name.empty();
     const std::vector<std::string> present = group.users;
     for (size_t i = 0; i < ids.size(); ++i) {
-      if (!adds && std::ranges::count(present, ids[i]) == 0)
+      if (!adds && !std::ranges::contains(present, ids[i]))
         throw Stop{kError, "user " + args.users[i] + " is not a member of group " + args.name +
                                "; nothing was changed"};
-      if (adds && std::ranges::count(group.users, ids[i]) == 0) group.users.push_back(ids[i]);
+      if (adds && !std::ranges::contains(group.users, ids[i])) group.users.push_back(ids[i]);
       if (!adds) std::erase(group.users, ids[i]);
     }
   };
   const auto group = update(cluster, to(contract::kPutGroup, args.name), change, adds);
   if (is_new) print_grants_of_group(cluster, args.name);
-  return tell(cluster, group, "group " + args.name + " has " + users_text(*group));
+  return tell(cluster, group, "group " + args.name + " has " + counted(group->users.size(), "user"));
 }
 
 int add_to_group(Cluster& cluster, const GroupArguments& args) { return change_group(cluster, args, true); }
@@ -71,7 +68,7 @@ int remove_from_group(Cluster& cluster, const GroupArguments& args) {
 
 int delete_group(Cluster& cluster, const GroupArguments& args) {
   const auto group = call(cluster, to(contract::kGetGroup, args.name));
-  const std::string step = "delete group " + args.name + " (" + users_text(*group) + ")";
+  const std::string step = "delete group " + args.name + " (" + counted(group->users.size(), "user") + ")";
   if (args.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kUsage;
   call(cluster, to(contract::kDeleteGroup, args.name).once());

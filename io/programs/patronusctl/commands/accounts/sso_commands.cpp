@@ -2,17 +2,18 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <cstdlib>
 #include <map>
 #include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/small_file.h"
 #include "io/base/values/duration.h"
 #include "io/contract/accounts/sso.h"
 #include "io/contract/settings/cluster_config.h"
+#include "io/programs/patronusctl/base/environment.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/password_prompt.h"
 #include "io/programs/patronusctl/base/stop.h"
@@ -136,12 +137,10 @@ void take_sso_option(SsoChange& change, const SsoOption& option, const SsoOption
 // Takes the client secret from PATRONUS_CLIENT_SECRET, or prompts for it if the issuer or the client id
 // changes.
 void ask_for_client_secret(SsoChange& change) {
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
-  const char* variable = std::getenv("PATRONUS_CLIENT_SECRET");
-  const bool has_variable = variable != nullptr && *variable != '\0';
-  if (!has_variable && !change.client_id && !change.issuer) return;
+  const std::string variable = variable_or_empty("PATRONUS_CLIENT_SECRET");
+  if (variable.empty() && !change.client_id && !change.issuer) return;
   const std::optional<std::string> secret =
-      has_variable ? variable : read_at_terminal("client secret (leave empty for none)");
+      !variable.empty() ? std::optional(variable) : read_at_terminal("client secret (leave empty for none)");
   if (!secret)
     throw Stop{kUsage,
                "cannot prompt for the client secret without a terminal; use --client-secret-file or "
@@ -170,17 +169,16 @@ Answer<contract::SsoSettings> change_sso(Cluster& cluster, const SsoChange& chan
 bool may_change_issuer(Cluster& cluster, const SsoChange& change) {
   const auto present = attempt(cluster, to(contract::kGetSso));
   if (!present->issuer || present->issuer == change.issuer) return true;
-  std::string rules;
+  std::vector<std::string> rules;
   for (const SsoOption& option : kSsoOptions) {
     const bool admits =
         std::holds_alternative<SsoListMember>(option.member) || option.is(&SsoChange::admit_all);
     const std::string text = shown_setting(option, *present);
-    if (admits && !option.is_in(change) && text != "-")
-      rules += (rules.empty() ? "" : "; ") + name_of_setting(option) + " " + text;
+    if (admits && !option.is_in(change) && text != "-") rules.push_back(name_of_setting(option) + " " + text);
   }
   return rules.empty() ||
          may_go_on(cluster, "allow accounts from " + **change.issuer + " under the rules configured for " +
-                                shown(present->issuer) + " (" + rules + ")");
+                                shown(present->issuer) + " (" + join(rules, "; ") + ")");
 }
 
 // The local names of the groups that are synced from the provider.
@@ -220,7 +218,7 @@ int set_sso(Cluster& cluster, const SsoOptions& options) {
 int unset_sso(Cluster& cluster, const SsoOptions& options) {
   SsoChange change;
   for (const SsoOption& option : kSsoOptions) {
-    if (std::ranges::count(options.unset, name_of_setting(option)) > 0)
+    if (std::ranges::contains(options.unset, name_of_setting(option)))
       std::visit([&](auto member) { (change.*member).emplace(std::nullopt); }, option.member);
   }
   return may_stop_copying(cluster, change) ? print_sso(cluster, change_sso(cluster, change)) : kUsage;
@@ -254,14 +252,10 @@ int test_sso(Cluster& cluster) {
       same->back() += (same->back().empty() ? "" : ", ") + result->node;
     }
   }
-  if (cluster.printer().is_json()) {
-    const picojson::object all{{"ok", picojson::value(is_ok)}, {"nodes", picojson::value(results)}};
-    print_line(picojson::value(all).serialize());
-  } else {
-    Rows lines;
-    for (const auto& row : rows) lines.emplace_back(row[1], row[0] + " (" + row[3] + "): " + row[2]);
-    print_rows(lines);
-  }
+  const picojson::object all{{"ok", picojson::value(is_ok)}, {"nodes", picojson::value(results)}};
+  Rows lines;
+  for (const auto& row : rows) lines.emplace_back(row[1], row[0] + " (" + row[3] + "): " + row[2]);
+  cluster.printer().result(picojson::value(all).serialize(), [&] { print_rows(lines); });
   return is_ok ? kOk : kError;
 }
 
@@ -280,9 +274,8 @@ void add_sso_commands(const Verb& top) {
       top.group("sso", "Configure single sign-on with an OpenID Connect provider (administrators only).");
   const Verb set =
       sso.add("set", "Configure the provider, or update the specified settings.", {set_sso, options});
-  std::string names;
+  const std::string names = join(kSsoOptions, " ", name_of_setting);
   for (const SsoOption& option : kSsoOptions) {
-    names += (names.empty() ? "" : " ") + name_of_setting(option);
     SsoOptions::Value& value = options.values[option.flag];
     set.with({std::holds_alternative<SsoSwitchMember>(option.member)
                   ? Option(option.flag, value.is_on, option.help)

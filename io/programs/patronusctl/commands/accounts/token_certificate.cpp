@@ -36,12 +36,6 @@ Result<> write_client_files(const ClientFiles& files, const tls::KeyAndCertifica
   return done;
 }
 
-HttpReply register_key(Cluster& cluster, const std::string& id, const std::string& certificate) {
-  const auto parsed = tls::parse_certificates(certificate);
-  const std::string key = tls::key_name(parsed->front().get());
-  return cluster.ask(to(contract::kAddTokenCertificate, id).with({key}).repeatable());
-}
-
 }  // namespace
 
 ClientFiles unused_files(const std::string& out, std::string name) {
@@ -59,7 +53,9 @@ void certify(Cluster& cluster, const std::string& id, int64_t expires_ms, const 
       or_stop(tls::make_client_certificate(id, {wall_now_ms() / 1000 - tls::kBackdatedSeconds,
                                                 expires_ms != 0 ? expires_ms / 1000 : kNoEndOfValidity}));
   or_stop(write_client_files(files, made));
-  if (const HttpReply reply = register_key(cluster, id, made.certificate); reply.status != 204) {
+  const std::string key = tls::key_name(tls::parse_certificates(made.certificate)->front().get());
+  const HttpReply reply = cluster.ask(to(contract::kAddTokenCertificate, id).with({key}).repeatable());
+  if (reply.status != 204) {
     (void)std::remove(files.key.c_str());
     (void)std::remove(files.certificate.c_str());
     throw Stop{explain(reply)};

@@ -55,7 +55,7 @@ void make_private(Cluster& cluster, const contract::NewToken& token, const std::
 
 // A name stands for 16 namespaces, and some of those may be another program's.
 void warn_of_used_databases(Cluster& cluster, const std::string& name, const ListedTokens& tokens) {
-  if (std::ranges::count(tokens, name, &contract::Token::redis_namespace) > 0) return;
+  if (std::ranges::contains(tokens, name, &contract::Token::redis_namespace)) return;
   for (int64_t number = 1; number < limits::kRedisDatabases; ++number) {
     const std::string ns = redis_database(name, number);
     const auto space = attempt(cluster, to(contract::kGetNamespace, ns));

@@ -136,7 +136,7 @@ void tell_fate_of_tokens(Cluster& cluster, const CreatedTokens& before) {
   // The caller's own token may have been one of them.
   if (after.empty()) return;
   const auto is_among = [](const CreatedTokens& all, const contract::Token& one) {
-    return std::ranges::count(all, one.id, &contract::Token::id) > 0;
+    return std::ranges::contains(all, one.id, &contract::Token::id);
   };
   std::erase_if(after, [&](const auto& one) { return !is_among(before, one); });
   tell_tokens("revoked the user's API tokens: ", before,

@@ -137,7 +137,7 @@ Steps losses_of_application(Cluster& cluster, const contract::Application& befor
           before.history_bytes.value_or(limits::kChangeLogBytesMax))
     steps.push_back("shorten the history of " + before.name + ", which cancels lagging watches");
   for (const contract::LoginHost& host : before.hosts) {
-    if (std::ranges::count(after.hosts, host.host, &contract::LoginHost::host) == 0)
+    if (!std::ranges::contains(after.hosts, host.host, &contract::LoginHost::host))
       steps.push_back("stop serving " + host.host + " and delete its login rules");
   }
   return steps;

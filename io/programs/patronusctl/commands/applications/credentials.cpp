@@ -4,6 +4,7 @@
 #include <system_error>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/percent.h"
 #include "io/base/values/address.h"
 #include "io/base/values/url.h"
@@ -30,12 +31,6 @@ std::string absolute_path(const std::string& path) {
   std::error_code error;
   const std::filesystem::path whole = std::filesystem::absolute(path, error);
   return path.empty() || error ? path : whole.lexically_normal().string();
-}
-
-std::string with_commas(const std::vector<std::string>& texts) {
-  std::string list;
-  for (const std::string& text : texts) list += (list.empty() ? "" : ",") + text;
-  return list;
 }
 
 // Guesses the URL from the first endpoint and the default port. The cluster reports no URL while a protocol
@@ -91,7 +86,7 @@ int add_certificate(Cluster& cluster, const ClientFiles& files, Credentials& out
   out.key = absolute_path(files.key);
   if (out.etcd_endpoints.front().starts_with("http://"))
     out.warnings.emplace_back("TLS is disabled on this cluster, so clients cannot present a certificate");
-  out.kube_apiserver_flags = {"--etcd-servers=" + with_commas(out.etcd_endpoints),
+  out.kube_apiserver_flags = {"--etcd-servers=" + join(out.etcd_endpoints, ","),
                               "--etcd-certfile=" + out.certificate, "--etcd-keyfile=" + out.key};
   if (!out.ca.empty()) out.kube_apiserver_flags.push_back("--etcd-cafile=" + out.ca);
   return kOk;
@@ -99,7 +94,7 @@ int add_certificate(Cluster& cluster, const ClientFiles& files, Credentials& out
 
 std::string etcdctl_command(const Credentials& all) {
   const bool needs_ca = !all.ca.empty() && all.etcd_endpoints.front().starts_with("https:");
-  return "etcdctl --endpoints " + shell_quoted(with_commas(all.etcd_endpoints)) +
+  return "etcdctl --endpoints " + shell_quoted(join(all.etcd_endpoints, ",")) +
          (needs_ca ? " --cacert " + shell_quoted(all.ca) : "") + " --user " +
          shell_quoted(all.user + ":" + all.token);
 }
@@ -115,9 +110,7 @@ Rows rows_of(const Credentials& all) {
         "both need retries: copy the settings from the application's Connect tab in the dashboard");
   }
   if (!all.etcd_endpoints.empty()) rows.emplace_back("etcd", etcdctl_command(all));
-  std::string flags;
-  for (const std::string& flag : all.kube_apiserver_flags)
-    flags += (flags.empty() ? "" : " ") + shell_quoted(flag);
+  const std::string flags = join(all.kube_apiserver_flags, " ", shell_quoted);
   if (!flags.empty()) rows.emplace_back("kube-apiserver", flags);
   rows.emplace_back("token", all.token);
   if (!all.ca.empty()) rows.emplace_back("CA certificate", all.ca);

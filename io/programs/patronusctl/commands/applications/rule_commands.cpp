@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/contract/accounts/sessions.h"
 #include "io/contract/applications/applications.h"
 #include "io/contract/applications/host_text.h"
@@ -61,14 +62,13 @@ std::vector<contract::LoginHost*> chosen_hosts(contract::Application& applicatio
   if (const auto reason = name.empty() ? std::nullopt : api::normalize_host(name))
     throw Stop{kUsage, "--host '" + name + "' " + *reason};
   std::vector<contract::LoginHost*> chosen;
-  std::string all;
   for (contract::LoginHost& host : application.hosts) {
     if (!host.rules) host.rules.emplace();
     if (name.empty() || host.host == name) chosen.push_back(&host);
-    all += (all.empty() ? "" : ", ") + host.host;
   }
   if (chosen.empty())
-    throw Stop{kError, "application " + options.name + " has no host " + name + "; available hosts: " + all};
+    throw Stop{kError, "application " + options.name + " has no host " + name +
+                           "; available hosts: " + join(application.hosts, ", ", &contract::LoginHost::host)};
   return chosen;
 }
 
@@ -76,20 +76,14 @@ int print_rules(const Cluster& cluster, contract::Application application, const
   HostRules rules;
   Table rows;
   for (const contract::LoginHost* host : chosen_hosts(application, options)) {
-    if (std::ranges::count(*host->rules, "/", &contract::LoginRule::path) == 0)
+    if (!std::ranges::contains(*host->rules, "/", &contract::LoginRule::path))
       rows.push_back({host->host, "/", api::who_may_open({}) + " (no rule)"});
     for (const contract::LoginRule& rule : *host->rules) {
       rules.items.push_back({rule, host->host});
       rows.push_back({host->host, rule.path, api::who_may_open(rule)});
     }
   }
-  if (cluster.printer().is_json()) {
-    HttpReply reply;
-    reply.body = contract::to_json(rules);
-    return tell(cluster, reply, "");
-  }
-  print_table({"HOST", "PATH", "OPEN TO"}, rows);
-  return kOk;
+  return cluster.printer().table(contract::to_json(rules), {"HOST", "PATH", "OPEN TO"}, rows);
 }
 
 int list_rules(Cluster& cluster, const RuleOptions& options) {
@@ -102,7 +96,7 @@ int add_rule(Cluster& cluster, const RuleOptions& options) {
   // For a condition that the request omits, the nodes copy the value from the rule that applied to the path
   // before.
   const auto is_given = [&](bool has_value, std::string_view kind) {
-    return has_value || rule.is_public || std::ranges::count(options.dropped, kind) > 0;
+    return has_value || rule.is_public || std::ranges::contains(options.dropped, kind);
   };
   if (!options.role.empty()) rule.role = options.role;
   if (is_given(!options.groups.empty(), "group")) rule.groups = options.groups;

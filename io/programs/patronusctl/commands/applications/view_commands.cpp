@@ -18,10 +18,6 @@ namespace {
 
 constexpr size_t kShownKeys = 3;  // of each kind
 
-struct AppNameOptions {
-  std::string name;
-};
-
 std::string one_decimal(double number) {
   const auto tenths = static_cast<uint64_t>(std::llround(number * 10));
   return shown(tenths / 10) + "." + shown(tenths % 10);
@@ -115,10 +111,10 @@ void add_key_rows(const char* heading, const std::vector<contract::SizedKey>& ke
   }
 }
 
-int show_application(Cluster& cluster, const AppNameOptions& options) {
-  const auto application = call(cluster, to(contract::kGetApplication, options.name));
-  const auto activity = attempt(cluster, to(contract::kGetApplicationActivity, options.name));
-  const auto scan = attempt(cluster, to(contract::kScanApplication, options.name));
+int show_application(Cluster& cluster, const std::string& name) {
+  const auto application = call(cluster, to(contract::kGetApplication, name));
+  const auto activity = attempt(cluster, to(contract::kGetApplicationActivity, name));
+  const auto scan = attempt(cluster, to(contract::kScanApplication, name));
   if (cluster.printer().is_json()) {
     picojson::object all = json_of(application).get<picojson::object>();
     all["activity"] = is_success(activity) ? json_of(activity) : picojson::value();
@@ -158,10 +154,6 @@ int show_application(Cluster& cluster, const AppNameOptions& options) {
   return kOk;
 }
 
-int show_who_has_access(Cluster& cluster, const AppNameOptions& options) {
-  return show_application_access(cluster, options.name);
-}
-
 }  // namespace
 
 void print_warnings_of(const contract::Application& application) {
@@ -176,15 +168,15 @@ std::string application_quota_text(const contract::Application& application) {
 }
 
 void add_app_view_commands(const Verb& app) {
-  auto& options = app.keep<AppNameOptions>();
+  auto& name = app.keep<std::string>();
   app.add("list", "List all applications with their size and request rate over the last minute.",
           list_applications);
-  app.add("show", "Show an application's settings, keys, tokens and activity.", {show_application, options},
-          {{"NAME", options.name}});
+  app.add("show", "Show an application's settings, keys, tokens and activity.", {show_application, name},
+          {{"NAME", name}});
   app.add("access",
           "List the users and tokens with access to an application, the role or group that grants it, and "
           "when it was last used.",
-          {show_who_has_access, options}, {{"NAME", options.name}});
+          {show_application_access, name}, {{"NAME", name}});
 }
 
 }  // namespace patronus::ctl

@@ -110,7 +110,7 @@ int set_front(Cluster& cluster, const FrontOptions& options) {
     std::vector<std::string>& names =
         change.names.emplace(call(cluster, to(contract::kListBalancers)).result.names);
     for (const std::string& name : options.names) {
-      if (std::ranges::count(names, name) == 0) names.push_back(name);
+      if (!std::ranges::contains(names, name)) names.push_back(name);
     }
   }
   return change_front(cluster, change);

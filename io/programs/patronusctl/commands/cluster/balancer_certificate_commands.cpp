@@ -57,7 +57,7 @@ std::vector<std::string> balancers_showing(const BalancerList& list, bool shows,
                                            std::initializer_list<BalancerState> states) {
   std::vector<std::string> names;
   for (const contract::BalancerView& view : list.items) {
-    if (view.enrolled && std::ranges::count(states, view.state) > 0 &&
+    if (view.enrolled && std::ranges::contains(states, view.state) &&
         (view.certificate_current == true) == shows)
       names.push_back(view.name);
   }

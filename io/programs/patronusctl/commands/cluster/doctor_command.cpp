@@ -125,7 +125,7 @@ std::vector<Examined> examine_all(Cluster& cluster, const Connection& given) {
   for (Examined& one : examine_at_once(cluster.tried_endpoints(), connection, cluster)) {
     // The leader's status reports silent members.
     if (one.node.empty() && !one.certificate_expired &&
-        std::ranges::count(cluster.endpoints(), one.place) == 0)
+        !std::ranges::contains(cluster.endpoints(), one.place))
       continue;
     if (one.node.empty() || seen.insert(one.node).second) all.push_back(std::move(one));
   }

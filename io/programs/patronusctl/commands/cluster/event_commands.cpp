@@ -1,10 +1,10 @@
 // patronusctl event.
-#include <algorithm>
 #include <cctype>
 #include <cstdint>
 #include <optional>
 #include <string>
 
+#include "core/base/text.h"
 #include "io/base/time_text.h"
 #include "io/base/values/duration.h"
 #include "io/contract/cluster/events.h"
@@ -34,9 +34,8 @@ std::string start_of_events(const std::string& typed) {
 
 std::string typed_event_id(std::string id) {
   std::erase_if(id, [](unsigned char c) { return std::isspace(c) != 0; });
-  std::ranges::transform(id, id.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
   if (id.empty()) throw Stop{kUsage, "ID is empty; to find event ids, run patronusctl event list"};
-  return id;
+  return ascii_lower(id);
 }
 
 std::string event_severity(const contract::ClusterEvent& event) {

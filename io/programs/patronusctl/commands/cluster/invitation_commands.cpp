@@ -70,8 +70,8 @@ int uninvite_machines(Cluster& cluster, const UninviteOptions& options) {
   if (id.contains('@'))
     throw Stop{kUsage,
                "expected an invitation id, not the token; to find the id, run patronusctl node invitations"};
-  if (std::ranges::count(items_of(cluster, to(contract::kListJoinTokens)), id,
-                         &contract::InvitationView::id) == 0)
+  if (!std::ranges::contains(items_of(cluster, to(contract::kListJoinTokens)), id,
+                             &contract::InvitationView::id))
     throw Stop{kError, "invitation '" + id + "' not found; see patronusctl node invitations"};
   const std::string step = "revoke invitation " + id;
   if (options.dry_run) return print_plan(cluster, step);

@@ -134,17 +134,15 @@ int notify_test(Cluster& cluster, const NotifyOptions& options) {
   bool is_ok = true;
   for (const std::string& name : names)
     is_ok = send_notify_test(cluster, name, options.node, results) && is_ok;
-  if (cluster.printer().is_json()) {
-    const picojson::object all{{"ok", picojson::value(is_ok)}, {"tests", picojson::value(results)}};
-    print_line(picojson::value(all).serialize());
-  }
+  const picojson::object report{{"ok", picojson::value(is_ok)}, {"tests", picojson::value(results)}};
+  cluster.printer().for_programs(picojson::value(report).serialize());
   return is_ok ? kOk : kError;
 }
 
 int notify_remove(Cluster& cluster, const NotifyOptions& options) {
   const std::string& name = options.target.name;
   const auto all = call(cluster, to(contract::kGetNotifications));
-  if (std::ranges::count(all->targets, name, &contract::NotifyTarget::name) == 0)
+  if (!std::ranges::contains(all->targets, name, &contract::NotifyTarget::name))
     throw Stop{kError, "target " + name + " not found; see patronusctl notify list"};
   const std::string step = "remove target " + name + ", which will no longer receive notifications";
   if (options.dry_run) return print_plan(cluster, step);

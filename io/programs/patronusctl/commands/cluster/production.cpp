@@ -82,10 +82,7 @@ int check_production(Cluster& cluster, const std::function<std::string(const std
   for (ChecklistItem& item : report.items) {
     if (item.done.has_value()) item.command = as_typed(item.command);
   }
-  if (cluster.printer().is_json())
-    print_line(contract::to_json(report));
-  else
-    print_checklist(report.items);
+  cluster.printer().result(contract::to_json(report), [&] { print_checklist(report.items); });
   const auto is_open = [](const ChecklistItem& item) { return item.done == false && !item.is_advice; };
   return std::ranges::none_of(report.items, is_open) ? kOk : kDegraded;
 }

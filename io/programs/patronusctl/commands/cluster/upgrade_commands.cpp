@@ -53,7 +53,7 @@ int hold_upgrade(Cluster& cluster) {
 // Whether the cluster version is as high as it can get: a node may not support the newest version.
 bool is_version_raised(const Upgrade& upgrade) {
   return upgrade.state == Upgrade::State::kDone ||
-         std::ranges::count(upgrade.nodes, upgrade.cluster_version, &contract::Speaker::speaks) > 0;
+         std::ranges::contains(upgrade.nodes, upgrade.cluster_version, &contract::Speaker::speaks);
 }
 
 int finish_upgrade(Cluster& cluster) {

@@ -8,6 +8,7 @@
 
 #include "io/contract/accounts/users.h"
 #include "io/contract/keys/namespaces.h"
+#include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/client/consequences.h"
 #include "io/programs/patronusctl/client/field_options.h"
 #include "io/programs/patronusctl/client/verbs.h"
@@ -32,8 +33,6 @@ std::string quota_text(const contract::Namespace& space) {
   return shown_size(space.settings.quota_bytes,
                     space.settings.eviction == Eviction::kNone ? "none" : "half of the cluster quota");
 }
-
-std::string keys_text(uint64_t number) { return shown(number) + (number == 1 ? " key" : " keys"); }
 
 int list_namespaces(Cluster& cluster) {
   return print_list(cluster, to(contract::kListNamespaces), [](const contract::Namespace& space) {
@@ -170,7 +169,7 @@ int revoke_access(Cluster& cluster, const NamespaceOptions& options) {
 // Asks the user to confirm the deletion. Throws Stop after a dry run, or if the user declines.
 void confirm_deletion(Cluster& cluster, const NamespaceOptions& options, bool with_settings) {
   const auto space = call(cluster, to(contract::kGetNamespace, options.name));
-  const std::string step = "delete " + keys_text(space->usage.keys) +
+  const std::string step = "delete " + counted(space->usage.keys, "key") +
                            (with_settings ? " and all settings and grants" : "") + " from namespace " +
                            options.name;
   if (options.dry_run) throw Stop{print_plan(cluster, step)};
@@ -181,7 +180,7 @@ int clear_namespace(Cluster& cluster, const NamespaceOptions& options) {
   confirm_deletion(cluster, options, false);
   const auto done = call(cluster, to(contract::kClearNamespace, options.name).once());
   return tell(cluster, done,
-              "deleted " + keys_text(done->deleted) + " (revision " + shown(done->revision) + ")");
+              "deleted " + counted(done->deleted, "key") + " (revision " + shown(done->revision) + ")");
 }
 
 int remove_namespace(Cluster& cluster, const NamespaceOptions& options) {

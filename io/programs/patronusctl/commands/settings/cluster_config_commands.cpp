@@ -48,20 +48,14 @@ std::set<std::string> shared_names() {
   return names;
 }
 
-std::string names_with_commas() {
-  std::string text;
-  for (const std::string& name : shared_names()) text += (text.empty() ? "" : ", ") + name;
-  return text;
-}
-
 const contract::SharedSetting& shared_setting(const std::string& typed) {
   const std::string name = setting_name(setting_name(typed) == "quota" ? kQuotaSetting : typed);
   for (const contract::SharedSetting& row : contract::shared_settings()) {
     if (row.name == name) return row;
   }
-  if (std::ranges::count(settings(), setting_variable(name), &Setting::variable) > 0)
+  if (std::ranges::contains(settings(), setting_variable(name), &Setting::variable))
     throw Stop{kUsage, setting_variable(name) + " is a per-node setting, not a cluster setting"};
-  throw Stop{kUsage, "unknown cluster setting '" + typed + "': expected one of " + names_with_commas()};
+  throw Stop{kUsage, "unknown cluster setting '" + typed + "': expected one of " + join(shared_names())};
 }
 
 // The value that applies, which may be the default; empty if there is none.
@@ -140,7 +134,7 @@ Steps losses_by_settings(Cluster& cluster, const ClusterConfig& before, const De
   Steps steps = is_lower ? losses_by_quota(cluster, quota) : Steps();
   const std::vector<std::string> roles = list_items(ascii_lower(value_in(after, kFactorRolesSetting)));
   for (const std::string& role : list_items(value_in(before, kFactorRolesSetting))) {
-    if (std::ranges::count(roles, role) == 0)
+    if (!std::ranges::contains(roles, role))
       steps.push_back("stop requiring a second factor for users with the role " + role);
   }
   return steps;
@@ -169,7 +163,7 @@ std::optional<std::string> typed_value(const contract::SharedSetting& row, const
 
 int set_settings(Cluster& cluster, const SettingsOptions& options) {
   std::vector<std::string> args{options.name, options.value};
-  args.insert(args.end(), options.more.begin(), options.more.end());
+  args.append_range(options.more);
   if (args.size() % 2 != 0)
     throw Stop{
         kUsage,
@@ -254,7 +248,7 @@ int roll_back_settings(Cluster& cluster, const SettingsOptions& options) {
 void add_cluster_config_commands(const Verb& top) {
   auto& options = top.keep<SettingsOptions>();
   const Verb config = top.group("config");
-  const std::string names = names_with_commas();
+  const std::string names = join(shared_names());
   const Option name("NAME", options.name, names);
   config.add("get", "Show the cluster settings. With NAME, print only that value, for use in scripts.",
              {get_settings, options}, {name.required(false)});

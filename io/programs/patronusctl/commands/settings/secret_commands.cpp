@@ -34,14 +34,13 @@ struct SecretOptions {
 
 int print_new_secret(const Connection& connection, const SecretOptions&) {
   const std::string text = new_cluster_secret();
-  connection.printer.result(R"({"secret":")" + text + "\"}", text);
-  return kOk;
+  return connection.printer.result(R"({"secret":")" + text + "\"}", text);
 }
 
 std::string standing_of(const SecretStatus& status, const std::string& secret) {
   if (secret == status.active) return "active";
   if (secret == status.previous) return "previous";
-  return std::ranges::count(status.retired, secret) > 0 ? "retired" : "new";
+  return std::ranges::contains(status.retired, secret) ? "retired" : "new";
 }
 
 std::set<std::string> secrets_in(const SecretStatus& status, std::string_view standing) {

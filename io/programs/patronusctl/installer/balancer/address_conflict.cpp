@@ -17,6 +17,7 @@
 #include <functional>
 #include <string_view>
 
+#include "core/base/text.h"
 #include "core/base/time.h"
 #include "io/storage/file.h"
 
@@ -38,13 +39,7 @@ constexpr size_t kNeighbourOptions = 24;
 using ReadOwner = std::function<std::optional<std::string>(std::string_view packet)>;
 
 std::string hardware_text(std::string_view bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    text += {kDigits[byte >> 4U], kDigits[byte & 15U], ':'};
-  }
-  return text.substr(0, text.empty() ? 0 : text.size() - 1);
+  return join(bytes, ":", [](char byte) { return hex_encoded({&byte, 1}); });
 }
 
 template <typename SocketAddress>

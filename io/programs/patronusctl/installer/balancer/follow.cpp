@@ -174,8 +174,8 @@ void write_haproxy_files(const Enrolment& self, const Wanted& cluster, const Fet
   // Without an enrolment this runs in patronus-balancer.service, whose sandbox is not made for HAProxy.
   const Rows written = self.name.empty() ? write_changed(all) : write_checked(all);
   if (!self.name.empty()) remember(cluster);
-  result.written.insert(result.written.end(), written.begin(), written.end());
-  result.problems.insert(result.problems.end(), plan.problems.begin(), plan.problems.end());
+  result.written.append_range(written);
+  result.problems.append_range(plan.problems);
   result.redis_port = plan.redis_port;
 }
 

@@ -10,14 +10,13 @@
 #include <array>
 #include <charconv>
 #include <chrono>
-#include <filesystem>
-#include <memory>
 #include <sstream>
 #include <string_view>
 #include <system_error>
 
 #include "io/base/text.h"
 #include "io/programs/patronusctl/base/installed.h"
+#include "io/programs/patronusctl/base/network.h"
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/http_client.h"
@@ -84,11 +83,8 @@ std::string without_our_configuration(const std::string& defaults) {
 }
 
 File connected_to(const Address& address) {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found) != 0) return {};
-  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> list(found, freeaddrinfo);
+  const AddressList found = resolve_address(address, SOCK_STREAM);
+  if (!found) return {};
   File socket(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0), address.text());
   const timeval timeout{kStateTimeout.count(), 0};
   for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO})
@@ -154,11 +150,8 @@ void remove_files() {
                      IfThere::kReplace));
   // Delete kNodesFile last: while it exists, an interrupted removal can be repeated.
   for (const char* path : {kOwnDirectory, kOwnPem, kSharedPem, kCertificateList, kAuthoritiesFile,
-                           kRevocationsFile, kHaproxyReloadDue, kUnitFile, kNodesFile}) {
-    std::error_code error;
-    std::filesystem::remove_all(path, error);
-    if (error) throw Stop{kError, "cannot delete '" + std::string(path) + "': " + error.message()};
-  }
+                           kRevocationsFile, kHaproxyReloadDue, kUnitFile, kNodesFile})
+    delete_tree(path);
   for (const char* directory : {kCertificatesDirectory, kUnitDirectory}) ::rmdir(directory);
   if (has_systemd()) systemctl({"daemon-reload"}, "failed to reload the systemd units: ");
 }

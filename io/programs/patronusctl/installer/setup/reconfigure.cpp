@@ -134,7 +134,7 @@ MovePlan plan_move(const Config& config, const ReconfigureOptions& options, cons
   std::vector<std::string> others = options.names.empty() ? present : options.names;
   if (options.names.empty()) std::erase(others, before.host);
   for (const std::string& name : with_local_names(others)) {
-    if (name != config.node_id && std::ranges::count(plan.names, name) == 0) plan.names.push_back(name);
+    if (name != config.node_id && !std::ranges::contains(plan.names, name)) plan.names.push_back(name);
   }
   const auto comparable = [&](const std::vector<std::string>& names) {
     std::set<std::string> all{ascii_lower(config.node_id)};
@@ -287,7 +287,7 @@ Rows move_balancer(OwnNode& node, const ReconfigureOptions& options, const std::
     std::ranges::copy_if(balancer::stored_configuration().certificate_names, std::back_inserter(front.names),
                          [&](const std::string& name) {
                            return !parse_ip(name) && name != self->name && name != shared->host &&
-                                  std::ranges::count(shared->names, name) == 0;
+                                  !std::ranges::contains(shared->names, name);
                          });
   }
   return balancer::enrol_beside_node(front, options.place.config_file(), timeout);
@@ -361,9 +361,8 @@ int reconfigure(const Connection& connection, const ReconfigureOptions& options)
   if (plan.needs_settings || !has_arrived(moved))
     systemctl({"restart", "patronusd"}, "failed to restart the node: ");
   await_arrival(moved, majority.has_value());
-  std::ranges::copy(
-      move_balancer(moved, options, address_in(config.advertised_api).host, connection.request_timeout()),
-      std::back_inserter(written));
+  written.append_range(
+      move_balancer(moved, options, address_in(config.advertised_api).host, connection.request_timeout()));
   report(written, connection.printer);
   return kOk;
 }

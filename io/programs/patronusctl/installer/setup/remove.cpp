@@ -45,12 +45,6 @@ struct RemovalReport {
   bool FIELD(done);
 };
 
-void delete_tree(const std::string& path) {
-  std::error_code error;
-  std::filesystem::remove_all(path, error);
-  if (error) throw Stop{kError, "cannot delete '" + path + "': " + error.message()};
-}
-
 // Whether this machine can be removed from the cluster's membership. Returns false only with --force. The
 // login must be for this machine's cluster, and not for another cluster.
 bool can_leave(Cluster& cluster, const RemovalOptions& options, const std::string& own_cluster,

@@ -1,5 +1,4 @@
 // patronusctl etcd import and export: copies between a running etcd and the cluster.
-#include <cstdlib>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,6 +11,7 @@
 #include "io/base/values/address.h"
 #include "io/base/values/url.h"
 #include "io/programs/patronusctl/base/counted.h"
+#include "io/programs/patronusctl/base/environment.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/shown.h"
@@ -58,11 +58,8 @@ RawConnection::Options read_endpoint(const MoveArguments& args, Duration timeout
 
 EtcdSide connect_to_etcd(const RawConnection::Options& options, const std::string& user) {
   const size_t colon = user.find(':');
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
-  const char* secret = std::getenv("ETCDCTL_PASSWORD");
-  const std::string password = colon != std::string::npos ? user.substr(colon + 1)
-                               : secret != nullptr        ? secret
-                                                          : "";
+  const std::string password =
+      colon != std::string::npos ? user.substr(colon + 1) : variable_or_empty("ETCDCTL_PASSWORD");
   return {options, user.substr(0, colon), password};
 }
 

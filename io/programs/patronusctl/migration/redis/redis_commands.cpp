@@ -1,6 +1,5 @@
 // patronusctl redis import and export: copies between a running Redis and the cluster.
 #include <algorithm>
-#include <cstdlib>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,6 +10,7 @@
 #include "core/state/accounts/api_token.h"
 #include "io/contract/keys/namespaces.h"
 #include "io/programs/patronusctl/base/counted.h"
+#include "io/programs/patronusctl/base/environment.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/shown.h"
@@ -62,9 +62,7 @@ RedisUrl checked_url(const MoveArguments& args) {
   RedisUrl url = or_stop(parse_redis_url(args.url), "", kUsage);
   if (!url.has_tls && !(args.tls.ca + args.tls.certificate).empty())
     throw Stop{kUsage, "TLS certificates require a rediss:// URL"};
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
-  if (const char* password = std::getenv("REDISCLI_AUTH"); password != nullptr && url.password.empty())
-    url.password = password;
+  if (url.password.empty()) url.password = variable_or_empty("REDISCLI_AUTH");
   return url;
 }
 
