@@ -14,7 +14,8 @@ namespace patronus {
 
 class Appender {
  public:
-  // The text must not be used while this exists. More than the `expected` bytes may be added.
+  // Reserves `expected` more bytes in `text`; the caller may add more. Don't use `text` until the Appender is
+  // destroyed.
   Appender(std::string& text, size_t expected) : text_(text), size_(text.size()) {
     text.resize(size_ + expected);
   }
@@ -22,7 +23,7 @@ class Appender {
   Appender(const Appender&) = delete;
   Appender& operator=(const Appender&) = delete;
 
-  // Adds so many bytes, which the caller fills in before the next call.
+  // Appends `count` bytes and returns them. The caller must fill them in before the next call.
   [[nodiscard]] std::span<char> extend(size_t count) {
     if (count > text_.size() - size_) text_.resize(size_ + count);
     return {text_.data() + std::exchange(size_, size_ + count), count};
@@ -40,7 +41,7 @@ class Appender {
 
  private:
   std::string& text_;
-  size_t size_;  // of the text without its unused end
+  size_t size_;  // bytes in use; the rest of `text_` is reserved space
 };
 
 }  // namespace patronus

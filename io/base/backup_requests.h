@@ -5,11 +5,13 @@
 
 namespace patronus::backup {
 
-// `now` and `verify` are counters. The supervisor acts when one has increased.
+// Each request for an immediate backup increments `now`, and each request for a verification increments
+// `verify`. The supervisor of that process acts when a counter has increased.
 struct Requests {
   uint64_t now = 0;
   uint64_t verify = 0;
-  // For the latest `now`: the index that the targets must contain, and the time of the request.
+  // The latest request for an immediate backup: the revision that the backup targets must contain, and its
+  // time.
   uint64_t now_revision = 0;
   int64_t now_asked_ms = 0;
 

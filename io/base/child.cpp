@@ -42,7 +42,7 @@ Result<Child> Child::start(ChildCommand command, const ChildOptions& options) {
   std::vector<char*> arguments;
   for (std::string& word : command) arguments.push_back(word.data());
   arguments.push_back(nullptr);
-  // Of two variables with the same name, programs take the first.
+  // The added variables come first: if two variables have the same name, programs use the first.
   std::vector<std::string> added = options.variables;
   std::vector<char*> variables;
   variables.reserve(added.size());
@@ -95,7 +95,8 @@ Child& Child::operator=(Child&& other) noexcept {
   return *this;
 }
 
-// Reads all that a pipe can hold, but doesn't follow a program that writes without end.
+// Reads at most 1 MiB, which empties the pipe. The limit keeps a child that never stops writing from blocking
+// us.
 void Child::read_pipe() {
   std::array<char, 65'536> bytes{};
   for (int reads = 0; reads < 16 && pipe_ >= 0; ++reads) {

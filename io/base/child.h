@@ -19,14 +19,16 @@ namespace patronus {
 using ChildCommand = std::vector<std::string>;  // the program, searched in PATH, and its arguments
 
 struct ChildOptions {
-  // At least this much of the end of its standard output and error is kept. With 0, both go to this program's
-  // standard error.
+  // At least the last so many bytes of the child's standard output and error are kept. With 0, both streams
+  // go to this process's standard error.
   size_t output_bytes_max = size_t{64} << 10U;
   std::string_view input = {};
-  // It gets a process group of its own, which end() kills at once, and inherits no files or ignored signals.
+  // An isolated child gets its own process group, which end() kills at once, and inherits no files or ignored
+  // signals.
   bool is_isolated = false;
-  const std::atomic<bool>* is_stopping = nullptr;  // makes run_child() give up
-  // Each as NAME=VALUE, besides those of this process. Unlike arguments, other users can't read them.
+  const std::atomic<bool>* is_stopping = nullptr;  // when it becomes true, run_child() stops the child
+  // Environment variables (NAME=VALUE) in addition to those of this process. Other users can read a child's
+  // arguments, but not its environment.
   std::vector<std::string> variables = {};
 };
 
@@ -44,11 +46,11 @@ class Child {
   // Reads the child's output, for which it waits up to `wait_ms`. Returns its exit code once it has ended
   // (128 plus the signal's number if a signal ended it).
   [[nodiscard]] std::optional<int> poll(int wait_ms = 0);
-  // Sends SIGTERM, and SIGKILL if the child still runs after `patience`. Returns when it has ended.
+  // Sends SIGTERM, and SIGKILL if the child still runs after `timeout`. Returns when the child has exited.
   void end(std::chrono::milliseconds timeout = std::chrono::seconds(5));
   const std::string& output() const { return output_; }
   pid_t pid() const { return pid_; }
-  int signal() const { return signal_; }  // that has ended it, or 0
+  int signal() const { return signal_; }  // the signal that killed the child, or 0
 
  private:
   Child() = default;
@@ -68,8 +70,8 @@ struct Ended {
   int signal = 0;
   std::string output;
 };
-// Runs a program until it ends and calls `meanwhile` every few milliseconds. Ends it after `patience` and
-// returns an error.
+// Runs a program until it exits, and calls `meanwhile` every few milliseconds. After `timeout`, stops the
+// program and returns an error.
 Result<Ended> run_child(const ChildCommand& command, std::chrono::nanoseconds timeout,
                         const std::function<void()>& meanwhile = {}, const ChildOptions& options = {});
 

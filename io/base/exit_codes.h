@@ -4,7 +4,7 @@
 namespace patronus {
 
 inline constexpr int kExitError = 1;
-// A wrong flag or setting, or a copy of a running node: a supervisor need not start it again.
+// A flag or setting is invalid, or the node is a copy of a running node. A restart would not help.
 inline constexpr int kExitUsage = 2;
 
 }  // namespace patronus

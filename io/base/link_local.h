@@ -7,10 +7,11 @@
 
 namespace patronus {
 
-// True for 169.254.0.0/16, fe80::/10, the IPv6 addresses that embed the former, and the metadata services
-// outside these ranges.
+// True for 169.254.0.0/16, fe80::/10, IPv6 addresses that embed such an IPv4 address, and the cloud metadata
+// services outside these ranges.
 [[nodiscard]] bool is_link_local(const sockaddr& address);
-// The same for a host in any numeric spelling, without brackets. False for a name, which isn't resolved.
+// Like is_link_local(), for an IP address in any numeric spelling, without brackets. False for a host name,
+// which isn't resolved.
 [[nodiscard]] bool is_link_local_host(const std::string& host);
 
 }  // namespace patronus

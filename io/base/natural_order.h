@@ -6,7 +6,8 @@
 
 namespace patronus {
 
-// Keys compare bytewise in that order. Different names have different keys.
+// Returns a sort key: comparing two keys bytewise gives the natural order. Different names have different
+// keys.
 [[nodiscard]] std::string natural_key(std::string_view name);
 
 }  // namespace patronus

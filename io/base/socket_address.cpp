@@ -16,7 +16,7 @@ std::optional<Network> ip_of(const sockaddr* address) {
       {reinterpret_cast<const char*>(&reinterpret_cast<const sockaddr_in6*>(address)->sin6_addr), 16});
 }
 
-// Both families have the port at the same place.
+// sockaddr_in and sockaddr_in6 have the port at the same offset.
 uint16_t port_of(const sockaddr* address) {
   return ntohs(reinterpret_cast<const sockaddr_in*>(address)->sin_port);
 }

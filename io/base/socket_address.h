@@ -1,4 +1,4 @@
-// Between the socket addresses of the system and IP addresses as values.
+// Conversions between the system's sockaddr and an IP address (Network).
 #pragma once
 
 #include <sys/socket.h>
@@ -12,7 +12,7 @@ namespace patronus {
 
 // nullopt for a null pointer, and for another family than IPv4 and IPv6.
 [[nodiscard]] std::optional<Network> ip_of(const sockaddr* address);
-// Only for IPv4 and IPv6.
+// `address` must be an IPv4 or IPv6 address.
 [[nodiscard]] uint16_t port_of(const sockaddr* address);
 [[nodiscard]] sockaddr_storage socket_address(const Network& ip, uint16_t port);
 

@@ -1,4 +1,4 @@
-// Where patronusctl keeps what it remembers for a user.
+// The directory in which patronusctl stores a user's state.
 #pragma once
 
 #include <string>

@@ -20,7 +20,7 @@ namespace {
 
 class ZoneFile final : public TimeZone {
  public:
-  // Without a path it is UTC.
+  // An empty `path` means UTC.
   ZoneFile(std::string name, std::string path) : name_(std::move(name)), unread_path_(std::move(path)) {}
 
   // False if the file is damaged.
@@ -62,7 +62,7 @@ std::string zone_key(std::string_view name) {
 
 std::string_view city_of(std::string_view key) { return key.substr(key.rfind('/') + 1); }
 
-// The length of what differs between the common beginning and the common end: 1 or 2 after a typing mistake.
+// Removes the common prefix and suffix, and returns the length of the longer rest. It is 1 or 2 after a typo.
 size_t differing_length(std::string_view a, std::string_view b) {
   for (; !a.empty() && !b.empty() && a.front() == b.front(); b.remove_prefix(1)) a.remove_prefix(1);
   for (; !a.empty() && !b.empty() && a.back() == b.back(); b.remove_suffix(1)) a.remove_suffix(1);
@@ -80,8 +80,8 @@ void list_time_zones(const std::optional<std::string>& directory) {
   ZoneFiles& files = zone_files() = only_utc();
   for (fs::recursive_directory_iterator at(root, error), end; !error && at != end; at.increment(error)) {
     const std::string name = at->path().lexically_relative(root).string();
-    // Tables and the copies in posix/ and right/ begin with a small letter. Names without a region are left
-    // out, since some mislead: EST has no summer time.
+    // Skip lower-case names: they are tables, or the copies in posix/ and right/. Also skip names without a
+    // region, because some mislead: EST has no summer time.
     if (name.front() < 'A' || name.front() > 'Z') {
       at.disable_recursion_pending();
     } else if (std::error_code unread; at.depth() > 0 && at->is_regular_file(unread)) {

@@ -87,7 +87,6 @@ std::string folded(std::string_view text) {
   return result;
 }
 
-// Lower case, not case folding: folding would make "straße" and "strasse" one address.
 bool is_worth_composing(std::string_view text) {
   constexpr size_t kMarksInARowMax = 8;
   size_t in_a_row = 0;
@@ -104,7 +103,7 @@ bool is_worth_composing(std::string_view text) {
 
 std::string without_stray_spaces(std::string_view text) {
   std::string kept;
-  size_t end = 0;  // of the last character that is no space
+  size_t end = 0;  // the offset after the last character that is not a space
   for_each_code_point(text, [&](int32_t point, std::string_view bytes) {
     const bool is_space = trimmed(bytes).empty() || utf8proc_category(point) == UTF8PROC_CATEGORY_ZS;
     if (point == 0x200B || point == 0x2060 || point == 0xFEFF || (is_space && kept.empty())) return;

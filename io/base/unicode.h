@@ -13,23 +13,24 @@ namespace patronus {
 [[nodiscard]] std::string composed(std::string_view text);
 [[nodiscard]] std::string decomposed(std::string_view text);
 
-// True if the text has combining marks or Hangul's letters, but no more than a few marks in a row. For
-// other text composed() is useless or slow: its time grows with the square of such a row's length.
+// True if the text has combining marks or Hangul jamo, but at most 8 in a row. For other text, composed() is
+// useless or slow: its time is quadratic in the length of such a run.
 [[nodiscard]] bool is_worth_composing(std::string_view text);
 
-// Without what pasting adds unseen: white space of any kind around the text, and spaces without a width in
-// it.
+// Removes what copy and paste adds invisibly: white space of any kind around the text, and zero-width spaces
+// in it.
 [[nodiscard]] std::string without_stray_spaces(std::string_view text);
 
-// The one spelling of an email address: without stray spaces, in lower case, composed.
+// The canonical form of an email address: without stray spaces, in lower case, composed. It isn't
+// case-folded, because that would make "straße" and "strasse" the same address.
 [[nodiscard]] std::string normal_email(std::string_view address);
 
-// What is left of the text for a program that ignores case, accents, invisible characters and compatibility
-// forms: "Ädmin" and "ａｄｍｉｎ" both give "admin". It takes linear time. Invalid bytes stay.
+// Removes differences of case, accents, invisible characters and compatibility forms: "Ädmin" and
+// "ａｄｍｉｎ" both give "admin". Takes linear time. Invalid bytes are kept.
 [[nodiscard]] std::string folded(std::string_view text);
 
-// Replaces what a terminal would execute, or what changes the order of the text around it, by \uXXXX: control
-// characters other than those in `kept`, bidirectional controls, and invalid bytes. JSON stays equal JSON.
+// Makes text safe to print. Writes control characters (except those in `kept`), bidirectional controls and
+// invalid bytes as \uXXXX. If the text is JSON, its value doesn't change.
 [[nodiscard]] std::string for_terminal(std::string_view text, std::string_view kept = "");
 
 // How many columns the text takes in a terminal.

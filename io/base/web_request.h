@@ -1,4 +1,4 @@
-// A request of a node to another server, and its answer.
+// An HTTP request or a mail that a node sends to another server, and the response.
 #pragma once
 
 #include <cstdint>
@@ -12,16 +12,16 @@ namespace patronus {
 struct WebRequest {
   std::string url;
   std::vector<std::string> headers = {};  // "Name: value"
-  std::string form = {};                  // with it the request is a POST
-  std::string authorities = {};           // the only ones to trust, in PEM; empty: those of the system
-  std::string proxy = {};                 // empty: as the environment says
+  std::string form = {};                  // the body; if not empty, the request is a POST
+  std::string authorities = {};           // the only CAs to trust, in PEM; empty: the system's CAs
+  std::string proxy = {};                 // empty: use the environment's proxy settings
   Duration patience{};
-  uint64_t ticket = 0;  // returned with the answer
-  // Notifications have a queue and threads of their own, and never go to a link-local address. Their answers
-  // have no body, and their errors name nothing of the URL.
+  uint64_t ticket = 0;  // identifies the request; copied to WebAnswer::ticket
+  // Notifications have their own queue and threads, and never go to a link-local address. Their responses
+  // have no body, and their error messages reveal no part of the URL.
   bool is_notification = false;
   bool is_direct = false;  // a notification that ignores the environment's proxy
-  std::string user = {};   // of a notification's login
+  std::string user = {};   // for authenticating a notification
   std::string password = {};
   // With recipients, `form` is a mail for the smtp or smtps server at `url`.
   std::string sender = {};
@@ -31,10 +31,10 @@ struct WebRequest {
 // Redirects are not followed.
 struct WebAnswer {
   uint64_t ticket = 0;
-  int status = 0;  // 0: there is no answer
+  int status = 0;  // 0: no response arrived
   std::string body = {};
   std::string location = {};
-  std::string error = {};  // why there is none
+  std::string error = {};  // why no response arrived
 };
 
 }  // namespace patronus

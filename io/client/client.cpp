@@ -24,18 +24,18 @@ namespace {
 using client::to;
 using std::chrono::milliseconds, std::chrono::seconds, std::chrono::steady_clock;
 
-constexpr size_t kWatchBacklogBytesMax = 8 * limits::kMiB;  // then a watch stops reading
-constexpr size_t kKeyInUrlBytesMax = 2 * limits::kKiB;      // with percent escapes, three times as many
+constexpr size_t kWatchBacklogBytesMax = 8 * limits::kMiB;  // above this, a watch stops reading
+constexpr size_t kKeyInUrlBytesMax = 2 * limits::kKiB;      // percent-encoding may triple it
 constexpr Duration kWatchSilenceMax = limits::kWatchProgressInterval + seconds(1);
 constexpr seconds kLockPollMax{4};
-constexpr seconds kLeaseEndMax{5};          // then it is left to expire
+constexpr seconds kLeaseEndMax{5};          // timeout for revoking a lease; afterwards it just expires
 constexpr std::chrono::years kWaitMax{10};  // so that no time overflows
 
 steady_clock::time_point deadline_after(milliseconds wait) {
   return steady_clock::now() + std::min<milliseconds>(wait, kWaitMax);
 }
 
-// Other keys need a batch.
+// Keys that can't be part of a URL are read and written with a batch request.
 bool fits_in_url(std::string_view name) {
   return !name.empty() && name != "." && name != ".." && name.size() <= kKeyInUrlBytesMax &&
          !name.contains('\0') && json::is_valid_utf8(name);
@@ -49,7 +49,7 @@ contract::BatchResult only_result(client::HttpReply&& reply) {
   return client::Answer<contract::BatchResults>(std::move(reply)).result.results.at(0);
 }
 
-// The API takes 0 for none.
+// Rejects 0, which the HTTP API would take for "never expires".
 int64_t ttl_seconds(seconds ttl) {
   if (ttl.count() <= 0) throw Client::Error("invalid_argument", "a time to live must be positive");
   return ttl.count();
@@ -79,7 +79,7 @@ std::optional<Client::Entry> Client::find(std::string_view key) const {
     return result.found == true ? std::optional(entry_of(result)) : std::nullopt;
   }
   auto request = client::to_key_named(contract::kGetKey, connections_->name_space(), std::string(key));
-  request.response = nullptr;  // it is the value itself
+  request.response = nullptr;  // the body is the raw value, not JSON
   client::HttpReply response = connections_->call(request, deadline_after(timeout_), "key_not_found");
   if (!client::is_success(response)) return std::nullopt;
   if (!response.header("x-patronus-type").empty())
@@ -148,7 +148,7 @@ std::optional<Client::Revision> Client::batch(const Batch& batch) const {
   throw Connections::error_of(response, maybe_applied);
 }
 
-// A thread follows the stream, and next() takes what it has read.
+// A background thread reads the event stream into `changes`, and next() removes them from there.
 struct Client::Watch::State {
   void add(const std::vector<client::WatchEvent>& events, const std::stop_token& stop) {
     std::unique_lock guard(mutex);
@@ -179,7 +179,7 @@ struct Client::Watch::State {
   Client owner;
   std::unique_ptr<client::Router> router = owner.connections_->new_router(client::kFirstAttemptTimeout);
   std::atomic<steady_clock::time_point> heard = steady_clock::now();
-  std::mutex mutex = {};  // for the next four
+  std::mutex mutex = {};  // guards the next four members
   std::condition_variable_any changed = {};
   std::deque<Change> changes = {};
   size_t bytes = 0;
@@ -190,7 +190,7 @@ struct Client::Watch::State {
 void Client::Watch::End::operator()(State* state) const { delete state; }
 
 Client::Watch Client::watch(std::string_view prefix, Revision from) const {
-  // This also finds out whether the client may read the keys.
+  // This request gets the current revision, and also checks that the client may read the keys.
   auto first =
       to(contract::kListKeys, connections_->name_space()).query("limit", "1").query("keys_only", "1");
   const client::Answer<contract::KeyPage> present(connections_->call(first, deadline_after(timeout_)));
@@ -210,7 +210,8 @@ std::optional<Client::Change> Client::Watch::next(milliseconds wait) {
     return state.heard.load() + kWatchSilenceMax + std::min<milliseconds>(state.owner.timeout_, kWaitMax);
   };
   const auto deadline = deadline_after(wait);
-  // After the caller has been told of an outage, it may wait for its end.
+  // If the watch is already unavailable, wait until the deadline for it to recover instead of throwing at
+  // once.
   const bool was_given_up = steady_clock::now() >= given_up();
   std::unique_lock guard(state.mutex);
   while (!state.changed.wait_until(
@@ -229,7 +230,7 @@ std::optional<Client::Change> Client::Watch::next(milliseconds wait) {
 }
 
 struct Client::Lease::State {
-  // A lease without a lock has no name in `held`.
+  // For a lease without a lock, `lock.name` is empty.
   State(Client maker, client::HeldLock lock, seconds time_to_live)
       : owner(std::move(maker)),
         held(std::move(lock)),
@@ -308,7 +309,7 @@ std::optional<Client::User> Client::check_session(std::string_view access_token)
   request.headers = {"Authorization: Bearer " + std::string(access_token)};
   const client::Answer<contract::Me> me(connections_->ask(request, deadline_after(timeout_)).reply);
   if (me.status != 200 && me.status != 401 && me.status != 403) throw Connections::error_of(me);
-  // Such a user may do nothing but add a second factor.
+  // A user who lacks a required second factor may do nothing but add one.
   if (!me->user || !me->session || me->user->lacks_factor) return std::nullopt;
   return User{me->user->id, me->user->email, me->user->name, me->user->role, me->user->groups};
 }

@@ -15,8 +15,9 @@ constexpr size_t kIdleRoutersMax = 64;
 constexpr std::chrono::milliseconds kFirstRetryPause{20};
 constexpr std::chrono::milliseconds kRetryPauseMax{500};
 
-// Not if a certificate or an endpoint is wrong, for example.
-bool may_pass(const client::HttpReply& reply) {
+// True if the failure may be temporary, so that a retry can help. False for a wrong certificate or endpoint,
+// for example.
+bool is_transient(const client::HttpReply& reply) {
   using enum curl::Failure;
   if (reply.status == 0)
     return reply.failure == kUnreachable || reply.failure == kBroken || reply.failure == kTimedOut ||
@@ -40,13 +41,13 @@ class Client::Connections::TokenRouter final : public client::Router {
   }
 
   client::HttpReply ask(const client::Question& request) override {
-    // Also with one endpoint, to learn the members while it works.
+    // Probe even a single endpoint, to learn the other members while that endpoint still works.
     if (!outlook_) {
       outlook_ = look_around();
       if (outlook_->status.status == 200) learn_members(outlook_->endpoints.front());
     }
     client::HttpReply reply = ask_in_turn(request);
-    if (may_pass(reply) && reply.status != 429) outlook_.reset();
+    if (is_transient(reply) && reply.status != 429) outlook_.reset();
     return reply;
   }
   [[nodiscard]] uint64_t doubtful() const { return doubtful_; }
@@ -60,7 +61,7 @@ class Client::Connections::TokenRouter final : public client::Router {
   client::Question status_request() const override {
     return client::to(contract::kGetStatus).without_token();
   }
-  // The status names them only for viewers, but etcd's API does so for everybody.
+  // Uses etcd's API, which lists the members for everybody. The cluster status lists them only for viewers.
   void learn_members(const std::string& endpoint) {
     client::Question request = client::question_to(http::Method::kPost, "/v3/cluster/member/list", {});
     request.body = "{}";
@@ -120,7 +121,8 @@ Client::Connections::Response Client::Connections::ask(client::Question request,
   router->end_by(deadline);
   const uint64_t doubtful = router->doubtful();
   client::HttpReply reply = router->ask(request);
-  for (auto pause = kFirstRetryPause; may_pass(reply) && std::chrono::steady_clock::now() + pause < deadline;
+  for (auto pause = kFirstRetryPause;
+       is_transient(reply) && std::chrono::steady_clock::now() + pause < deadline;
        pause = std::min(2 * pause, kRetryPauseMax)) {
     std::this_thread::sleep_for(pause);
     if (reply.failure == curl::Failure::kTimedOut)

@@ -12,13 +12,13 @@
 
 namespace patronus {
 
-// For any number of threads.
+// Thread-safe.
 class Client::Connections {
  public:
   using Deadline = std::chrono::steady_clock::time_point;
   struct Response {
     client::HttpReply reply;
-    bool maybe_applied = false;  // by this or an earlier attempt
+    bool maybe_applied = false;  // this or an earlier attempt may have taken effect
   };
 
   // Throws Error if the options are wrong.
@@ -26,11 +26,12 @@ class Client::Connections {
   ~Connections();
 
   const std::string& name_space() const { return options_.name_space; }
-  // It must not outlive this object. `timeout` is for each attempt.
+  // The router must not outlive this object. `timeout` applies to each attempt.
   [[nodiscard]] std::unique_ptr<client::Router> new_router(Duration timeout);
-  // Repeats the request, which must be safe to repeat, as long as that may help.
+  // Sends the request, and retries after temporary failures until the deadline. The request must be safe to
+  // repeat.
   [[nodiscard]] Response ask(client::Question request, Deadline deadline);
-  // Throws Error unless the response is a success, or has this problem's code.
+  // Like ask(), but throws Error unless the response is a success or has the error code `expected`.
   [[nodiscard]] client::HttpReply call(const client::Question& request, Deadline deadline,
                                        std::string_view expected = {});
   [[nodiscard]] static Error error_of(const client::HttpReply& reply, bool maybe_applied = false);
@@ -39,7 +40,7 @@ class Client::Connections {
   class TokenRouter;
 
   Options options_;
-  std::mutex mutex_;  // for the next two
+  std::mutex mutex_;  // guards the next two members
   std::vector<std::string> members_;
   std::vector<std::unique_ptr<TokenRouter>> idle_;
 };
@@ -49,7 +50,7 @@ namespace client {
 // A node that takes longer may be frozen. Each further round of attempts waits twice as long.
 inline constexpr std::chrono::seconds kFirstAttemptTimeout{2};
 
-// False if the token could break out of its header.
+// True if the token is safe to put into an HTTP header: printable ASCII without spaces, and not empty.
 [[nodiscard]] bool is_plain_token(std::string_view token);
 
 }  // namespace client

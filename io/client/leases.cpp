@@ -12,9 +12,9 @@ namespace patronus::client {
 namespace {
 
 constexpr std::chrono::seconds kLockRetry{1};
-constexpr std::chrono::seconds kLockResponseTime{2};  // after the wait
+constexpr std::chrono::seconds kLockResponseTime{2};  // added to the wait to give the request's timeout
 
-// With the same lease, it has the same effect again.
+// The request to acquire the lock. It is idempotent for the same lease, so it also serves to renew the lock.
 Question request_for(const HeldLock& lock, std::chrono::seconds wait) {
   const size_t slash = lock.name.find('/');
   auto request = to(contract::kAcquireLock, lock.name.substr(0, slash), lock.name.substr(slash + 1));
@@ -33,12 +33,12 @@ std::expected<HeldLock, HttpReply> acquire_lock(const std::function<HttpReply(co
   HeldLock lock{name};
   const auto end = wait ? LockClock::now() + *wait : LockClock::time_point::max();
   poll_max = std::clamp(poll_max, seconds(1), std::chrono::floor<seconds>(limits::kLockWaitMax));
-  bool was_served = false;  // so the endpoints and the token are right
+  bool was_served = false;  // a lease was granted, so the endpoints and the token are valid
   while (true) {
     const auto begun = LockClock::now();
     HttpReply reply;
     if (lock.lease.empty()) {
-      // A second lease would only expire.
+      // Safe to repeat: an extra lease just expires.
       reply = ask(to(contract::kGrantLease).with({ttl.count()}).repeatable());
       lock.lease = Answer<contract::Lease>(reply).result.id;
     }
@@ -46,7 +46,7 @@ std::expected<HeldLock, HttpReply> acquire_lock(const std::function<HttpReply(co
     if (!lock.lease.empty()) {
       const seconds left = wait ? std::chrono::ceil<seconds>(end - LockClock::now()) : poll_max;
       reply = ask(request_for(lock, std::clamp(left, seconds(0), poll_max)));
-      // Renewed at once, since the answer may have taken long.
+      // Renew the lock at once, because the response may have been delayed.
       lock.since = LockClock::now();
       if (reply.status == 200) reply = ask(request_for(lock, seconds(0)));
       lock.token = Answer<contract::HeldLock>(reply).result.fencing_token;
@@ -56,12 +56,12 @@ std::expected<HeldLock, HttpReply> acquire_lock(const std::function<HttpReply(co
     const bool has_ended = code == "lease_not_found";  // for example while no node could be reached
     const bool is_outage = was_served && (reply.status == 0 || reply.status >= 500);
     if (LockClock::now() >= end || (code != "lock_held" && !has_ended && !is_outage)) {
-      // Otherwise its place in the queue, or the lock itself, delays others.
+      // Revoke the lease. Otherwise its place in the queue, or the lock itself, would delay other clients.
       if (!lock.lease.empty() && !has_ended) (void)ask(end_of_lease(lock.lease));
       return std::unexpected(std::move(reply));
     }
     if (has_ended) lock.lease.clear();
-    // A node that drains, or has too many clients that wait, answers at once.
+    // Avoid a busy loop: a node that is draining, or has too many waiting clients, responds at once.
     if (is_outage || LockClock::now() - begun < kLockRetry) std::this_thread::sleep_for(kLockRetry);
   }
 }

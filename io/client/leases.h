@@ -35,29 +35,29 @@ struct HeldLock {
   std::string name;  // NAMESPACE/NAME
   std::string lease = {};
   uint64_t token = 0;
-  LockClock::time_point since = {};  // it was held at this time, or later
+  LockClock::time_point since = {};  // when the latest successful request for the lock was sent
 };
 
-// Waits for the lock under a new lease, without a limit if there is no `wait`. One request waits `poll_max`
-// at most. Returns the response that has ended the wait if that fails.
+// Acquires the lock under a new lease. Waits for up to `wait`, or forever if that is nullopt; a single
+// request waits for at most `poll_max`. On failure, returns the last response.
 [[nodiscard]] std::expected<HeldLock, HttpReply> acquire_lock(
     const std::function<HttpReply(const Question&)>& ask, const std::string& name, std::chrono::seconds ttl,
     std::optional<Duration> wait, std::chrono::seconds poll_max);
-// It releases the lease's locks too, or leaves their queues.
+// The request that revokes a lease. That also releases the lease's locks and removes it from their queues.
 [[nodiscard]] Question end_of_lease(const std::string& lease);
 
 enum class Renewal : uint8_t { kDone, kFailed, kLost };
 [[nodiscard]] Renewal renew_lease(Router& router, const std::string& lease);
-// It also notices that somebody has released the lock by force.
+// Also returns kLost if somebody has released the lock by force.
 [[nodiscard]] Renewal renew_lock(Router& router, const HeldLock& lock);
 
 inline constexpr int kRenewalsPerTtl = 5;
-// For a Renewer's requests: it leaves time for further attempts.
+// The timeout for a Renewer's requests. It leaves time for further attempts before the lease expires.
 [[nodiscard]] inline Duration renewal_timeout(Duration ttl) {
   return std::max<Duration>(ttl / kRenewalsPerTtl, std::chrono::milliseconds(500));
 }
 
-// Renews in a thread of its own, until it is destroyed or the result is kLost.
+// Calls `renew` regularly in a background thread, until the Renewer is destroyed or the result is kLost.
 class Renewer {
  public:
   Renewer(std::unique_ptr<Router> router, Duration ttl, LockClock::time_point since,
@@ -65,7 +65,7 @@ class Renewer {
 
   // When the last successful renewal was sent. The lease lasts for its time to live after it.
   [[nodiscard]] LockClock::time_point renewed() const { return renewed_; }
-  // The cluster says that it has ended. Another client may hold the lock.
+  // True if the cluster has reported that the lease or lock is gone. Another client may hold the lock.
   [[nodiscard]] bool is_lost() const { return is_lost_; }
 
  private:

@@ -13,12 +13,12 @@
 
 namespace patronus::client {
 
-// `names` are for the parameters of the path, in their order.
+// Builds a request. `names` replace the {parameters} of `path`, in order.
 [[nodiscard]] Question question_to(http::Method method, std::string_view path,
                                    std::initializer_list<std::string_view> names);
 // Adds nothing if the value is empty.
 void add_parameter(Question& request, std::string_view name, std::string_view value);
-// Lets the write be repeated on another node after a lost response: it is applied once.
+// Adds an Idempotency-Key, so that the write takes effect once even if it is retried on another node.
 void apply_once(Question& request);
 
 template <typename Response, typename Body>
@@ -54,7 +54,7 @@ template <typename Response, typename Body>
 
 [[nodiscard]] auto to_key_named(const auto& route, const std::string& ns, const std::string& key) {
   auto request = to(route, ns, key);
-  // Spelt out, this word is the path of the namespace's watch.
+  // Escape the key "watch": unescaped, it would be the path of the namespace's watch.
   if (key == "watch") request.path.replace(request.path.rfind('w'), 1, "%77");
   return request;
 }
@@ -62,7 +62,8 @@ template <typename Response, typename Body>
 [[nodiscard]] inline bool is_success(const HttpReply& reply) { return reply.status / 100 == 2; }
 [[nodiscard]] contract::Problem problem_of(const HttpReply& reply);
 
-// A reply with its body as a struct, which has its defaults after a failure.
+// An HTTP response with its body parsed into `result`. If the request failed, `result` has its default
+// values.
 template <typename Response>
 struct Answer : HttpReply {
   explicit Answer(HttpReply reply) : HttpReply(std::move(reply)) {
@@ -70,7 +71,8 @@ struct Answer : HttpReply {
   }
   const Response& operator*() const& { return result; }
   const Response* operator->() const& { return &result; }
-  // What these two return of a temporary would dangle. A reference to its `result` keeps it alive.
+  // On a temporary, these operators would return a dangling reference. Bind a reference to `result` instead,
+  // which keeps the temporary alive.
   const Response& operator*() const&& = delete;
   const Response* operator->() const&& = delete;
 

@@ -14,25 +14,26 @@
 namespace patronus::client {
 namespace {
 
-// The value of a status response. During a network partition some nodes have a leader and others don't; the
-// former are right.
+// Scores for ranking the status responses of endpoints; status_score() adds them up. A leader counts most:
+// during a network partition, the nodes that have a leader are the ones to use.
 constexpr int kHasLeader = 8;
-constexpr int kInFull = 4;
+constexpr int kIsComplete = 4;
 constexpr int kHasCluster = 2;
-constexpr int kAnswers = 1;
+constexpr int kResponds = 1;
 
 contract::ClusterStatus status_in(const HttpReply& reply) {
   return contract::from_json<contract::ClusterStatus>(reply.body);
 }
 
-int worth(const HttpReply& reply) {
+int status_score(const HttpReply& reply) {
   if (reply.status != 200) return 0;
   const auto status = status_in(reply);
-  return kAnswers + (status.healthy ? kHasLeader : 0) + (status.is_complete() ? kInFull : 0) +
+  return kResponds + (status.healthy ? kHasLeader : 0) + (status.is_complete() ? kIsComplete : 0) +
          (!status.cluster_id.empty() ? kHasCluster : 0);
 }
 
-// Leaves out those with which, for example, plain HTTP would expose the token.
+// The URLs of the members in a status response. Omits replicas and invalid URLs, such as plain HTTP to
+// another host.
 std::vector<std::string> member_endpoints(const Router& router, const HttpReply& status) {
   std::vector<std::string> endpoints;
   for (const contract::NodeView& node : status_in(status).nodes) {
@@ -81,12 +82,13 @@ HttpReply Router::ask_in_turn(const Question& request) {
     }
     HttpReply reply = ask_at(*endpoint++, request);
     if (reply.was_streamed) {
-      // Only the caller knows where the stream must go on. This node may hang, so look around again.
+      // Don't retry: only the caller knows where to resume the stream. This node may hang, so rank the
+      // endpoints again.
       outlook_.reset();
       return reply;
     }
     if (reply.status == 0) {
-      // Later requests don't begin with it.
+      // Move this endpoint to the end, so that later requests try it last.
       if (outlook_)
         std::ranges::stable_partition(outlook_->endpoints,
                                       [&](const std::string& other) { return other != endpoint[-1]; });
@@ -111,7 +113,7 @@ HttpReply Router::ask_in_turn(const Question& request) {
     if (!problem.contains("retryable") || (!repeats && json::text_of(problem, "maybe_applied") != "false"))
       return reply;
     last = std::move(reply);
-    // The node has already waited for a leader. So try another one only if that has a leader.
+    // The node has already waited for a leader. So try another node only if that node has a leader.
     outlook_ = look_around();
     if (!outlook_->has_leader) return last;
     endpoints = outlook_->endpoints;
@@ -130,14 +132,15 @@ picojson::value json_of(const HttpReply& reply) {
   return picojson::value(picojson::object());
 }
 
-// Asks with the user's token, and again without it where that is refused or can't be checked.
+// Requests the status with the user's token, and again without it from endpoints that refuse or can't check
+// it.
 std::vector<HttpReply> Router::ask_for_status(const std::vector<std::string>& endpoints) {
   Question request = status_request();
   const bool has_credentials = !request.headers.empty();
-  const int enough = kAnswers + kHasLeader + (has_credentials ? kInFull : 0);
+  const int enough = kResponds + kHasLeader + (has_credentials ? kIsComplete : 0);
   const auto ask = [&](const std::vector<std::string>& some) {
     return http_->ask_all(some, with_identity(request),
-                          [&](const HttpReply& reply) { return worth(reply) >= enough; });
+                          [&](const HttpReply& reply) { return status_score(reply) >= enough; });
   };
   std::vector<HttpReply> replies = ask(endpoints);
   if (!has_credentials) return replies;
@@ -156,13 +159,13 @@ std::vector<HttpReply> Router::ask_for_status(const std::vector<std::string>& en
 }
 
 void Router::note_members(const HttpReply& status) {
-  if (worth(status) >= kHasLeader + kInFull) found_members(member_endpoints(*this, status));
+  if (status_score(status) >= kHasLeader + kIsComplete) found_members(member_endpoints(*this, status));
 }
 
 Router::Outlook Router::look_around() {
   std::vector<std::string> endpoints = endpoints_;
   std::vector<HttpReply> replies = ask_for_status(endpoints);
-  const auto has_leader = [](const HttpReply& reply) { return worth(reply) >= kHasLeader; };
+  const auto has_leader = [](const HttpReply& reply) { return status_score(reply) >= kHasLeader; };
   if (std::none_of(replies.begin(), replies.end(), has_leader)) {
     // The endpoints may be down or cut off from the others, so ask the other members too.
     std::vector<std::string> more;
@@ -177,12 +180,12 @@ Router::Outlook Router::look_around() {
   }
   std::vector<size_t> order(endpoints.size());
   std::iota(order.begin(), order.end(), size_t{0});
-  std::vector<int> worths(replies.size());
-  std::ranges::transform(replies, worths.begin(), worth);
-  std::stable_sort(order.begin(), order.end(), [&](size_t a, size_t b) { return worths[a] > worths[b]; });
+  std::vector<int> scores(replies.size());
+  std::ranges::transform(replies, scores.begin(), status_score);
+  std::stable_sort(order.begin(), order.end(), [&](size_t a, size_t b) { return scores[a] > scores[b]; });
   Outlook outlook;
   for (const size_t i : order) outlook.endpoints.push_back(endpoints[i]);
-  outlook.has_leader = worths[order.front()] >= kHasLeader;
+  outlook.has_leader = scores[order.front()] >= kHasLeader;
   outlook.status = replies[order.front()];
   note_members(outlook.status);
   if (outlook.status.status == 0) {

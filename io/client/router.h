@@ -21,9 +21,10 @@ class Router {
   explicit Router(std::vector<std::string> endpoints) : endpoints_(std::move(endpoints)) {}
   virtual ~Router() = default;
 
-  // Tries another endpoint if one can't be reached, or answers 503 and did nothing; each at most once.
+  // Sends the request. Tries the next endpoint if one is unreachable, or returns 503 without having applied
+  // the request. Each endpoint is tried at most once.
   [[nodiscard]] virtual HttpReply ask(const Question& request) { return ask_in_turn(request); }
-  // All requests end by this time, as if no node had answered. Another thread may call it.
+  // Sets a deadline: requests that still run then fail without a response. Another thread may call this.
   void end_by(std::chrono::steady_clock::time_point time) { http_->end_by(time); }
 
   const std::vector<std::string>& endpoints() const { return endpoints_; }
@@ -31,17 +32,17 @@ class Router {
   [[nodiscard]] std::string endpoint_at(const std::string& address) const;
 
  protected:
-  // The cluster as seen from here.
+  // The result of requesting the cluster's status from all endpoints.
   struct Outlook {
     HttpReply status;
-    std::vector<std::string> endpoints;  // those that know most first
+    std::vector<std::string> endpoints;  // the best first: those with a leader, then those with a full status
     bool has_leader = false;
   };
 
   virtual Question with_identity(Question request) const = 0;
-  // With its own credentials, if any, in the only header.
+  // The request for the cluster's status. Its only header, if it has one, carries the credentials.
   virtual Question status_request() const = 0;
-  // The members that may stand in for the endpoints, as they were last seen.
+  // The last known members' URLs, which are tried if no endpoint has a leader. found_members() stores them.
   virtual std::vector<std::string> fallback_members() const = 0;
   virtual void found_members(const std::vector<std::string>& members) = 0;
 
@@ -52,17 +53,17 @@ class Router {
   void note_members(const HttpReply& status);
 
   std::vector<std::string> endpoints_;
-  std::optional<HttpClient> http_;  // the derived class makes it
+  std::optional<HttpClient> http_;  // the derived class creates it
   std::optional<Outlook> outlook_;
-  bool is_refused_ = false;  // a request for the status has got 401
-  uint64_t doubtful_ = 0;    // requests that have failed, but may have taken effect
+  bool is_refused_ = false;  // a status request has returned 401
+  uint64_t doubtful_ = 0;    // the number of requests that failed, but may have taken effect
 
  private:
   std::vector<HttpReply> ask_for_status(const std::vector<std::string>& endpoints);
 };
 
 // Checks an endpoint and completes it: "host:port" means HTTPS. Plain HTTP is allowed only on loopback, since
-// others could read the token. `option` is for the message.
+// others could read the token. `option` names the endpoint's source in the error message.
 Result<> complete_endpoint(std::string& endpoint, std::string_view option = "--endpoint");
 // The body as a JSON object; an empty object if it isn't one.
 [[nodiscard]] picojson::value json_of(const HttpReply& reply);

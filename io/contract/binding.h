@@ -1,5 +1,5 @@
-// How the code that reads and writes bodies reaches a member whose type it doesn't know. These few functions
-// are all that is compiled for each type.
+// A Binding is a table of function pointers through which the JSON codec reads and writes a struct member
+// without knowing its C++ type. Only these small functions are compiled for each type.
 #pragma once
 
 #include <cstddef>
@@ -13,12 +13,12 @@
 
 namespace patronus::contract {
 
-// Written as in RFC 3339. 0 is blank.
+// In JSON, an RFC 3339 timestamp. 0 means not set.
 struct Time {
   int64_t unix_ms = 0;
 };
 
-// Any JSON, as text. Empty is blank.
+// Any JSON value, serialized. Empty means not set.
 struct Json {
   std::string text = {};
 };
@@ -39,12 +39,12 @@ struct Binding {
     kMap
   };
   Kind kind = Kind::kString;
-  // From kBool to kUnixMs.
+  // Set for the kinds from kBool to kUnixMs, which are all accessed as an integer.
   int64_t (*get)(const void* member) = nullptr;
   void (*set)(void* member, int64_t value) = nullptr;
-  // kObject
+  // Set for kObject: returns the struct's table of fields.
   const Object& (*object)() = nullptr;
-  // The containers. Only a map has keys.
+  // Set for kMaybe (std::optional), kList and kMap. Only kMap has `key`, and only kMaybe has `reset`.
   const Binding* item = nullptr;
   size_t (*size)(const void* member) = nullptr;
   const void* (*at)(const void* member, size_t index) = nullptr;

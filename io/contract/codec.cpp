@@ -82,7 +82,8 @@ void take_text(const std::string& text, const Schema& schema, const Binding& bin
 void take_value(const picojson::value& value, const Schema& schema, const Binding& binding, void* member) {
   const bool is_null = value.is<picojson::null>();
   if (binding.kind == Kind::kMaybe) {
-    // Of two nested optionals, the outer says that the field is there, and the inner that it isn't null.
+    // In a nested optional, the outer one means that the field is present, and the inner one that it isn't
+    // null.
     if (is_null && binding.item->kind != Kind::kMaybe) return binding.reset(member);
     take_value(value, schema, *binding.item, binding.add(member, {}));
   } else if (binding.kind == Kind::kJson) {
@@ -96,7 +97,7 @@ void take_value(const picojson::value& value, const Schema& schema, const Bindin
     for (const auto& [key, item] : value.get<picojson::object>())
       take_value(item, schema, *binding.item, binding.add(member, key));
   } else if (binding.kind == Kind::kDouble && value.is<double>()) {
-    // get<double>() would turn a stored integer into a double for good.
+    // picojson's get<double>() would permanently convert the stored integer to a double.
     *static_cast<double*>(member) =
         value.is<int64_t>() ? static_cast<double>(value.get<int64_t>()) : value.get<double>();
   } else if (binding.kind == Kind::kBool && value.is<bool>()) {
@@ -122,7 +123,7 @@ void check_text(json::Fields& in, std::string_view name, const Schema& schema, c
   in.error(name, reason);
 }
 
-// Checks a field that is there and has no objects with a table.
+// Checks a field that is present against its schema. Not for nested bodies, which read_fields() checks.
 void check_value(json::Fields& in, std::string_view name, const Schema& schema, size_t items_max) {
   json::StringLimits bytes{static_cast<size_t>(schema.min.value_or(0))};
   if (schema.max) bytes.bytes_max = static_cast<size_t>(*schema.max);
@@ -164,7 +165,8 @@ protocol::Version read_value(json::Fields& in, const Field& field, const picojso
     needed = std::max(needed, read_fields(nested, innermost->object(), body));
   };
   if (field.schema.is_list) {
-    // An element that is no object gets a blank item, so that the others keep their places.
+    // Add an empty item for each element that is not an object, so that the other elements keep their
+    // indexes.
     const auto read_in_place = [&](json::Fields& nested) {
       while (value.contains(binding->size(member)) &&
              !value.get(binding->size(member)).is<picojson::object>())

@@ -1,4 +1,5 @@
-// Reads and writes bodies as JSON, by their tables.
+// Converts between JSON and bodies: the structs of requests and responses. A body's table (fields.h) lists
+// its fields.
 #pragma once
 
 #include <string>
@@ -18,19 +19,20 @@ namespace patronus::contract {
 void write_fields(json::Writer& out, const Object& table, const void* body);
 [[nodiscard]] std::string to_json(const Object& table, const void* body);
 
-// Reads a request, and adds an error to `in` for each field that is missing or breaks its rules. The member
-// of such a field keeps its value. Returns the cluster's version that the request needs.
+// Parses a request strictly. For each field that is missing or invalid, adds an error to `in` and leaves the
+// member unchanged. Returns the lowest cluster version that supports the request.
 protocol::Version read_fields(json::Fields& in, const Object& table, void* body);
 
-// The fields that a response of every release has, with a value.
+// The names of the fields that are present and not null in the responses of every release.
 [[nodiscard]] std::vector<std::string_view> certain_fields(const Object& table);
-// Fails unless the text is a JSON object with those fields. The message continues "it ...".
+// Fails unless the text is a JSON object with all certain_fields(). The message has no subject: "is not a
+// JSON object".
 Result<> check_response(std::string_view text, const Object& table);
 
-// Reads an answer, which may be of another release: unknown fields are ignored, no limit is checked, and the
-// member of a field that is missing or has another type keeps its value.
+// Parses a response leniently, since it may come from another release. Ignores unknown fields and checks no
+// limits. If a field is missing or has the wrong type, its member is unchanged.
 void take_fields(const picojson::value& object, const Object& table, void* body);
-// The same for a text. One that is no JSON has no fields.
+// The same for unparsed JSON. Invalid JSON leaves the body unchanged.
 void take_fields(std::string_view text, const Object& table, void* body);
 
 template <typename Body>
@@ -44,7 +46,7 @@ template <typename Body>
   return to_json(table_of<Body>(), &body);
 }
 
-// take_fields() of a text or a picojson::value.
+// Parses a response with take_fields(). `source` is a text or a picojson::value.
 template <typename Body, typename Source>
 [[nodiscard]] Body from_json(const Source& source) {
   Body body;

@@ -8,7 +8,7 @@ namespace patronus::contract {
 
 namespace {
 
-// Adds what the member's type says.
+// Completes the schema with what follows from the member's C++ type, such as the JSON type.
 Schema completed(Schema schema, const Binding& binding) {
   static const Object kOpen("", {}, nullptr, true);
   switch (binding.kind) {
@@ -81,7 +81,7 @@ Object joined_tables(Object&& first, const Object& second, std::string_view alwa
     for (Field& field : first.fields) {
       if (field.name != name) continue;
       field.schema.is_optional = false;
-      // It may be optional because an earlier release doesn't send it.
+      // The field may have been optional because an earlier release doesn't send it.
       field.schema.is_later = true;
     }
   }

@@ -30,13 +30,13 @@ struct BoundMember {
   BoundMember(T& member) : binding(&kBinding<T>), sample(&member) {}
 
   const Binding* binding = nullptr;
-  const void* sample = nullptr;  // in the body from which the table was made
+  const void* sample = nullptr;  // the member's address in the sample body from which the table was built
 };
 
 struct Field {
   Field(const char* key, BoundMember bound, const char* about = "");
   Field(const char* key, BoundMember bound, const Schema& rules, const char* about = "");
-  // Without a member it only describes: for a body whose fields another table has.
+  // A field without a member, only for the documentation. Another table reads and writes it.
   Field(std::string_view key, const Schema& whole, std::string_view about = {});
 
   // The field's member in a body of its table.
@@ -61,14 +61,14 @@ struct Object {
 
   std::string_view name;
   std::vector<Field> fields;
-  const Object* base = nullptr;  // an object whose fields it has too
-  bool is_open = false;          // it may have other fields
+  const Object* base = nullptr;  // the base's table, whose fields this object has too
+  bool is_open = false;          // the JSON object may have fields that aren't listed
 };
 
-// Sets the offsets in the table that `sample` has returned.
+// Computes each field's offset in its body. `table` must be the result of table() of the body at `sample`.
 [[nodiscard]] Object anchored(Object&& table, const void* sample);
-// The fields of both, without a name. The optional ones that `always` lists, separated by spaces, are
-// required.
+// Returns an unnamed table with the fields of both tables. `always` lists optional fields, separated by
+// spaces, that become required.
 [[nodiscard]] Object joined_tables(Object&& first, const Object& second, std::string_view always = {});
 // The table of a request that replaces an object: it may leave out any field.
 [[nodiscard]] Object as_replacement(Object&& table);
@@ -141,7 +141,7 @@ std::vector<Field> declared_rows(Body& body) {
   }                                                                                                  \
   static_assert(true)
 
-// A member and its row. FIELD_OR has a default that isn't blank, and FIELD_AS another name in JSON.
+// A member and its row. FIELD_OR has a default other than {}, and FIELD_AS another name in JSON.
 // NOLINTBEGIN(bugprone-macro-parentheses): `member` is a name
 #define FIELD(member, ...) FIELD_OR(member, {} __VA_OPT__(, ) __VA_ARGS__)
 #define FIELD_OR(member, initial, ...) \
@@ -160,14 +160,14 @@ struct Replacement {
   Object table() { return as_replacement(wanted.table()); }
 };
 
-// A list that is answered whole.
+// A list that is returned in full, without paging.
 template <typename Item>
 struct List {
   BODY();
   std::vector<Item> FIELD(items);
 };
 
-// A page that names no revision.
+// One page of a list. Unlike Page, it has no revision.
 template <typename Item>
 struct Slice {
   BODY();

@@ -1,4 +1,5 @@
-// Where an operation is, and which bodies it takes and answers. The node's row and patronusctl both name it.
+// A Route is an API operation's path and method, with the types of its response and request bodies. Both the
+// node and patronusctl use it.
 #pragma once
 
 #include <string_view>

@@ -9,8 +9,8 @@ namespace patronus {
 
 inline constexpr size_t kPrintedKeyBytesMax = 128;
 
-// The key's beginning, followed by "..." if there is more. A control character, a backslash and a byte that
-// is no valid UTF-8 are written as \xHH.
+// Returns about the first kPrintedKeyBytesMax bytes of the key, followed by "..." if the key is longer.
+// Control characters, backslashes and invalid UTF-8 bytes are written as \xHH.
 [[nodiscard]] std::string printable_key(std::string_view key);
 
 }  // namespace patronus

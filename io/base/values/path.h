@@ -9,13 +9,14 @@ namespace patronus {
 
 struct ParsedPath {
   std::string path;
-  // Both continue a sentence that names the setting and its value, and are empty if there is nothing to say.
+  // Both are empty if there is nothing to report. The caller puts the setting's name and value in front of
+  // them.
   std::string warning;
   std::string error;
 };
 
-// Removes white space around the path, and expands ~, $HOME and ${HOME} at its beginning. Other variables are
-// an error. But if there is data under the text as it is, the text stays the path, with a warning.
+// Removes white space around the path, and expands a leading ~, $HOME or ${HOME}. Other variables are an
+// error. Exception: if data exists at the literal path, that path is returned with a warning.
 [[nodiscard]] ParsedPath parse_path(std::string_view text);
 
 // True for a file, and for a directory that isn't empty.

@@ -19,8 +19,9 @@ struct Quantity {
   bool has_unit = true;
 };
 
-// Removes a number and its unit from the front of the text. Case doesn't matter. A number without a unit has
-// the factor `bare`. Nullopt if there is no number, the unit is unknown, or the amount is above `most`.
+// Removes a number and its unit from the front of `text`, ignoring case. A number without a unit is
+// multiplied by `bare`. Returns nullopt if there is no number, the unit is unknown, or the amount exceeds
+// `most`.
 [[nodiscard]] std::optional<Quantity> take_quantity(std::string_view& text, std::span<const Unit> units,
                                                     uint64_t bare, uint64_t most);
 

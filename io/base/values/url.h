@@ -1,5 +1,5 @@
 // The parts of a URL, exactly as they are written. libcurl's parser can't serve here: it refuses blanks in a
-// path and slashes in a password, and turns the host 010.0.0.1 into 8.0.0.1 without a word.
+// path and slashes in a password, and turns the host 010.0.0.1 into 8.0.0.1 silently.
 #pragma once
 
 #include <cstdint>
@@ -21,9 +21,9 @@ struct Url {
   std::string authority;             // the host, and the port if there is one
   std::string rest;                  // path, query and fragment
 
-  // nullopt if the host or the port is invalid.
+  // The host and port; `usual_port` is the default port. nullopt if the host or the port is invalid.
   [[nodiscard]] std::optional<Address> address(uint16_t usual_port) const;
-  // The same, but also nullopt if the URL has a login, or more than "/" after the port.
+  // Like address(), but also nullopt if the URL has a login, or more than "/" after the port.
   [[nodiscard]] std::optional<Address> bare_address(uint16_t usual_port) const;
   [[nodiscard]] std::string without_scheme() const;
   [[nodiscard]] std::string text() const;

@@ -1,4 +1,4 @@
-// Who can reach what, and why.
+// Reports on which users and tokens can access which resources, and why.
 #pragma once
 
 #include <string>

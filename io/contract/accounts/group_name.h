@@ -7,8 +7,8 @@
 
 namespace patronus::api {
 
-// Why a group can't have this name, as a sentence; nullopt if it can. A valid name needs no escapes in a
-// path, a query, or a header with commas.
+// Returns an error message if the name is invalid, and nullopt otherwise. A valid name needs no escaping in a
+// URL path, a query, or a comma-separated header.
 [[nodiscard]] std::optional<std::string> group_name_fault(std::string_view name);
 
 }  // namespace patronus::api

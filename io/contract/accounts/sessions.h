@@ -64,7 +64,7 @@ struct PasskeyUse {
   std::string FIELD(signature);
 };
 
-// No format checks at login: the answer must not reveal what valid addresses or passwords look like.
+// No format checks at login: the response must not reveal what valid addresses or passwords look like.
 struct Credentials {
   BODY();
   std::string FIELD(email, text(limits::kEmailBytesMax));
@@ -108,13 +108,13 @@ struct Device {
   std::string FIELD(user_agent);
 };
 
-// Where the browser goes next.
+// The URL that the browser must open next.
 struct Redirection {
   BODY();
   std::string FIELD(location);
 };
 
-// For a login at another application.
+// Requests a login code, with which the browser returns to another web application after the login.
 struct LoginReturn {
   BODY();
   std::string FIELD(challenge, "The challenge from the login page URL.");

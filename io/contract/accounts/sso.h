@@ -11,14 +11,16 @@
 
 namespace patronus::contract {
 
-// A setting that is missing stays as it is, and null gives the default.
+// In a request, an omitted setting is unchanged (outer nullopt), and null resets it to its default (inner
+// nullopt).
 using SsoText = std::optional<std::optional<std::string>>;
 using SsoList = std::optional<std::optional<std::vector<std::string>>>;
 using SsoSwitch = std::optional<std::optional<bool>>;
 using SsoSeconds = std::optional<std::optional<int64_t>>;
 inline constexpr Schema kSsoList = optional(at_most(limits::kProviderListMax));
 
-// The state has the same JSON, so the node reads and writes these with io/protocols/oidc/settings.h.
+// The replicated state stores the same JSON, so the node reads and writes these fields with
+// io/protocols/oidc/settings.h.
 struct SsoFields {
   BODY();
   SsoText FIELD(issuer, kOptional);

@@ -1,4 +1,4 @@
-// Tokens of programs.
+// API tokens, with which programs authenticate.
 #pragma once
 
 #include <cstdint>

@@ -66,7 +66,7 @@ struct UserChange {
   std::optional<std::string> FIELD(password, kOptional);
 };
 
-// Without a password and the user's revision, it only asks about the user.
+// Resets a lost password. Without `password` and `mod_revision`, the request only looks the user up.
 struct LostPassword {
   BODY();
   std::string FIELD(email, text(limits::kEmailBytesMax));

@@ -9,7 +9,8 @@
 
 namespace patronus::contract {
 
-// The name and the id of the token of patronusd --dev --no-password. Other ids are hashes of secrets.
+// The name and ID of the token that patronusd --dev --no-password creates. Other token IDs are hashes of
+// secrets.
 inline constexpr std::string_view kNoPasswordToken = "no-password";
 
 struct AccessPoint {

@@ -1,5 +1,5 @@
 // What applications do, added up over all nodes: requests, clients and slow commands. Each node counts in its
-// memory, so its part begins anew when it starts.
+// memory, so its counts are reset when it restarts.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 namespace patronus::contract {
 
-// Of one period.
+// An application's statistics for one period of time.
 struct ActivityFigures {
   BODY("ActivityFigures");
   uint64_t FIELD(requests, "Redis commands, etcd calls and HTTP requests for keys, leases and locks.");

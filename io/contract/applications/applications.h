@@ -15,7 +15,8 @@ namespace patronus::contract {
 
 inline constexpr int64_t kDefaultOverlapSeconds = 86'400;
 
-// A response has all fields but the last two.
+// Controls who may access a path of a web application. `widen` is only for requests, and `widened` only for
+// responses.
 struct LoginRule {
   BODY("LoginRule");
   std::string FIELD(
@@ -61,7 +62,7 @@ struct LoginHost {
                     "application.");
 };
 
-// What administrators set.
+// The fields of an application that administrators can change.
 struct ApplicationSettings {
   BODY("ApplicationSettings");
   bool FIELD(redis, kDefaulted,

@@ -13,7 +13,7 @@
 namespace patronus::api {
 namespace {
 
-// Removes a final dot. False if DNS can't have this name.
+// Removes a trailing dot. Returns false if the name is not a valid DNS name.
 bool normalize_dns_name(std::string& name) {
   if (name.ends_with('.')) name.pop_back();
   return !("." + name + ".").contains("..") && name.find_first_of("%:") == std::string::npos;
@@ -41,7 +41,7 @@ std::optional<std::string> normalize_upstream(std::string& upstream) {
       "is not a valid address; expected host:port, such as 10.0.0.7:3000 or wiki1.internal:3000";
   const Url url(ascii_lower(without_stray_spaces(upstream)));
   const bool has_tls = url.scheme == "https" || url.scheme == "https+insecure";
-  // Without a scheme there is no usual port.
+  // Without a scheme, there is no default port.
   std::optional<Address> address = url.bare_address(url.scheme.empty() ? 0 : has_tls ? 443 : 80);
   if (!address || (!url.scheme.empty() && url.scheme != "http" && !has_tls)) return kInvalid;
   // HAProxy doesn't read /etc/hosts.

@@ -1,5 +1,6 @@
-// The hosts and upstreams of applications, as people type them. Each function gives the text its stored form.
-// If it is invalid, the function returns why and leaves it as it is.
+// Normalizes the hosts and upstreams (backend servers) of applications, as people type them. Each function
+// rewrites its argument and returns nullopt, or leaves an invalid argument unchanged and returns an error
+// message.
 #pragma once
 
 #include <optional>

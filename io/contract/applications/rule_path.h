@@ -11,9 +11,8 @@ namespace patronus::api {
 // control characters.
 [[nodiscard]] bool is_path_syntax(char c);
 
-// Gives the path its stored form: decoded, with a slash at the beginning and none at the end. "admin/",
-// "/admin/*" and "/%61dmin" all become "/admin". If no rule can have the path, returns why and leaves it as
-// it is.
+// Normalizes the path: percent-decoded, with a leading slash and no trailing slash. "admin/", "/admin/*" and
+// "/%61dmin" all become "/admin". If the path is invalid, leaves it unchanged and returns an error message.
 [[nodiscard]] std::optional<std::string> normalize_rule_path(std::string& path);
 
 }  // namespace patronus::api

@@ -1,4 +1,4 @@
-// A login rule in words.
+// Describes a login rule in English, for users.
 #pragma once
 
 #include <string>

@@ -1,4 +1,5 @@
-// The targets of the cluster's archive, its list of changes, and its replay.
+// The archive is the cluster's continuous backup of its log. A target is a bucket or directory that stores
+// the archive. A replay rebuilds a snapshot of an earlier state from the archive.
 #pragma once
 
 #include "io/contract/fields.h"

@@ -38,7 +38,8 @@ struct SecretSpan {
   Time FIELD(until, kOrNull);
 };
 
-// patronusctl backup set; the node's PATRONUS_BACKUP_TARGETS; those of patronusctl backup run beside it.
+// Where a backup target is configured. kCluster: by `patronusctl backup set`. kNode: in the node's
+// PATRONUS_BACKUP_TARGETS. kCopies: for a `patronusctl backup run` process next to the node.
 enum class ArchiveSource : uint8_t { kCluster, kNode, kCopies };
 
 struct ArchiveCost {

@@ -1,4 +1,5 @@
-// What the cluster knows about its recovery kit. No secret passes through these routes.
+// A recovery kit is a file with everything that is needed to restore the cluster from its backups. A drill is
+// a test restore with that kit. The cluster only records fingerprints: no secret passes through these routes.
 #pragma once
 
 #include <optional>
@@ -14,7 +15,7 @@ namespace patronus::contract {
 inline constexpr size_t kKitSecretsMax = 64;
 inline constexpr int64_t kKitFingerprintBytesMax = 64;
 inline constexpr int64_t kDrillFailureBytesMax = 1'536;
-// KitStatus::drill_failure begins with these words. A node reports it as NodeReport::outdated_kit.
+// The prefix of KitStatus::drill_failure. A node also reports that text as NodeReport::outdated_kit.
 inline constexpr std::string_view kDrillFailed = "the last drill failed";
 
 struct KitTarget {

@@ -144,7 +144,7 @@ constexpr Route<KeptSnapshot> kMakeSnapshot{kListSnapshots.path, Method::kPost};
 constexpr Route<> kReadSnapshot{"/api/v1/snapshots/{id}"};
 constexpr Route<KeptSnapshot> kUploadSnapshot{kReadSnapshot.path, Method::kPut};
 constexpr Route<RestoreStatus> kGetRestore{"/api/v1/snapshots/restore"};
-// The plan is the answer to a dry run. A restore that begins answers with its status.
+// A dry run responds with the RestorePlan. A real restore responds with a RestoreStatus instead.
 constexpr Route<RestorePlan, RestoreRequest> kBeginRestore{kGetRestore.path, Method::kPost};
 
 }  // namespace patronus::contract

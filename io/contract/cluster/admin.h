@@ -1,4 +1,4 @@
-// What operators do with nodes: elect another leader, drain one, and go on after the loss of a majority.
+// Administrative operations: force an election, drain a node, and recover from the loss of a majority.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
 // The replacement of the cluster's CA. Nodes, load balancers and site agents follow its steps by themselves,
-// and each step begins only when all have completed the one before.
+// and each step begins only when all of them have completed the previous step.
 #pragma once
 
 #include <cstdint>

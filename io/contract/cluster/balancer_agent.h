@@ -1,5 +1,5 @@
-// What the agent of a load balancer (patronusctl balancer run) and the nodes say to each other, over HTTPS
-// only. After the enrolment, each request has the header "Authorization: Balancer CREDENTIAL".
+// The API between a load balancer's agent (patronusctl balancer run) and the nodes, over HTTPS only. After
+// the enrolment, each request has the header "Authorization: Balancer CREDENTIAL".
 #pragma once
 
 #include <cstdint>
@@ -133,7 +133,8 @@ struct AcmeTask {
   std::string FIELD(eab_key, kOptional);
 };
 
-// It has a chain and a key, an error, or both if the certificate lacks the names that have failed.
+// The result of an ACME order: a chain and a key, or an error. It has all three if a certificate was issued,
+// but some names failed validation and were left out.
 struct AcmeResult {
   BODY();
   uint64_t FIELD(order, integer(0, INT64_MAX));

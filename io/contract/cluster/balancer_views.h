@@ -1,5 +1,5 @@
-// What the cluster knows of its load balancers. Each node's report has its own view, so a field never changes
-// its meaning.
+// The status of the cluster's load balancers. Each node sends its own view in its report to the other nodes,
+// which may run another release. So a field must never change its meaning.
 #pragma once
 
 #include <cstdint>
@@ -47,7 +47,8 @@ struct BalancerView {
   std::optional<uint64_t> FIELD(
       silent_ms, kDefaulted, "Time since any node last heard from the load balancer, or null if none has.");
   bool FIELD(checks, "Whether HAProxy is sending health checks to a node.");
-  // From its agent's report; blank unless it is enrolled and up.
+  // The following fields come from the agent's report. They are unset unless the load balancer is enrolled
+  // and up.
   std::optional<bool> FIELD(haproxy_runs, kDefaulted,
                             "This field and the following ones are null if the agent is not reporting.");
   std::optional<uint64_t> FIELD(ready_nodes, kDefaulted,

@@ -1,4 +1,4 @@
-// What operators ask and set about load balancers. balancer_agent.h has the requests of their agents.
+// The operators' API for load balancers. balancer_agent.h has the API for their agents.
 #pragma once
 
 #include <optional>
@@ -11,7 +11,7 @@
 
 namespace patronus::contract {
 
-// A missing field stays as it is.
+// An omitted field keeps its value.
 struct BalancerSettingsChange {
   BODY();
   std::optional<std::string> FIELD(
@@ -27,7 +27,7 @@ struct BalancerSettingsChange {
       "string clears it.");
 };
 
-// In PEM form.
+// Both fields are PEM-encoded.
 struct ChainAndKey {
   BODY();
   std::string FIELD(chain, text(1, limits::kSharedChainBytesMax),
@@ -35,7 +35,7 @@ struct ChainAndKey {
   std::string FIELD(key, text(1, limits::kSharedKeyBytesMax), "The certificate's unencrypted private key.");
 };
 
-// A missing field stays as it is.
+// An omitted field keeps its value.
 struct AcmeRequest {
   BODY();
   std::string FIELD(email, optional(text(3, limits::kJoinNameBytesMax)),

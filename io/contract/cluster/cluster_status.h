@@ -38,7 +38,7 @@ struct ExportStatus {
   bool FIELD(lags, "Whether the next report is overdue.");
 };
 
-// What everybody may know.
+// The part of the status that needs no login.
 struct PublicStatus {
   BODY();
   std::string FIELD(cluster_id, kOrNull);
@@ -61,7 +61,7 @@ struct PublicStatus {
       "anyone while login is unavailable.");
 };
 
-// What a viewer gets. For others, these members are blank.
+// The full status, for viewers and higher roles. For other callers, the fields that it adds are unset.
 struct ClusterStatus : PublicStatus {
   BODY("ClusterStatus", includes<PublicStatus>("degraded"));
   static constexpr Schema kSome = optional(at_most(limits::kNamespacesInStatusMax));
@@ -140,14 +140,14 @@ struct ClusterStatus : PublicStatus {
                                "The link matrix, excluding members for which this node has no measurements.");
 
   bool is_complete() const { return quorum || !nodes.empty(); }
-  // Null if there is none.
+  // Null if no node has this ID.
   const NodeView* node(const NodeId& id) const;
-  // As `from` measures it; null if that isn't known.
+  // The link as the node `from` measures it; null if it is unknown.
   const LinkView* link(const NodeId& from, const NodeId& to) const;
 };
 
 [[nodiscard]] size_t count_voters(const std::vector<NodeView>& nodes);
-// A node is not well, or none may fail.
+// True if a node has a problem, or if a cluster with several voters can't tolerate another failure.
 [[nodiscard]] bool are_degraded(const std::vector<NodeView>& nodes,
                                 std::optional<uint64_t> failure_tolerance);
 

@@ -10,7 +10,7 @@
 
 namespace patronus::contract {
 
-// The numbers of these two are stored.
+// The values of these two enums are stored, so don't renumber them.
 enum class EventSeverity : uint8_t { kWarning, kCritical };
 enum class SubjectKind : uint8_t {
   kCluster,

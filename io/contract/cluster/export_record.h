@@ -1,6 +1,5 @@
-// An exporter to PostgreSQL that follows the cluster reports its progress in a key. The key always gets the
-// same time to live, so what is left of it tells the report's age without comparing the clocks of two
-// machines.
+// A PostgreSQL exporter that runs with --follow reports its progress in a key. The key always gets the same
+// time to live, so its remaining TTL gives the report's age without comparing the clocks of two machines.
 #pragma once
 
 #include <chrono>
@@ -12,12 +11,12 @@
 
 namespace patronus {
 
-// Also of the exporters' locks and markers.
+// The namespace of the reports, and of the exporters' locks and markers.
 inline constexpr std::string_view kExportNamespace = "postgres-export";
 inline constexpr std::string_view kExportRecordPrefix = "report.";
 inline constexpr Duration kExportRecordLife = std::chrono::days(30);
 inline constexpr Duration kExportRecordInterval = std::chrono::seconds(5);
-// Besides the exporter's own interval.
+// A report is overdue when its age exceeds the exporter's own interval by this much.
 inline constexpr Duration kExportRecordPatience = std::chrono::minutes(2);
 
 struct ExportRecord {

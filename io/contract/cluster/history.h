@@ -1,4 +1,4 @@
-// Changes of the leader, and states that differed.
+// The history of leader changes, and of nodes whose state diverged.
 #pragma once
 
 #include <optional>

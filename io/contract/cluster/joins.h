@@ -12,7 +12,7 @@ namespace patronus::contract {
 enum class InvitationKind : uint8_t { kNode, kBalancer };
 inline constexpr Schema kInvitationKind = one_of("node balancer");
 
-// Without a field, the request needs no body.
+// All fields are optional, so the request may have no body.
 struct InvitationRequest {
   BODY();
   InvitationKind FIELD_OR(

@@ -32,7 +32,7 @@ struct NodeLinks {
                                 "Log write latency. Omitted if the node has not written in the last minute.");
   std::vector<LinkView> FIELD(links);
 
-  // Null if there is none.
+  // Null if this node has no measurement for the peer.
   [[nodiscard]] const LinkView* link_to(const NodeId& peer) const {
     const auto found = std::ranges::find(links, peer, &LinkView::peer);
     return found == links.end() ? nullptr : &*found;

@@ -11,8 +11,8 @@
 
 namespace patronus::contract {
 
-// What the loss of one node would mean for the cluster now: it continues and can lose another one, it
-// continues but can't lose another one, or nobody can write.
+// The effect if a node failed now. kContinues: writes continue, and another failure is tolerated. kNoSpare:
+// writes continue, but no further failure is tolerated. kStops: writes stop.
 enum class IfLost : uint8_t { kContinues, kNoSpare, kStops };
 inline constexpr Schema kIfLost = one_of("continues no_spare stops");
 
@@ -32,10 +32,10 @@ struct NodeView {
   std::string FIELD(address);
   std::string FIELD(peer_address, kOptional,
                     "The host:port at which the other nodes connect to this member.");
-  // nonmember: its data directory is not a member's
+  // nonmember: the node runs with another data directory than the one that the cluster has registered
   std::string FIELD(role, one_of("leader follower candidate nonmember expected replica"));
   bool FIELD(voter);
-  // expected: wanted, but not a member yet
+  // expected: an operator has added the node, but it has not joined yet
   std::string FIELD_AS("standing", state, one_of("voter learner joining leaving expected replica"));
   bool FIELD(healthy);
   std::optional<int64_t> FIELD(last_contact_ms);  // as the leader measures it

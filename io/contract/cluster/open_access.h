@@ -1,4 +1,5 @@
-// Access that an administrator should close or confirm. The cluster's status lists some of each kind.
+// Access that an administrator should close or confirm. The cluster's status lists the first few cases of
+// each kind.
 #pragma once
 
 #include <string>

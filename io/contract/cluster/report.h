@@ -1,4 +1,4 @@
-// What a node says about its own health: to load balancers, and to the other nodes.
+// A node's report on its own health, for load balancers and for the other nodes.
 #pragma once
 
 #include <map>
@@ -50,7 +50,8 @@ struct MemoryUse {
   }
 };
 
-// What the uploading node has stored at a backup target. It spares the other nodes their lists.
+// What the uploading node has stored at a backup target. With it, the other nodes need not list the target's
+// objects.
 struct UploadReport {
   BODY();
   std::string FIELD(target, "A hash of the target's location.");
@@ -78,7 +79,7 @@ struct AuthorityEnd {
   int64_t FIELD(days, "Whole days until it expires; negative once it has expired.");
 };
 
-// It travels between nodes of different releases, so a field never changes its meaning.
+// Nodes of different releases exchange this report, so a field must never change its meaning.
 struct NodeReport : ShortReport {
   BODY("", extends<ShortReport>());
   std::vector<ComponentReport> FIELD(components);

@@ -18,7 +18,8 @@
 
 namespace patronus {
 
-// In the text of the component "clients". What follows is only for those who have logged in.
+// Precedes a client's name in the message of the health component "clients". Only logged-in callers may see
+// the name.
 inline constexpr std::string_view kBeforeClientName = "; the largest consumer is ";
 
 using contract::IfLost;
@@ -27,7 +28,7 @@ using contract::NodeView;
 using contract::WriteService;
 using contract::ZoneView;
 
-// Everything in it is of the same moment.
+// A consistent snapshot: all fields are taken at the same moment.
 struct Status {
   NodeId id;
   ClusterId cluster_id;
@@ -40,12 +41,12 @@ struct Status {
   Index last_index;
   size_t quorum = 0;
   WriteService writes = WriteService::kNoLeader;
-  size_t failure_tolerance = 0;  // how many healthy voters can still be lost, whichever they are
+  size_t failure_tolerance = 0;  // how many more voters may fail, in the worst case
   std::vector<NodeView> nodes;
   size_t nodes_healthy = 0;
   std::vector<NodeView> replicas;  // their role and state are "replica"
-  std::vector<ZoneView> zones;     // of the voters
-  // How many zones can be lost, whichever they are; nullopt if no voter has a zone.
+  std::vector<ZoneView> zones;     // the voters' zones
+  // How many zones may fail, in the worst case; nullopt if no voter has a zone.
   std::optional<size_t> zone_tolerance;
   uint64_t settings_version = 0;
   bool ready = false;
@@ -55,15 +56,15 @@ struct Status {
   size_t state_bytes = 0;
   uint64_t state_quota_bytes = 0;
   size_t state_keys = 0;
-  size_t responses = 0;  // stored responses to keyed writes
+  size_t responses = 0;  // stored responses to writes with an Idempotency-Key
   size_t responses_bytes = 0;
-  // The user whose keyed writes were refused within the last minute because stored responses fill their
-  // budget.
+  // The user whose writes with an Idempotency-Key were refused in the last minute, because the stored
+  // responses had used up their budget.
   std::string responses_refused_to;
   size_t sessions = 0;
   bool needs_admin = false;         // there is no user yet, so the first administrator can be created
   bool signs_certificates = false;  // the cluster has an authority for nodes, as patronusctl setup creates it
-  std::vector<NodeId> removed_with_certificate;  // that is still valid
+  std::vector<NodeId> removed_with_certificate;  // removed nodes whose certificate is still valid
   MemoryBudget memory{};
   size_t log_bytes = 0;
   LogSpace room = LogSpace::kUnknown;
@@ -71,13 +72,13 @@ struct Status {
   Index checkpoint_applied;  // index of the last durable checkpoint
   // Index up to which the dashboard's database is filled; nullopt: there is none.
   std::optional<Index> database_applied;
-  protocol::Version protocol = protocol::kOldest;  // that all members speak
+  protocol::Version protocol = protocol::kOldest;  // the newest version that all members support
   protocol::Version cluster_version = protocol::kOldest;
   bool is_version_held = false;
-  Index compared;          // the last index at which a majority's hash was known, and this node's too
-  size_t divergences = 0;  // in the history
+  Index compared;          // the last index at which this node's state hash was compared with a majority's
+  size_t divergences = 0;  // the number of divergences in the cluster's history
   uint64_t malformed_entries = 0;
-  uint64_t work = 0;  // that this process has counted
+  uint64_t work = 0;  // work units (an estimate of CPU time) that this process has counted
   uint64_t elections_total = 0;
   uint64_t failovers_total = 0;
   RaftCounters counters;

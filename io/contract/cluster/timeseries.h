@@ -1,4 +1,4 @@
-// What a node has measured of itself and of the others. It writes the samples by the columns of its history.
+// The history of the metrics that a node has measured of itself and of the other nodes.
 #pragma once
 
 #include <cstdint>

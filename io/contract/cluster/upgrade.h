@@ -1,4 +1,5 @@
-// The cluster's version, and the weights by which a new program gets few clients at first.
+// Rolling upgrades: the cluster version, and the node weights that send only a few clients to a new release
+// at first.
 #pragma once
 
 #include <string>
@@ -9,7 +10,7 @@
 
 namespace patronus::contract {
 
-// Why a cluster below protocol::kPrevious serves no clients, and what helps.
+// The error message for clients of a cluster whose version is below protocol::kPrevious.
 [[nodiscard]] inline std::string version_too_old(protocol::Version cluster) {
   return "the cluster is at version " + std::to_string(cluster) + " and serves clients from version " +
          std::to_string(protocol::kPrevious) +

@@ -26,7 +26,8 @@ bool is_silent_for(const BalancerView& balancer, Duration time) {
   return silence_of(balancer) > static_cast<uint64_t>(in_ms(time));
 }
 
-// A report outweighs a silence, and a silence outweighs a node that has only begun to listen.
+// Keeps the better of two nodes' views of a load balancer: up before down before unknown, then the more
+// recent one.
 void merge_balancer(BalancerView& into, const BalancerView& other) {
   const auto rank = [](const BalancerView& balancer) {
     return std::pair(balancer.state == BalancerState::kUp     ? 0
@@ -39,7 +40,7 @@ void merge_balancer(BalancerView& into, const BalancerView& other) {
   into.checks = checks;
 }
 
-// HAProxy works on while its agent is down.
+// True if the load balancer may be serving clients. HAProxy keeps working while its agent is down.
 bool may_serve(const BalancerView& balancer) {
   return balancer.state == BalancerState::kUnknown || balancer.haproxy_runs.value_or(balancer.checks);
 }
@@ -80,7 +81,8 @@ void look_at_balancer(const BalancerList& list, const BalancerView& balancer,
     add("balancer_impaired", who + " reported an error: " + balancer.error,
         {"check " + std::string(kAgentLog) + " on that host for details; the agent retries automatically"});
   }
-  // For a host that the shared certificate lacks, HAProxy shows its own.
+  // If the shared certificate doesn't cover the host, HAProxy is right to serve the load balancer's own
+  // certificate.
   if (balancer.certificate_overdue && balancer.certificate_current == false && !lacks_host(list)) {
     add("balancer_certificate_outdated", who + " is serving an outdated certificate",
         {"check " + std::string(kAgentLog) +
@@ -94,7 +96,7 @@ void look_at_virtual_address(const BalancerList& list, std::vector<Finding>& fin
   std::vector<std::string> holders;
   bool may_be_held = false;
   for (const BalancerView& balancer : list.items) {
-    // The last report of one that has just failed still has the address.
+    // Ignore old reports: the last report of a load balancer that has just failed still claims the address.
     if (balancer.holds_address == true && !is_silent_for(balancer, 2 * limits::kBalancerReportInterval))
       holders.push_back(balancer.name);
     may_be_held = may_be_held || (balancer.enrolled && balancer.holds_address.value_or(may_serve(balancer)));
@@ -164,7 +166,7 @@ void look_at_shared_certificate(const BalancerList& list, std::vector<Finding>& 
 
 void look_at_balancer_count(const BalancerList& list, std::vector<Finding>& findings) {
   if (list.items.empty()) return;
-  // One without an agent may have been retired, which nobody tells the cluster.
+  // A load balancer without an agent may have been retired on purpose, so this is only a warning.
   if (std::ranges::none_of(list.items, [](const BalancerView& balancer) {
         return balancer.enrolled || may_serve(balancer);
       })) {
@@ -184,7 +186,8 @@ void look_at_balancer_count(const BalancerList& list, std::vector<Finding>& find
     return;
   }
   const BalancerView& first = list.items.front();
-  // One that checks over the loopback interface has all nodes on its own machine, as with `make run`.
+  // If the health checks come over loopback, all nodes are on the load balancer's machine, as with `make
+  // run`.
   if (list.items.size() > 1 || (!first.enrolled && Address{first.address, 0}.is_loopback())) return;
   findings.push_back(finding_of(
       Severity::kOk, "one_balancer", "",
@@ -199,7 +202,7 @@ void age_balancers(BalancerList& view, Duration elapsed) {
   for (BalancerView& balancer : view.items) {
     if (balancer.silent_ms) *balancer.silent_ms += static_cast<uint64_t>(in_ms(elapsed));
     if (elapsed > limits::kBalancerCheckValid) balancer.checks = false;
-    // That node may have heard it since.
+    // The reporting node may have heard from the load balancer since its report, so the state is unknown.
     if (balancer.state == BalancerState::kUp && is_silent_for(balancer, limits::kBalancerSilence))
       balancer = {balancer.name,           balancer.address,   balancer.node,  balancer.enrolled,
                   BalancerState::kUnknown, balancer.silent_ms, balancer.checks};
@@ -233,7 +236,8 @@ BalancerList merged_balancers(BalancerList base, const std::vector<const Balance
       merge_balancer(*known, balancer);
     }
   }
-  // Silent ones without an agent matter only while no other one is known: containers change their addresses.
+  // Drop load balancers that are down and have no agent, unless no other is known: containers change their
+  // addresses.
   const auto is_gone = [](const BalancerView& balancer) {
     return !balancer.enrolled && balancer.state == BalancerState::kDown;
   };

@@ -1,4 +1,4 @@
-// What several nodes know of the load balancers together, and what is wrong with them.
+// Merges the nodes' views of the load balancers, and reports problems with them.
 #pragma once
 
 #include <vector>
@@ -9,14 +9,15 @@
 
 namespace patronus::findings {
 
-// Makes a view that a node has reported `elapsed` ago true for the present.
+// Updates a view that a node reported `elapsed` ago, so that it is valid now.
 void age_balancers(contract::BalancerList& view, Duration elapsed);
-// Adds what other nodes have heard to `base`, which says who is enrolled. A load balancer is up if any node
-// hears it, and the latest report counts.
+// Merges other nodes' views into `base`, which decides which load balancers are enrolled. A load balancer is
+// up if any node receives its reports, and the latest report wins.
 [[nodiscard]] contract::BalancerList merged_balancers(
     contract::BalancerList base, const std::vector<const contract::BalancerList*>& others);
 
-// By the nodes' reports.
+// These functions append to `findings`. look_at_reach() reports load balancers that clients can't reach;
+// look_at_balancers() runs all checks on the merged views in the nodes' reports.
 void look_at_reach(const contract::BalancerList& list, std::vector<Finding>& findings);
 void look_at_balancers(const std::vector<Examined>& examined, std::vector<Finding>& findings);
 

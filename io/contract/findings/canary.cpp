@@ -9,7 +9,7 @@
 namespace patronus::findings {
 namespace {
 
-// Fewer requests say too little, and fewer errors may be chance.
+// Below these counts, a difference may be chance.
 constexpr uint64_t kRequestsMin = 20;
 constexpr uint64_t kErrorsMin = 3;
 constexpr double kErrorShareMargin = 0.01;
@@ -17,7 +17,7 @@ constexpr double kErrorShareMargin = 0.01;
 constexpr size_t kBucketsMargin = 1;
 constexpr double kLatencyIgnoredSeconds = 0.01;
 
-std::optional<size_t> usual_bucket(const Traffic& traffic) {
+std::optional<size_t> p90_bucket(const Traffic& traffic) {
   const uint64_t all = std::accumulate(traffic.latency.begin(), traffic.latency.end(), uint64_t{0});
   if (all < kRequestsMin) return std::nullopt;
   size_t bucket = 0;
@@ -68,11 +68,12 @@ CanaryCheck compare_errors(const Traffic& canary, const std::vector<Traffic>& ot
   return {"errors", Comparison::kGood, text};
 }
 
-// With the slowest of the others: the leader is faster than any follower, and so is a node near it.
+// Compares with the slowest other node, because the leader, and nodes near it, are always faster than the
+// rest.
 CanaryCheck compare_latency(const Traffic& canary, const std::vector<Traffic>& others) {
-  const std::optional<size_t> own = usual_bucket(canary);
+  const std::optional<size_t> own = p90_bucket(canary);
   std::optional<size_t> slowest;
-  for (const Traffic& other : others) slowest = std::max(slowest, usual_bucket(other));
+  for (const Traffic& other : others) slowest = std::max(slowest, p90_bucket(other));
   if (!own || !slowest) return {"latency", Comparison::kUnknown, "too few requests to compare"};
   const bool is_worse = *own > *slowest + kBucketsMargin && bound_of(*own) > kLatencyIgnoredSeconds;
   return {"latency", is_worse ? Comparison::kWorse : Comparison::kGood,

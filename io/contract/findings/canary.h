@@ -1,5 +1,5 @@
-// Compares a node that runs another program with the rest, by what all of them have reported about the same
-// time.
+// A canary is a node that runs another release than the rest. These functions compare its errors and latency
+// with those of the other nodes over the same period.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,8 @@ namespace patronus::findings {
 
 using Traffic = contract::NodeTraffic;
 
-// What the node has served between two of its reports; nullopt if it has restarted, or if one has no traffic.
+// The traffic between two reports of a node; nullopt if the node restarted in between, or if a report has no
+// traffic.
 [[nodiscard]] std::optional<Traffic> traffic_between(const contract::NodeReport& before,
                                                      const contract::NodeReport& after);
 

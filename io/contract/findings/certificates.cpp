@@ -36,7 +36,7 @@ Help renewal_of(const contract::ClusterStatus* status, const std::string& node, 
         "renew the certificate on the host with the CA directory. If the node uses copies of the files, "
         "replace them afterwards",
         "patronusctl tls renew --node " + node};
-  // Nobody connects to a node with an expired certificate.
+  // Clients can't connect to a node with an expired certificate, so the command must use another node.
   std::string other;
   for (const contract::NodeView& member : status->nodes) {
     const std::string& address = member.address;
@@ -72,7 +72,7 @@ void look_at_authorities(const std::vector<Examined>& examined, std::vector<Find
       {"replace the CA. On the host with the CA directory, run `patronusctl tls replace`"}));
 }
 
-// The nodes have copies of one list.
+// All nodes have copies of the same revocation list, so one finding covers them all.
 void look_at_revocations(const std::vector<Examined>& examined, std::vector<Finding>& findings) {
   std::string nodes;
   int64_t days = kExpiryDays;

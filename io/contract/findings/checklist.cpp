@@ -31,26 +31,29 @@ ChecklistItem open_item(std::string text, std::string command) {
   return {"", false, std::move(text), std::move(command)};
 }
 
-bool is_in_kubernetes(const Installation& all) { return all.status.ctl_command.starts_with("kubectl "); }
+bool is_in_kubernetes(const Installation& cluster) {
+  return cluster.status.ctl_command.starts_with("kubectl ");
+}
 
-ChecklistItem nodes_item(const Installation& all) {
-  const size_t voters = contract::count_voters(all.status.nodes);
+ChecklistItem nodes_item(const Installation& cluster) {
+  const size_t voters = contract::count_voters(cluster.status.nodes);
   if (voters < kProductionVoters) {
     return open_item((voters == 1 ? "only one voter" : "only two voters") +
                          std::string(", so the cluster cannot tolerate a node failure"),
                      voters == 1 ? "patronusctl node invite --count 2" : "patronusctl node invite");
   }
-  if (!all.status.healthy || contract::are_degraded(all.status.nodes, all.status.failure_tolerance))
+  if (!cluster.status.healthy ||
+      contract::are_degraded(cluster.status.nodes, cluster.status.failure_tolerance))
     return open_item("not all nodes are healthy", "patronusctl doctor");
   return done_item(std::to_string(voters) + " voters; tolerates " +
-                   std::to_string(all.status.failure_tolerance.value_or(0)) +
-                   (all.status.failure_tolerance == 1U ? " node failure" : " node failures"));
+                   std::to_string(cluster.status.failure_tolerance.value_or(0)) +
+                   (cluster.status.failure_tolerance == 1U ? " node failure" : " node failures"));
 }
 
-ChecklistItem zones_item(const Installation& all) {
-  const std::string sentence = zone_sentence(all.status);
-  if (all.status.zone_tolerance > 0U) return done_item(sentence);
-  if (is_in_kubernetes(all))
+ChecklistItem zones_item(const Installation& cluster) {
+  const std::string sentence = zone_sentence(cluster.status);
+  if (cluster.status.zone_tolerance > 0U) return done_item(sentence);
+  if (is_in_kubernetes(cluster))
     return open_item(
         "the pods are not spread across three zones, according to the topology.kubernetes.io/zone label of "
         "their hosts",
@@ -61,14 +64,14 @@ ChecklistItem zones_item(const Installation& all) {
 }
 
 // Both modes are fit for production, so a recommendation leaves the item done.
-ChecklistItem failover_item(const Installation& all) {
-  if (all.status.fast_failover) {
-    const std::optional<std::string> slow = too_slow_for_fast_failover(all.status);
+ChecklistItem failover_item(const Installation& cluster) {
+  if (cluster.status.fast_failover) {
+    const std::optional<std::string> slow = too_slow_for_fast_failover(cluster.status);
     if (!slow) return done_item("fast");
     return {"", false, "fast, but " + *slow, "patronusctl config set failover standard", true};
   }
-  if (contract::count_voters(all.status.nodes) < kProductionVoters) return done_item("standard");
-  if (const std::optional<std::string> doubt = doubt_about_fast_failover(all.status))
+  if (contract::count_voters(cluster.status.nodes) < kProductionVoters) return done_item("standard");
+  if (const std::optional<std::string> doubt = doubt_about_fast_failover(cluster.status))
     return done_item("standard; fast is not recommended because " + *doubt);
   return {"", true,
           "standard; the network and disks support fast failover, which recovers from a machine failure in "
@@ -80,10 +83,10 @@ bool serves_clients(const contract::BalancerView& balancer) {
   return balancer.enrolled ? balancer.haproxy_runs == true && balancer.ready_nodes > 0U : balancer.checks;
 }
 
-ChecklistItem balancers_item(const Installation& all) {
-  if (is_in_kubernetes(all))
+ChecklistItem balancers_item(const Installation& cluster) {
+  if (is_in_kubernetes(cluster))
     return {"", std::nullopt, "in Kubernetes, a Service routes traffic to the nodes", ""};
-  const contract::BalancerList& list = all.balancers;
+  const contract::BalancerList& list = cluster.balancers;
   const auto serving = static_cast<size_t>(std::ranges::count_if(list.items, serves_clients));
   const auto failed = std::ranges::find_if(list.items, [](const contract::BalancerView& balancer) {
     return balancer.enrolled && !serves_clients(balancer);
@@ -125,10 +128,10 @@ ChecklistItem balancers_item(const Installation& all) {
                    list.virtual_address);
 }
 
-ChecklistItem certificate_item(const Installation& all) {
-  if (is_in_kubernetes(all))
+ChecklistItem certificate_item(const Installation& cluster) {
+  if (is_in_kubernetes(cluster))
     return {"", std::nullopt, "in Kubernetes, an Ingress serves the certificate", ""};
-  const contract::BalancerList& list = all.balancers;
+  const contract::BalancerList& list = cluster.balancers;
   const char* acme = "patronusctl balancer certificate acme --email ADDRESS";
   const char* show = "patronusctl balancer certificate show";
   if (list.acme && !list.acme->error.empty()) return open_item("ACME failed: " + list.acme->error, show);
@@ -138,7 +141,7 @@ ChecklistItem certificate_item(const Installation& all) {
       return {"", std::nullopt, "the load balancers aren't enrolled, so their certificates are unknown", ""};
     return open_item("the load balancers have no browser-trusted certificate", list.acme ? show : acme);
   }
-  if (list.certificate->not_after.unix_ms <= all.now_ms)
+  if (list.certificate->not_after.unix_ms <= cluster.now_ms)
     return open_item("the certificate has expired", acme);
   if (!list.uncovered_names.empty())
     return open_item("the certificate does not cover " + comma_list(list.uncovered_names), acme);
@@ -152,14 +155,14 @@ ChecklistItem certificate_item(const Installation& all) {
                    (list.acme ? "; renewed via ACME" : "; renewed manually"));
 }
 
-// Each node verifies by itself, so the latest verification of a target counts.
-ChecklistItem backups_item(const Installation& all) {
+// Each node verifies backups independently, so use the latest verification of each target.
+ChecklistItem backups_item(const Installation& cluster) {
   std::map<std::string, contract::TestRestore> latest;
   const auto note = [&](const auto& target) {
     contract::TestRestore& known = latest[target.url];
     if (target.verified && target.verified->at.unix_ms > known.at.unix_ms) known = *target.verified;
   };
-  for (const contract::BackupStatus& node : all.backups) {
+  for (const contract::BackupStatus& node : cluster.backups) {
     if (node.archives.empty() && node.targets.empty()) continue;
     if (const std::string& fault = node.problem.empty() ? node.warning : node.problem; !fault.empty())
       return open_item("on node " + node.node + ": " + fault, "patronusctl backup status");
@@ -170,12 +173,12 @@ ChecklistItem backups_item(const Installation& all) {
     }
     if (node.archives.empty()) std::ranges::for_each(node.targets, note);
   }
-  if (latest.empty() && all.has_any_backups)
+  if (latest.empty() && cluster.has_any_backups)
     return {"", std::nullopt, "backups run on other nodes", "patronusctl doctor --production"};
   if (latest.empty())
     return open_item("no backups are configured", "patronusctl backup set s3://BUCKET/PREFIX");
-  if (!all.kit.drill_failure.empty())
-    return open_item(all.kit.drill_failure, "patronusctl backup drill FILE");
+  if (!cluster.kit.drill_failure.empty())
+    return open_item(cluster.kit.drill_failure, "patronusctl backup drill FILE");
   std::vector<std::string> urls;
   for (const auto& [url, verified] : latest) {
     if (!verified.ok)
@@ -185,8 +188,8 @@ ChecklistItem backups_item(const Installation& all) {
   return done_item("verified at " + comma_list(urls));
 }
 
-ChecklistItem kit_item(const Installation& all) {
-  const contract::KitStatus& kit = all.kit;
+ChecklistItem kit_item(const Installation& cluster) {
+  const contract::KitStatus& kit = cluster.kit;
   const char* write = "patronusctl backup kit FILE";
   const char* drill = "patronusctl backup drill FILE";
   if (kit.cluster_id.empty())
@@ -196,31 +199,31 @@ ChecklistItem kit_item(const Installation& all) {
   if (!kit.drill_failure.empty()) return open_item(kit.drill_failure, drill);
   if (kit.drilled_at.unix_ms == 0) return open_item("the recovery kit has not been tested in a drill", drill);
   const std::string when = rfc3339_seconds(kit.drilled_at.unix_ms / 1000);
-  if (all.now_ms - kit.drilled_at.unix_ms > in_ms(kDrillInterval))
+  if (cluster.now_ms - kit.drilled_at.unix_ms > in_ms(kDrillInterval))
     return open_item("the last drill was at " + when + ", more than " +
                          std::to_string(kDrillInterval.count()) + " days ago",
                      drill);
   return done_item("a drill at " + when + " restored the cluster from its recovery kit");
 }
 
-ChecklistItem recovery_item(const Installation& all) {
-  ChecklistItem item = kit_item(all);
+ChecklistItem recovery_item(const Installation& cluster) {
+  ChecklistItem item = kit_item(cluster);
   item.is_advice = true;
   return item;
 }
 
-ChecklistItem notifications_item(const Installation& all) {
-  if (all.notifications.needs_confirmation)
+ChecklistItem notifications_item(const Installation& cluster) {
+  if (cluster.notifications.needs_confirmation)
     return open_item("this cluster is a fork or a copy and is not sending notifications",
                      "patronusctl notify resume");
-  if (all.notifications.paused_until.unix_ms != 0)
+  if (cluster.notifications.paused_until.unix_ms != 0)
     return open_item("notifications are paused", "patronusctl notify resume");
   std::vector<std::string> tested;
-  for (const contract::NotifyTarget& target : all.notifications.targets) {
+  for (const contract::NotifyTarget& target : cluster.notifications.targets) {
     const std::string test = "patronusctl notify test " + shell_quoted(target.name);
     if (!target.error.empty())
       return open_item("target " + target.name + " is failing: " + target.error, test);
-    // It tells of no finding.
+    // A heartbeat target gets no notifications about findings.
     if (target.kind == contract::NotifyKind::kHeartbeat) continue;
     if (target.delivered_at.unix_ms == 0)
       return open_item("target " + target.name + " has not been tested", test);
@@ -231,16 +234,16 @@ ChecklistItem notifications_item(const Installation& all) {
   return done_item("delivered to " + comma_list(tested));
 }
 
-// The provider's users are its own concern.
-ChecklistItem second_factor_item(const Installation& all) {
+// Skips single sign-on users: their identity provider handles second factors.
+ChecklistItem second_factor_item(const Installation& cluster) {
   std::vector<std::string> lacking;
-  for (const contract::User& user : all.users) {
+  for (const contract::User& user : cluster.users) {
     if (user.role == "admin" && !user.disabled && user.provider.empty() && user.factors.empty())
       lacking.push_back(user.email);
   }
-  if (("," + all.factor_roles + ",").contains(",admin,")) return done_item("required for administrators");
+  if (("," + cluster.factor_roles + ",").contains(",admin,")) return done_item("required for administrators");
   const std::string require = "patronusctl config set second_factor_roles admin" +
-                              (all.factor_roles.empty() ? "" : "," + all.factor_roles);
+                              (cluster.factor_roles.empty() ? "" : "," + cluster.factor_roles);
   if (lacking.empty()) return open_item("not required for new administrators", require);
   if (lacking.size() > kNamedUsersMax) {
     lacking.resize(kNamedUsersMax);
@@ -251,18 +254,18 @@ ChecklistItem second_factor_item(const Installation& all) {
                    require);
 }
 
-ChecklistItem authority_item(const Installation& all) {
-  const ThisMachine& here = all.machine;
-  if (is_in_kubernetes(all))
+ChecklistItem authority_item(const Installation& cluster) {
+  const ThisMachine& here = cluster.machine;
+  if (is_in_kubernetes(cluster))
     return {"", std::nullopt, "keep a copy of the cluster secret outside Kubernetes", ""};
   if (here.is_node && !here.authority.empty()) {
     return open_item("the cluster CA is stored on a node; copy it to your own machine, then delete it here",
                      "scp -r " + shell_quoted(here.name + ":" + here.authority) + " .");
   }
   if (here.is_first_node) return done_item("the CA directory has been moved off this node");
-  if (all.first_node == "") return done_item("the machine that created the CA is no longer a node");
+  if (cluster.first_node == "") return done_item("the machine that created the CA is no longer a node");
   return {"", std::nullopt,
-          "run this command on " + (all.first_node ? "node " + *all.first_node : "the first node") +
+          "run this command on " + (cluster.first_node ? "node " + *cluster.first_node : "the first node") +
               " to check whether the CA has been moved off it",
           "patronusctl doctor --production"};
 }

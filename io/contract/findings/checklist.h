@@ -17,24 +17,25 @@
 
 namespace patronus::findings {
 
-// Nodes can't read root's home directory, so only patronusctl on their machine sees the authority.
+// What patronusctl finds on the machine where it runs. Nodes can't look for the CA directory themselves,
+// because they can't read root's home directory.
 struct ThisMachine {
   bool is_node = false;
   bool is_first_node = false;
-  std::string authority = {};  // a directory with its key; empty if none was found
+  std::string authority = {};  // the directory with the CA's private key; empty if none was found
   std::string name = {};
 };
 
 struct Installation {
   contract::ClusterStatus status = {};
   contract::BalancerList balancers = {};
-  std::vector<contract::BackupStatus> backups = {};  // of the nodes that answer
-  bool has_any_backups = false;                      // also on nodes that are not among those
+  std::vector<contract::BackupStatus> backups = {};  // from the nodes that responded
+  bool has_any_backups = false;                      // also counts nodes that are missing from `backups`
   contract::Notifications notifications = {};
   std::vector<contract::User> users = {};
   std::string factor_roles = {};
   contract::KitStatus kit = {};
-  // The member on whose machine the CA was created; empty if that has been replaced, nullopt if it is
+  // The member on whose machine the CA was created. Empty if that machine is no longer a member; nullopt if
   // unknown.
   std::optional<NodeId> first_node = {};
   ThisMachine machine = {};
@@ -44,12 +45,10 @@ struct Installation {
 struct ChecklistItem {
   BODY();
   std::string FIELD(item, "Its name, such as backups.");
-  // nullopt: this machine can't tell
   std::optional<bool> FIELD(done, "null: it cannot be checked from here.");
   std::string FIELD(text);
-  // that does it; words in capitals are for the operator to replace
   std::string FIELD(command, contract::kOrNull, "Completes the item. Replace the words in capitals.");
-  bool is_advice = false;  // it doesn't change the exit code
+  bool is_advice = false;  // an open item of this kind doesn't change the exit code
 };
 
 struct Checklist {
@@ -59,7 +58,8 @@ struct Checklist {
 
 constexpr contract::Route<Checklist> kGetChecklist{"/api/v1/cluster/checklist"};
 
-// Installation::first_node. `is_first` gives what a node reports, and nullopt if it hasn't reported.
+// Computes Installation::first_node. `is_first` returns what a node reports about itself, or nullopt if it
+// hasn't reported.
 [[nodiscard]] std::optional<NodeId> first_node(
     const contract::ClusterStatus& status, const std::function<std::optional<bool>(const NodeId&)>& is_first);
 

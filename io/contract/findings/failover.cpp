@@ -27,7 +27,7 @@ std::string slow_sync(const contract::NodeLinks& row) {
          " ms to sync a write";
 }
 
-// The node's own setting that keeps it from the fast election timeout; empty if there is none.
+// The name of the node's local setting that prevents the fast election timeout; empty if there is none.
 std::string slower_setting(const Examined& member) {
   for (const char* name : {"election_timeout", "heartbeat_interval"}) {
     const auto own = member.report.own_settings.find(name);

@@ -8,7 +8,7 @@
 
 namespace patronus::findings {
 
-// By f_type of statfs(2); "other" if this program doesn't know it.
+// `type` is f_type of statfs(2). Returns "other" for an unknown type.
 [[nodiscard]] std::string_view file_system_name(int64_t type);
 
 struct FileSystemRisk {

@@ -1,5 +1,6 @@
-// The checks that find() makes, and how they put findings into words. Used only in io/contract/findings. A
-// `status` is a complete one.
+// The checks that find() runs. A finding is a problem with its severity and remedy, as `patronusctl doctor`
+// prints it. Each look_at_ function appends to `findings`. An Examined is what was learned from one node, and
+// a `status` is the full one that viewers get. Used only in io/contract/findings.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +12,7 @@
 
 namespace patronus::findings {
 
-// A remedy without a command, or one that ends with it.
+// How to fix a problem: advice, optionally followed by a command. `is_last_resort` marks a risky command.
 struct Help {
   std::string advice;
   std::string command{};
@@ -33,25 +34,25 @@ struct Help {
 // ---- access.cpp: access that is wider than a new cluster would allow.
 
 void look_at_open_access(const contract::OpenAccess& open, std::vector<Finding>& findings);
-// By the node's report.
+// Uses the node's report.
 void look_at_safeguards(const Examined& member, std::vector<Finding>& findings);
 
 // ---- belonging.cpp: who belongs to the cluster.
 
-// Nodes whose logs contradict each other, by the full status of the node `self`. Returns true if that node
-// itself is the one that serves nobody.
+// Reports nodes whose logs conflict, according to the status of the node `self`. Returns true if `self` is
+// the node that has stopped serving because of the conflict.
 bool look_at_contradictions(const std::string& self, const contract::ClusterStatus& status,
                             std::vector<Finding>& findings);
-// For a node whose component "log" fails, if no status tells more.
+// Reports a node whose health component "log" fails. Used if no status has more details.
 void look_at_log(const std::string& node, const contract::ComponentReport& component,
                  std::vector<Finding>& findings);
 // Removed nodes whose certificates are still valid.
 void look_at_removed_nodes(const contract::ClusterStatus& status, std::vector<Finding>& findings);
 
-// ---- certificates.cpp: certificates that expire. `status` is null if no node has told everything.
+// ---- certificates.cpp: certificates that expire. `status` is null if no node has returned its full status.
 
 [[nodiscard]] bool signs_certificates(const contract::ClusterStatus* status);
-// `node` is empty if it isn't known.
+// How to renew the node's certificate. `node` is empty if it is unknown.
 [[nodiscard]] Help renewal_of(const contract::ClusterStatus* status, const std::string& node,
                               bool has_expired);
 void look_at_certificates(const Examined& member, const contract::ClusterStatus* status,
@@ -71,7 +72,8 @@ void look_at_failover(const std::vector<Examined>& examined, const contract::Clu
 // ---- network.cpp: broken and slow links, and slow disks, by the link matrix.
 
 void look_at_network(const contract::ClusterStatus& status, std::vector<Finding>& findings);
-// For a node that the leader doesn't hear: it is running, and one of those findings names the cause.
+// For a node that the leader can't reach: true if the node is running and a network finding explains the
+// silence.
 [[nodiscard]] bool is_unheard_because_of_network(const contract::ClusterStatus& status,
                                                  const contract::NodeView& node);
 
@@ -84,7 +86,6 @@ void look_at_notifications(const contract::ClusterStatus& status, std::vector<Fi
 inline constexpr const char* kMakeRoom =
     "free up space or expand the disk; the node detects the change automatically. The aside-N directories in "
     "its data directory contain old data and can be deleted";
-// `is_full`: there is a finding about that already.
 void look_at_files(const Examined& member, std::vector<Finding>& findings);
 void look_at_disk(const Examined& member, bool is_full, std::vector<Finding>& findings);
 void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>& findings);
@@ -92,7 +93,7 @@ void look_at_quota(const contract::ClusterStatus& status, std::vector<Finding>& 
 
 // ---- settings.cpp: settings that differ between a node and its cluster, cluster secrets, and weights.
 
-// By the node's report.
+// Uses the node's report.
 void look_at_settings(const Examined& member, std::vector<Finding>& findings);
 void look_at_secrets(const std::vector<Examined>& examined, const contract::ClusterStatus& status,
                      std::vector<Finding>& findings);

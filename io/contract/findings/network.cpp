@@ -23,7 +23,7 @@ std::string named_nodes(const std::set<NodeId>& ids) {
   return text;
 }
 
-// One finding names the node with the most broken links, which is probably where the cause is.
+// Each finding names the node with the most broken links that remain, because the cause is probably there.
 void look_at_broken_links(const ClusterStatus& status, std::vector<Finding>& findings) {
   std::map<NodeId, std::set<NodeId>> broken;
   for (const NodeLinks& row : status.network) {

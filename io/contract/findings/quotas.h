@@ -18,11 +18,12 @@ namespace patronus::findings {
 // What a node's report says about its memory; nullopt if it says nothing.
 [[nodiscard]] std::optional<NodeMemory> memory_in(const contract::NodeReport& report);
 
-// Why the node can't hold this quota, which needs `needed_bytes` of memory; nullopt if it can.
+// Returns a finding if the node has too little memory for a quota of `quota_bytes`, which needs
+// `needed_bytes`.
 [[nodiscard]] std::optional<Finding> memory_shortage(const std::string& node, const NodeMemory& memory,
                                                      uint64_t quota_bytes, uint64_t needed_bytes);
 
-// `status` is a complete one.
+// `status` must be the full status that viewers get.
 void look_at_memory(const std::vector<Examined>& examined, const contract::ClusterStatus& status,
                     std::vector<Finding>& findings);
 void look_at_namespaces(const contract::ClusterStatus& status, std::vector<Finding>& findings);

@@ -66,7 +66,7 @@ void look_at_reach_of_address(const BalancerList& list, std::vector<Finding>& fi
   }
 }
 
-// Names the load balancer that lacks the most peers, which is probably where the firewall is.
+// Reports the load balancer with the most blocked VRRP peers, because the firewall is probably there.
 void look_at_vrrp(const BalancerList& list, std::vector<Finding>& findings) {
   const auto worst = std::ranges::max_element(
       list.items, {}, [](const BalancerView& balancer) { return balancer.without_vrrp.size(); });

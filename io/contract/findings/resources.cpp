@@ -12,7 +12,7 @@ namespace {
 // As in the alerts of deploy/prometheus/alerts.yml.
 constexpr double kLowShare = 0.1;
 constexpr double kLowBytes = 10.0 * (1 << 30);
-constexpr uint64_t kQuotaFullShare = 32;  // Redis clients leave that much
+constexpr uint64_t kQuotaFullShare = 32;  // the last 1/32 of the quota is closed to Redis clients
 
 std::string mebibytes(uint64_t bytes) { return std::to_string(bytes >> 20U) + " MiB"; }
 

@@ -8,7 +8,8 @@
 
 namespace patronus::findings {
 
-// `status` is a complete one. The sentence is empty if no voter has a zone, or if nobody can write anyway.
+// Says whether the cluster survives the loss of any zone. Empty if no voter has a zone, or if writes are
+// unavailable anyway. `status` must be the full status that viewers get.
 [[nodiscard]] std::string zone_sentence(const contract::ClusterStatus& status);
 void look_at_zones(const contract::ClusterStatus& status, std::vector<Finding>& findings);
 

@@ -1,4 +1,4 @@
-// What moving from and to another etcd needs of a namespace, besides its keys.
+// A namespace's leases and etcd revision, which a migration from or to etcd needs besides the keys.
 #pragma once
 
 #include <cstdint>

@@ -16,7 +16,8 @@
 
 namespace patronus::contract {
 
-// Valid UTF-8 is sent as text, and other bytes in base64, in a field of their own.
+// A key or value with any bytes. In JSON, valid UTF-8 is sent as text, and other bytes as base64 in a
+// separate field.
 struct AnyBytes {
   std::optional<std::string> text = {};
   std::optional<std::string> base64 = {};
@@ -123,8 +124,8 @@ struct KeyCount {
 
 constexpr Schema kBatchVerb = one_of("put get delete delete_prefix");
 
-// Which fields a comparison or an operation may have depends on its others. So the node has a reader of its
-// own for a batch.
+// The allowed fields of a comparison or an operation depend on its `target` or `op`. So the node parses a
+// batch with its own code, not with these tables.
 struct BatchComparison {
   BODY();
   AnyBytes key = {};

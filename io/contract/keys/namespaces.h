@@ -33,7 +33,8 @@ struct NamespaceUsage {
   Index FIELD(oldest_revision, "The oldest revision that can still be read.");
 };
 
-// A row for a member of `settings` is also an option of patronusctl namespace set, and a line of show.
+// Each ROW for a member of `settings` also becomes an option of `patronusctl namespace set` and a line of
+// `show`.
 struct Namespace {
   BODY("Namespace");
   std::string FIELD(name, kReadOnly);
@@ -51,7 +52,7 @@ struct Namespace {
   ROW("earlier_tokens", settings.admits_earlier_tokens, optional(kReadOnly),
       "True if an upgrade made the namespace private, so API tokens from before the upgrade keep "
       "their access. A request that has private but not this field ends that.");
-  // instead of those in `settings`
+  // The API uses this field, and not the grants in `settings`.
   std::optional<std::vector<Grant>> FIELD(grants, optional(at_most(limits::kGrantsMax)),
                                           "Available only to administrators.");
   std::string FIELD(

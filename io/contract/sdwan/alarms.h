@@ -1,4 +1,4 @@
-// What is wrong with sites, lines and policies.
+// Alarms: current problems with sites, uplinks and policies.
 #pragma once
 
 #include <cstdint>

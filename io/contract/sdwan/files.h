@@ -45,8 +45,8 @@ struct TableImport {
 };
 
 // The body of an import is the file's bytes: CSV, JSON or .xlsx. Parameters: dry_run, columns, only_columns,
-// and sheet (the name of a workbook's sheet); for sites also add (keep the lines that the file doesn't name)
-// and default_port.
+// and sheet (the name of a workbook's sheet); for sites also add (keep the uplinks that the file doesn't
+// name) and default_port.
 constexpr Route<TableImport> kImportSites{"/api/v1/sites/import", Method::kPost};
 constexpr Route<> kExportSites{"/api/v1/sites/export"};
 constexpr Route<TableImport> kImportPolicies{"/api/v1/policies/import", Method::kPost};

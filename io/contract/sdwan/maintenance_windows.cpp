@@ -27,7 +27,7 @@ struct WindowSeconds {
   int64_t until = 0;
 };
 
-// The first window that hasn't ended, among those that begin up to so many days after today.
+// The first window that hasn't ended, among those that begin at most `days_ahead` days after today.
 std::optional<WindowSeconds> unended_window(const SiteDetails& site, int64_t wall_ms, int64_t days_ahead) {
   const TimeZone* zone = site.recurrence ? find_time_zone(site.recurrence->zone) : nullptr;
   if (zone == nullptr) return std::nullopt;
@@ -39,7 +39,7 @@ std::optional<WindowSeconds> unended_window(const SiteDetails& site, int64_t wal
     if (!begins_on(recurrence, day)) continue;
     const int64_t local_start = day * kSecondsOfDay + int64_t{60} * recurrence.start_minute;
     const int64_t from = zone->first_time_at(local_start);
-    // A change of the clocks makes no window shorter, and none ends before the clocks show its end.
+    // A daylight saving change never shortens a window, and a window never ends before its local end time.
     const int64_t until = std::max(from + length, zone->first_time_at(local_start + length));
     if (until > now) return WindowSeconds{from, until};
   }

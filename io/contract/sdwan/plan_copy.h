@@ -1,5 +1,6 @@
-// An agent's copy of its plan. The agent sends the digests of the parts that it has, and a node responds with
-// the parts that differ. So any node can continue where another one stopped.
+// A site agent's copy of its plan. The plan lists the pairs (a policy and a peer site) that the agent must
+// route, and is divided into numbered parts. The agent sends the digests of its parts, and a node responds
+// with the parts that differ. So any node can continue where another node stopped.
 #pragma once
 
 #include <cstdint>
@@ -14,10 +15,10 @@
 
 namespace patronus::contract {
 
-// By the part's number. A part without pairs has none.
+// Maps a part's number to its digest. Parts without pairs are omitted.
 using PartDigests = std::map<uint32_t, uint64_t>;
 [[nodiscard]] std::string encode_digests(const PartDigests& digests);
-// nullopt: the text is not PlanRequest::digests.
+// Parses PlanRequest::digests; nullopt if the text is invalid.
 [[nodiscard]] std::optional<PartDigests> decode_digests(std::string_view text);
 // Reads 16 hexadecimal digits: a digest, or a path's id.
 [[nodiscard]] std::optional<uint64_t> parse_hex_id(std::string_view text);
@@ -27,14 +28,14 @@ class PlanCopy {
   using PairId = std::pair<std::string, std::string>;  // PlannedPair::policy and peer
   struct Difference {
     bool has_site = false;        // site() has changed
-    std::vector<PairId> changed;  // or new; also if only `recorded` has changed
+    std::vector<PairId> changed;  // changed or new pairs, even if only `recorded` has changed
     std::vector<PairId> removed;
   };
 
-  // The caller adds its status, and how long to wait.
+  // The next request for changes. The caller fills in `status` and `wait_seconds`.
   [[nodiscard]] PlanRequest request() const;
   Difference take(PlanChanges changes);
-  // All of it, to be stored. take() of an empty copy reads it.
+  // The whole plan, for storing on disk. To load it, pass it to take() of an empty PlanCopy.
   [[nodiscard]] PlanChanges whole() const;
 
   // False until a response has said that no further parts differ. Until then, pairs may be missing.

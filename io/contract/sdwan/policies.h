@@ -1,4 +1,5 @@
-// Policies, and the paths between which they select.
+// A policy selects the path for traffic from a source site (or from all sites with a tag) to a destination
+// site. A path joins an uplink of each site. A pair is a policy together with one of its source sites.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +19,7 @@ inline constexpr Schema kPathStatus = one_of("up degraded down");
 inline constexpr Schema kCompliance = one_of("within outside unmeasured");
 inline constexpr Schema kEndState = one_of("no_agent silent not_routing applied differs");
 
-// The node reads it with the reader of files (services/sdwan/policy_json.h).
+// The node parses this body with the same code as imported files (services/sdwan/policy_json.h).
 struct DesiredPolicy {
   BODY("PolicyFields");
   std::string FIELD(name, text(limits::kTableNameBytesMax));
@@ -43,7 +44,7 @@ struct DesiredPolicy {
       "means no priority.");
 };
 
-// The pairs of a policy from a tag, by their compliance.
+// The numbers of pairs that are within the policy's limits, outside them, or not measured.
 struct PairCounts {
   BODY();
   uint64_t FIELD(total);

@@ -23,7 +23,7 @@ constexpr std::array<std::string_view, 6> kWeekNames{"every", "first", "second",
 constexpr std::array<std::string_view, 6> kWeekNumbers{"each", "1st", "2nd", "3rd", "4th", "last"};
 constexpr unsigned kMinutesOfDay = 24 * 60;
 
-// In lower case, with a bare hyphen for each range.
+// Converts to lower case and writes each range with a plain hyphen: "Mon to Fri" becomes "mon-fri".
 std::string with_plain_ranges(std::string_view typed) {
   std::string text = ascii_lower(sheets::cleaned(typed));
   for (const std::string_view dash : {"\u2013", "\u2014", " to ", " until ", " -", "- "}) {
@@ -41,7 +41,7 @@ std::optional<size_t> day_named(std::string_view name) {
   return std::nullopt;
 }
 
-// 0 if the item names no days.
+// Returns a bit mask in which bit 0 is Monday; 0 if the item names no days.
 unsigned days_named(std::string_view item) {
   if (item == "daily" || item == "day") return 0x7F;
   if (item == "weekdays" || item == "weekday") return 0x1F;

@@ -1,4 +1,5 @@
-// The requests of a site's agent. io/contract/sdwan/plan_copy.h follows a plan with them.
+// The API for site agents. An agent polls for its plan: the pairs that it must route. A pair is a policy
+// between two sites, a line is a site's uplink, and a path joins a line of each site. See also plan_copy.h.
 //
 // A join has "Authorization: Join SECRET", with the invitation's secret in base64url. The other requests have
 // "Authorization: Site SITE_ID.CREDENTIAL". Status 401 means for them that the agent was revoked or replaced,
@@ -50,7 +51,8 @@ struct AgentStatusView : AgentStatus {
   ROW("problem", problem, optional(text(limits::kAgentMessageBytesMax)));
 };
 
-// Of 32 bytes in base64, the last digit has two bits to spare. They are zero, so a key has one spelling.
+// True for a WireGuard key: 32 bytes in base64. The two unused bits of the last digit must be zero, so that
+// each key has only one spelling.
 [[nodiscard]] inline bool is_tunnel_key(std::string_view key) {
   return key.size() == AgentReach::kKeyBytes && is_alphanumeric(key.substr(0, 42), "+/") &&
          std::string_view("AEIMQUYcgkosw048").contains(key[42]) && key[43] == '=';
@@ -108,7 +110,7 @@ struct PlannedSite {
   friend bool operator==(const PlannedSite&, const PlannedSite&) = default;
 };
 
-// `line` is the address of the agent's own line, whichever end of the pair it is.
+// `line` is the address of the agent's own uplink, whether the agent is the pair's source or its destination.
 struct PlannedPath {
   BODY();
   std::string FIELD(id);
@@ -143,7 +145,7 @@ struct PlannedPeer {
   friend bool operator==(const PlannedPeer&, const PlannedPeer&) = default;
 };
 
-// What the cluster believes about the paths of a pair that agents measure.
+// The paths of a pair that the cluster has recorded as up or down, if agents measure them.
 struct PlannedVerdicts {
   BODY();
   bool FIELD(is_own, "Whether this end measures the paths. The other end can only report paths as down.");
@@ -177,7 +179,7 @@ struct PlannedPair {
   friend bool operator==(const PlannedPair&, const PlannedPair&) = default;
 };
 
-// A plan's pairs are divided into parts by a hash, so that a change costs one part.
+// A plan's pairs are divided into parts by a hash, so that a change resends only one part.
 struct PlanPart {
   BODY();
   uint32_t FIELD(number);
@@ -237,9 +239,9 @@ struct ReportedPath {
   uint32_t FIELD(loss_ppm, integer(0, 1'000'000));
 };
 
-// An agent reports the pairs whose `recorded` differs from what it has applied, and again after some seconds
-// if it still differs. While its routing is off it need not report any. The same holds for the lines and
-// paths that it measures.
+// An agent reports each pair whose `recorded` route differs from the route that it has applied, and repeats
+// the report after some seconds if they still differ. While routing is off, it need not report routes. It
+// reports the uplinks and paths that it measures in the same way.
 struct RouteReport {
   BODY();
   std::vector<ReportedRoute> FIELD(routes, at_most(limits::kRoutesPerReportMax));

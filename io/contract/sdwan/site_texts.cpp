@@ -22,18 +22,18 @@ bool says_none(std::string_view text) {
   return word.empty() || word == "none";
 }
 
-// The length for an IPv4 netmask such as 255.255.255.0.
+// The prefix length of an IPv4 netmask such as 255.255.255.0.
 std::optional<int> length_of_netmask(std::string_view text) {
   const std::optional<Network> mask = Network::parse_address(text);
   if (!mask || mask->is_v6) return std::nullopt;
   uint32_t bits = 0;
   for (size_t i = 0; i < 4; ++i) bits = bits << 8U | mask->bytes[i];
-  // 0.0.0.0 is no netmask here: as a wildcard it means one host, and as a netmask all of them.
+  // Reject 0.0.0.0, which is ambiguous: as a wildcard mask it means one host, and as a netmask all hosts.
   return bits != 0 && std::countl_one(bits) == std::popcount(bits) ? std::optional(std::popcount(bits))
                                                                    : std::nullopt;
 }
 
-// Each network as one text. "10.1.0.0 / 24" and "10.1.0.0 255.255.255.0" have spaces within.
+// Splits a list into one text per network. "10.1.0.0 / 24" and "10.1.0.0 255.255.255.0" are each one network.
 std::vector<std::string> network_texts(std::string_view text) {
   std::string plain = sheets::cleaned(text);
   std::ranges::replace(plain, ';', ',');
@@ -129,7 +129,7 @@ std::string interface_type_in(std::string_view text) {
 
 Result<uint16_t> port_in(std::string_view text) {
   std::string digits = sheets::cleaned(text);
-  // pandas writes a column of whole numbers so if one of its cells is empty.
+  // pandas writes 443 as 443.0 if a cell in the column is empty.
   if (digits.ends_with(".0")) digits.resize(digits.size() - 2);
   const std::optional<int64_t> port = exact_number(digits);
   if (!port || *port < 1 || *port > UINT16_MAX)

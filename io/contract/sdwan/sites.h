@@ -48,7 +48,7 @@ struct MaintenanceView {
   std::string FIELD(reason);
 };
 
-// In requests and responses.
+// Used in both requests and responses.
 struct RecurringMaintenance {
   BODY("RecurringMaintenance");
   std::vector<std::string> FIELD(days, at_most(7),
@@ -115,7 +115,7 @@ struct DesiredMaintenance {
   std::string FIELD(reason, defaulted(text(limits::kTableNameBytesMax)));
 };
 
-// The node reads it with the reader of files (services/sdwan/site_json.h).
+// The node parses this body with the same code as imported files (services/sdwan/site_json.h).
 struct DesiredSite {
   BODY("SiteFields");
   std::string FIELD(name, text(limits::kTableNameBytesMax));
@@ -133,7 +133,7 @@ struct DesiredSite {
                  "Generation of the key that authenticates the site's responder. Unchanged if omitted.");
 };
 
-// The node reads it like a site.
+// Changes several sites at once. The node parses these fields like those of a DesiredSite.
 struct SitesChange {
   BODY();
   std::vector<std::string> FIELD(sites, at_most(limits::kSitesMax), "Site IDs or names.");

@@ -15,7 +15,8 @@
 namespace patronus {
 namespace {
 
-// Such as rediss://dashboard.example.org:6379, always with the port. `scheme` is the one without TLS.
+// Validates a URL and returns it with its port, such as rediss://dashboard.example.org:6379. `scheme` is the
+// scheme without TLS; the same with an "s" is accepted too.
 std::optional<std::string> checked_server_url(const std::string& typed, const std::string& scheme,
                                               uint16_t usual_port) {
   const Url url(ascii_lower(typed));

@@ -79,8 +79,9 @@ std::vector<SharedSetting> shared_rows() {
   return rows;
 }
 
-// An unknown name gets the place after the last setting, which stays empty.
-size_t place_of_setting(std::string_view name) {
+// The index in shared_settings(). An unknown name gets the index after the last setting, whose value is never
+// set.
+size_t index_of_setting(std::string_view name) {
   return static_cast<size_t>(std::ranges::find(shared_settings(), name, &SharedSetting::name) -
                              shared_settings().begin());
 }
@@ -94,13 +95,13 @@ const std::vector<SharedSetting>& shared_settings() {
 
 std::optional<std::string> SharedValues::value(std::string_view name) const {
   if (name == kQuotaSetting && quota_ && *quota_) return std::to_string(**quota_);
-  return texts_.at(place_of_setting(name)).value_or(std::nullopt);
+  return texts_.at(index_of_setting(name)).value_or(std::nullopt);
 }
 
 void SharedValues::set(std::string_view name, const std::optional<std::string>& text) {
   if (name == kQuotaSetting) {
     quota_.emplace(exact_number(text.value_or("")));
-  } else if (const size_t index = place_of_setting(name); index < shared_settings().size()) {
+  } else if (const size_t index = index_of_setting(name); index < shared_settings().size()) {
     texts_.at(index).emplace(text);
   }
 }

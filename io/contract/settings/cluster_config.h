@@ -14,16 +14,17 @@ namespace patronus::contract {
 struct SharedSetting {
   std::string name;
   std::string description;
-  // Brings a text into its usual spelling, or returns what is wrong. Null for a live setting.
+  // Normalizes a value in place. Returns an error message, or "" if the value is valid. Null for a live
+  // setting.
   std::string (*check)(std::string& text) = nullptr;
-  std::string default_text = {};  // unless it depends on the cluster
+  std::string default_text = {};  // empty if the default depends on the cluster
   protocol::Version since = 0;
   bool may_be_empty = false;
 };
-// Those that no node can override, and then the live settings.
+// All cluster settings: first those that no node can override, then the live settings (live_settings.h).
 [[nodiscard]] const std::vector<SharedSetting>& shared_settings();
 
-// Has a field for each of those. nullopt stands for the default.
+// A body with one JSON field for each of the shared_settings(). nullopt means the default value.
 class SharedValues {
  public:
   [[nodiscard]] std::optional<std::string> value(std::string_view name) const;
@@ -40,7 +41,7 @@ class SharedValues {
   std::array<std::optional<std::optional<std::string>>, limits::kSettingsMax> texts_;
 };
 
-// Has only the fields that were set.
+// A request to change settings. Its JSON has only the fields for which set() was called.
 struct ConfigChange : SharedValues {
   Json ignored = {};  // so that a client can send back what it has read
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view kVariablePrefix = "PATRONUS_";
 
-// The names of settings that are valid only together. The others depend on the first.
+// The names of settings that must be validated together. The first is the one on which the others depend.
 using SettingGroup = std::vector<std::string>;
 
 std::vector<SettingGroup> setting_groups() {
@@ -44,7 +44,7 @@ std::vector<SettingError> read_group(const SettingGroup& group, const SettingTex
     const SettingMember member = member_of(checked, name);
     const std::string text(trimmed(texts.contains(name) ? texts.at(name) : member.if_unset));
     std::string why = member.read(text);
-    // A node's error names a variable. The cluster names its settings otherwise.
+    // Error messages name environment variables. Replace the variable with the setting's name in the cluster.
     const std::string variable = setting_variable(group.front());
     if (const size_t at = why.rfind(variable); at != std::string::npos)
       why.replace(at, variable.size(), group.front());
@@ -55,10 +55,12 @@ std::vector<SettingError> read_group(const SettingGroup& group, const SettingTex
   return errors;
 }
 
-// An explicit election timeout wins, and five explicit heartbeat intervals must fit into the shorter one.
+// Applies fast failover. An explicit election timeout is kept, and an explicit heartbeat interval must fit
+// five times into the shortened timeout.
 void shorten_election_timeout(LiveSettings& values, const SettingTexts& explicit_texts) {
   const bool has_own_heartbeat = explicit_texts.contains("heartbeat_interval");
-  // Also beside an explicit timeout, since other nodes may have none.
+  // Shorten the heartbeat even if this node has an explicit election timeout, since other nodes may use the
+  // fast one.
   if (!has_own_heartbeat)
     values.heartbeat_interval = std::min(values.heartbeat_interval, kFastElectionTimeout / 5);
   if (explicit_texts.contains("election_timeout")) return;

@@ -29,7 +29,7 @@ struct LiveSettings {
   Duration election_timeout = std::chrono::seconds(5);
   Duration heartbeat_interval = std::chrono::seconds(1);
   bool has_fast_failover = false;
-  // Set by resolve_settings() if fast failover has shortened the election timeout: its value without that.
+  // If fast failover has shortened the election timeout, resolve_settings() stores the original timeout here.
   std::optional<Duration> standard_timeout;
   Duration probe_interval = std::chrono::seconds(1);  // 0: no probes
   size_t probe_rate = 2'000;
@@ -39,12 +39,14 @@ struct LiveSettings {
   std::string trusted_proxies_text = "127.0.0.1, ::1";
   std::string log_level = "info";
   std::string public_url;  // where browsers find the dashboard: https://host, without a slash at the end
-  // Other applications that users log in to, as in a URL: in lower case, with the port unless it is 443.
+  // The hosts of other applications that users log in to: in lower case, with the port unless it is 443.
   std::vector<std::string> application_hosts;
-  // Of the listeners that a node opens unless it has an address of its own for them. 0: off.
+  // The ports for Redis and etcd clients, unless the node has its own address for them. 0 turns the listener
+  // off.
   uint16_t redis_port = 0;
   uint16_t etcd_port = 0;
-  // Where applications reach these, with the port. Empty: at the load balancer that says so, or at the nodes.
+  // The URLs, with ports, that are advertised to applications. If empty, the URL of a load balancer that
+  // serves the port is advertised, or else those of the nodes.
   std::string redis_url;
   std::string etcd_url;
 
@@ -120,7 +122,7 @@ struct LiveSettings {
   }
 
  private:
-  // The members that have a type of their own.
+  // Parsers for the settings that need special handling.
   SettingMember heartbeat();
   SettingMember proxies();
   SettingMember url();
@@ -133,38 +135,41 @@ struct LiveSettings {
 
 // Settings of the cluster that no node can override, besides kQuotaSetting. cluster_config.cpp has their
 // rows.
-inline constexpr std::string_view kLeaderZoneSetting =
-    "leader_zone";  // or leadership would go back and forth
+// If nodes disagreed, leadership would move back and forth.
+inline constexpr std::string_view kLeaderZoneSetting = "leader_zone";
 inline constexpr std::string_view kFactorRolesSetting = "second_factor_roles";  // a list
 inline constexpr std::string_view kScriptsSetting = "redis_scripts";
-inline constexpr std::string_view kUnconfinedScripts = "unconfined";  // its value beside on and off
+// A value of kScriptsSetting, besides on and off.
+inline constexpr std::string_view kUnconfinedScripts = "unconfined";
 inline constexpr std::string_view kTxnOpsSetting = "etcd_max_txn_ops";
 
-// By the name that a setting has in the cluster: its variable in lower case, without the prefix.
+// Maps a setting's name in the cluster to its value. The name is the variable in lower case, without
+// PATRONUS_.
 using SettingTexts = std::map<std::string, std::string, std::less<>>;
 
-// What a node's flags, environment and file say.
+// The live settings from a node's own flags, environment and configuration file.
 struct OwnSettings {
   LiveSettings values;  // with the defaults for those that aren't set
-  SettingTexts texts;   // of those that are set, as texts_of() writes them
-  // What PATRONUS_REDIS_ADDR and PATRONUS_ETCD_ADDR make of the listeners' settings, which they replace.
+  SettingTexts texts;   // only the settings that are set, as texts_of() writes them
+  // The values of redis_listener and etcd_listener that PATRONUS_REDIS_ADDR and PATRONUS_ETCD_ADDR imply and
+  // enforce.
   SettingTexts fixed_listeners = {};
 };
 
-// All of them, in a spelling that reads back the same.
+// Formats all live settings. Parsing the texts gives the same values again.
 [[nodiscard]] SettingTexts texts_of(LiveSettings settings);
 
 struct SettingError {
   std::string name;
   std::string reason;  // begins with the value
 };
-// Checks the values that the cluster would have, and brings them into the spelling of texts_of(). Other names
-// than those of live settings are left alone.
+// Validates proposed cluster settings. If all are valid, normalizes them as texts_of() does. Ignores names
+// that aren't live settings.
 [[nodiscard]] std::vector<SettingError> check_live_settings(SettingTexts& texts);
 
 struct ResolvedSettings {
   LiveSettings values;
-  // The cluster's settings that this node can't use, since they don't fit those that it has itself.
+  // The cluster settings that this node can't use, because they conflict with its own settings.
   std::vector<SettingError> ignored;
 };
 [[nodiscard]] ResolvedSettings resolve_settings(const OwnSettings& own, const SettingTexts& cluster);

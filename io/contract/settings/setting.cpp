@@ -20,7 +20,7 @@ std::string Setting::flag() const {
 namespace setting {
 namespace {
 
-// `parse` returns nullopt for a text that gets the complaint.
+// Makes a SettingMember::read function. If `parse` returns nullopt, that function returns `complaint`.
 template <typename T>
 auto reader(T& member, const auto& parse, const std::string& complaint) {
   return [&member, parse, complaint](const std::string& input) {
@@ -50,7 +50,7 @@ SettingMember bounded_duration(Duration& member, const Bound& min, const Bound& 
     member = *value;
     return "";
   };
-  // The help has hours, or seconds without their unit.
+  // The help shows the default in hours, or else in seconds without a unit.
   const int64_t ms = in_ms(member);
   return {spell_duration(member), range, read,
           ms > 0 && ms % 3'600'000 == 0 ? std::to_string(ms / 3'600'000) + "h"

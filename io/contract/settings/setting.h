@@ -1,6 +1,6 @@
-// A setting is a member of Config or LiveSettings, whose initial value is the default, and a row beside it.
-// The flag, the variable, the checks, the help, the manual's reference and the cluster's API follow from
-// that.
+// A setting is a member of Config or LiveSettings, whose initial value is the default, plus a row (Setting)
+// in that struct's table. The flag, the environment variable, the validation, the help, the manual's
+// reference and the cluster's API are all generated from the row.
 #pragma once
 
 #include <cstddef>
@@ -16,15 +16,15 @@
 
 namespace patronus {
 
-// A member with its type and limits. The functions in `setting` make them.
+// Formats and parses one member. The functions in namespace `setting` create one for each type of value.
 struct SettingMember {
-  std::string value = {};   // in a spelling that reads back the same
-  std::string limits = {};  // for people; may be empty
-  // Sets the member, or returns what is wrong and a remedy. May be null.
+  std::string value = {};   // the current value, in a form that `read` accepts
+  std::string limits = {};  // the allowed values, for the help; may be empty
+  // Parses `text` into the member. Returns an error message, or "" on success. May be null.
   std::function<std::string(const std::string& text)> read = nullptr;
-  std::string if_unset = value;  // is read if no source has the setting
+  std::string if_unset = value;  // passed to `read` if no flag, variable or file has the setting
   bool is_path = false;
-  bool may_be_empty = false;         // an empty text is a value of its own
+  bool may_be_empty = false;         // an empty text is a valid value, and doesn't mean "unset"
   std::string_view depends_on = {};  // a setting that is read first; the two are valid only together
 };
 
@@ -34,13 +34,13 @@ struct Setting {
   SettingMember member = {};
   std::string_view help = {};
   std::string default_text = member.if_unset.empty() ? member.value : member.if_unset;  // for people
-  protocol::Version since = 0;  // of a live one: the version that the cluster needs to set it
+  protocol::Version since = 0;  // for a live setting: the lowest cluster version that can set it
 
   std::string variable() const { return "PATRONUS_" + std::string(name); }
   std::string flag() const;
 };
 
-// It refers to the members of the struct that has made it.
+// A table holds references into the struct that created it, and must not outlive that struct.
 using SettingTable = std::vector<Setting>;
 
 namespace setting {
@@ -69,7 +69,8 @@ struct Bound {
 [[nodiscard]] SettingMember path(std::string& member);
 [[nodiscard]] SettingMember identifier(std::string& member, bool (*is_valid)(const std::string&),
                                        const std::string& what, const std::string& example);
-// For one that make_config() reads together with others, such as an address and its certificate.
+// A setting without a parser, which make_config() reads together with others, such as an address and its
+// certificate.
 [[nodiscard]] inline SettingMember shown(const std::string& value) { return {value}; }
 
 // An empty text leaves the member as it is.

@@ -10,8 +10,8 @@ Challenge new_challenge(int64_t expires_lease_ms, Crypto& crypto) {
 }
 
 std::string challenge_text(const Challenge& challenge, std::string_view purpose, Crypto& crypto) {
-  const std::string said = serialized(challenge);
-  return json::base64url_encode(said + crypto.mac("challenge", said + std::string(purpose)));
+  const std::string payload = serialized(challenge);
+  return json::base64url_encode(payload + crypto.mac("challenge", payload + std::string(purpose)));
 }
 
 std::optional<Challenge> read_challenge(std::string_view text, std::string_view purpose, int64_t lease_ms,

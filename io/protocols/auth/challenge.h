@@ -1,6 +1,6 @@
-// Challenges as clients get them. The text authenticates its id, its end and its purpose with the cluster
-// secret, so a node that makes one writes nothing, and any node can check it. The log knows whether it was
-// answered.
+// Login challenges in the form that clients get. A MAC with the cluster secret covers the challenge's ID,
+// expiry and purpose. So a node stores nothing when it creates a challenge, and any node can verify it. The
+// replicated state records which challenges were used.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,8 @@
 namespace patronus::auth {
 
 [[nodiscard]] Challenge new_challenge(int64_t expires_lease_ms, Crypto& crypto);
-// In base64url. `purpose` names the step that takes it, and whatever else it is bound to.
+// Encodes the challenge in base64url. `purpose` names the login step that accepts it, and anything else it is
+// bound to.
 [[nodiscard]] std::string challenge_text(const Challenge& challenge, std::string_view purpose,
                                          Crypto& crypto);
 // nullopt unless challenge_text() has made this text for this purpose, and it has not expired at `lease_ms`.

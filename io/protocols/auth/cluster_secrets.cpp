@@ -19,12 +19,13 @@
 namespace patronus::auth {
 namespace {
 
-// Their codes are ids in the state, made from random secrets. To know such a key helps nobody to forge one.
-// The secrets of authenticator apps are derived from random seeds, which only the state has.
+// The labels whose MAC keys are kept when the secret is replaced. That is safe: their MACs are IDs computed
+// from random secrets, so the key alone can't forge a token. Likewise, TOTP secrets also need a random seed
+// from the state.
 constexpr std::array<std::string_view, 4> kLastingLabels{"api-token", "join-request", "join-token",
                                                          kTotpLabel};
 
-std::string place_of_kept(std::string_view label) { return "kept-key:" + std::string(label); }
+std::string kept_key_context(std::string_view label) { return "kept-key:" + std::string(label); }
 
 }  // namespace
 
@@ -84,7 +85,7 @@ void ClusterSecrets::follow(const StateView& store) {
   }
   wipe_kept_keys();
   for (const KeptKey& kept : record_.kept)
-    kept_keys_.push_back(active_->unwrap(kept.wrapped, place_of_kept(kept.label)).value_or(""));
+    kept_keys_.push_back(active_->unwrap(kept.wrapped, kept_key_context(kept.label)).value_or(""));
 }
 
 Crypto* ClusterSecrets::find(std::string_view fingerprint) const {
@@ -132,7 +133,8 @@ std::optional<SecretRecord> ClusterSecrets::switched_to(const std::string& finge
   SecretRecord record{fingerprint, record_.active, record_.retired, {}};
   const auto keep = [&](std::string_view label, std::string_view key, std::vector<uint64_t> only_for) {
     std::ranges::sort(only_for);
-    record.kept.push_back({std::string(label), next->wrap(key, place_of_kept(label)), std::move(only_for)});
+    record.kept.push_back(
+        {std::string(label), next->wrap(key, kept_key_context(label)), std::move(only_for)});
   };
   for (const std::string_view label : kLastingLabels) keep(label, key_for(label, ""), {});
   // A key that no site uses any more is dropped.

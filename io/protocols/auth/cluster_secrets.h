@@ -23,30 +23,31 @@
 namespace patronus::auth {
 
 struct ClusterSecret {
-  std::string text;  // as in a node's settings
+  std::string text;  // as it is written in a node's settings
   std::unique_ptr<Crypto> crypto;
 };
 
 inline constexpr size_t kFingerprintChars = 12;
-// A short name of a secret that tells nothing about it.
+// A short identifier of a secret that reveals nothing about it.
 [[nodiscard]] std::string fingerprint_of(Crypto& secret);
 
 class ClusterSecrets final : public Crypto {
  public:
-  // There is at least one.
+  // `secrets` must not be empty.
   explicit ClusterSecrets(std::vector<ClusterSecret> secrets);
   ~ClusterSecrets() override;
   ClusterSecrets(const ClusterSecrets&) = delete;
   ClusterSecrets& operator=(const ClusterSecrets&) = delete;
 
-  // The node's settings have other secrets.
+  // Call this when the secrets in the node's settings have changed.
   void replace(std::vector<ClusterSecret> secrets, const StateView& store);
-  // Call it when the state's record or its signing key may have changed.
+  // Selects the active secret from the state. Call this when the state's SecretRecord or signing key may have
+  // changed.
   void follow(const StateView& store);
 
-  // Of all that the node's settings have.
+  // The fingerprints of all secrets in the node's settings.
   [[nodiscard]] const std::vector<std::string>& fingerprints() const { return fingerprints_; }
-  // Without a record in the state, it names only the active secret.
+  // The state's record. If the state has none, the result names only the active secret.
   [[nodiscard]] const SecretRecord& record() const { return record_; }
   // True if the state names a secret that this node doesn't have.
   [[nodiscard]] bool lacks_active() const { return lacks_active_; }
@@ -55,13 +56,14 @@ class ClusterSecrets final : public Crypto {
   // The active secret alone, without kept keys.
   [[nodiscard]] Crypto& active() { return *active_; }
   [[nodiscard]] bool has_retired() const;
-  // True if mac() gives the code of an earlier secret for this input.
+  // True if mac() uses a key that was kept from an earlier secret for this input.
   [[nodiscard]] bool uses_kept_key(std::string_view label, std::string_view bytes) const {
     return kept_key(label, bytes) != nullptr;
   }
 
-  // The record that makes one of this node's secrets active. `probe_inputs`: what the sites' present keys are
-  // derived from. nullopt if too many keys would have to be kept.
+  // Returns the record that makes this node's secret with this fingerprint active. `probe_inputs` are the
+  // inputs from which the sites' current probe keys are derived. nullopt if too many keys would have to be
+  // kept.
   [[nodiscard]] std::optional<SecretRecord> switched_to(const std::string& fingerprint,
                                                         const std::vector<std::string>& probe_inputs);
   // The record that retires the previous secret.
@@ -102,7 +104,7 @@ class ClusterSecrets final : public Crypto {
   std::vector<ClusterSecret> secrets_;
   std::vector<std::string> fingerprints_;  // in the same order
   SecretRecord record_;
-  std::vector<std::string> kept_keys_;  // those of the record, decrypted; empty ones can't be
+  std::vector<std::string> kept_keys_;  // record_.kept, decrypted; a key that can't be decrypted is empty
   Crypto* active_ = nullptr;
   std::vector<Crypto*> accepted_;  // the active one first
   bool lacks_active_ = false;

@@ -77,7 +77,7 @@ std::string new_recovery_code(Crypto& crypto) {
 
 std::string recovery_code_hash(const std::string& user_id, std::string_view typed) {
   std::string code = normal_code(typed);
-  // Codes have none of these digits, and people copy them from paper.
+  // People copy codes from paper and confuse 0, 1 and 8 with O, I and B. Base32 has none of these digits.
   for (char& c : code) c = c == '0' ? 'O' : c == '1' ? 'I' : c == '8' ? 'B' : c;
   return sha256(user_id + '\n' + code).substr(0, 16);
 }

@@ -11,18 +11,18 @@
 
 namespace patronus::auth {
 
-// HAProxy sends 28 or 52 bytes. Load balancers of clouds add fields of about a hundred.
+// HAProxy sends 28 or 52 bytes. Cloud load balancers add about 100 bytes of extra fields.
 inline constexpr size_t kProxyHeaderBytesMax = 1024;
 
 struct ProxyHeader {
   enum class Status : uint8_t {
-    kIncomplete,  // more bytes decide
-    kAbsent,  // the bytes are the client's; no Redis command, HTTP request or TLS record begins like a header
+    kIncomplete,  // more bytes are needed to decide
+    kAbsent,      // no header; no Redis command, HTTP request or TLS record begins like one
     kInvalid,
     kComplete,
   };
   Status status = Status::kIncomplete;
-  size_t bytes = 0;  // of a complete header; the client's follow
+  size_t bytes = 0;  // the length of a complete header; the client's data follows it
   // Not set for the balancer's own health checks, and for clients without TCP.
   std::optional<Network> client = {};
   uint16_t port = 0;

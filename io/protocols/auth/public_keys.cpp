@@ -105,7 +105,7 @@ std::string rsa_key(std::string_view modulus, std::string_view exponent) {
   const KeyPart<OSSL_PARAM_BLD> builder(OSSL_PARAM_BLD_new());
   const KeyPart<BIGNUM> n = big_number(modulus);
   const KeyPart<BIGNUM> e = big_number(exponent);
-  // With the exponent 1 anybody can sign, and a long one takes long.
+  // With the exponent 1, anybody could forge signatures. A long exponent would make verification slow.
   if (!builder || !n || !e || BN_num_bits(e.get()) < 2 || BN_num_bits(e.get()) > 64 ||
       OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_RSA_N, n.get()) != 1 ||
       OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_RSA_E, e.get()) != 1)

@@ -1,4 +1,4 @@
-// Checks signatures of others, with OpenSSL: of passkeys, and of an OpenID Connect provider. A key is a
+// Verifies the signatures of passkeys and of OpenID Connect providers, with OpenSSL. A key is a
 // SubjectPublicKeyInfo in DER (RFC 5280 section 4.1). Nothing here is random, so the simulator uses it too.
 #pragma once
 
@@ -18,24 +18,25 @@ enum class KeyKind : uint8_t {
   kP521,
   kEd25519,
 };
-// nullopt if it is no key of these kinds.
+// nullopt if the key is invalid or of an unsupported kind.
 [[nodiscard]] std::optional<KeyKind> kind_of_key(std::string_view key);
 
-// From big-endian numbers. Empty if they aren't a key of that kind.
+// These three build a key from its components (big-endian for RSA and EC). They return "" if the components
+// are invalid.
 [[nodiscard]] std::string rsa_key(std::string_view modulus, std::string_view exponent);
 // `curve` is P-256, P-384 or P-521.
 [[nodiscard]] std::string curve_key(const std::string& curve, std::string_view x, std::string_view y);
 [[nodiscard]] std::string ed25519_key(std::string_view point);
 
 struct Signing {
-  const char* digest = "SHA256";  // Ed25519 has its own
-  bool is_pss = false;            // the padding of RSA; otherwise that of PKCS #1 v1.5
+  const char* digest = "SHA256";  // ignored for Ed25519
+  bool is_pss = false;            // RSA uses PSS padding if set, and PKCS #1 v1.5 otherwise
 };
-// A signature of ECDSA is in DER, as WebAuthn has it.
+// An ECDSA signature must be DER-encoded, as in WebAuthn.
 [[nodiscard]] bool is_signed_by(std::string_view key, std::string_view bytes, std::string_view signature,
                                 const Signing& how = {});
-// Turns the two numbers of an ECDSA signature (RFC 7518 section 3.4) into DER. Empty if it has no curve's
-// size.
+// Turns the two numbers of an ECDSA signature (RFC 7518 section 3.4) into DER. Empty if their size matches no
+// supported curve.
 [[nodiscard]] std::string der_signature(std::string_view numbers);
 
 }  // namespace patronus::auth

@@ -10,8 +10,9 @@
 namespace patronus::auth {
 namespace {
 
-// Authenticator data (section 6.1): the site's hash, flags, the count of uses. After a creation the model's
-// id follows, and the passkey's id with its size.
+// Offsets in the authenticator data (section 6.1). It has the hash of the relying party's ID, the flags and
+// the signature counter. After a registration, the AAGUID (the model) and the credential ID's length and
+// bytes follow.
 constexpr size_t kFlagsAt = 32;
 constexpr size_t kUsesAt = 33;
 constexpr size_t kModelAt = 37;

@@ -25,10 +25,11 @@ struct Ceremony {
   std::string challenge;     // in base64url; not checked yet
   bool is_verified = false;  // by a PIN or a fingerprint, and not only by a touch
   uint32_t uses = 0;
-  std::string passkey_id;    // of a creation
-  std::string signed_bytes;  // of a login
+  std::string passkey_id;    // only for kCreation
+  std::string signed_bytes;  // for kLogin: the bytes that the passkey has signed
 };
-// Checks kind, origin and site, and that the user was present. Otherwise returns what is wrong.
+// Parses the browser's response to a ceremony (a registration or a login). Checks its kind, origin and site,
+// and that the user was present. The caller checks the challenge and the signature.
 Result<Ceremony> read_ceremony(Ceremony::Kind kind, const RelyingParty& site, std::string_view client_data,
                                std::string_view authenticator_data);
 

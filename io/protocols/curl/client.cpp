@@ -16,21 +16,21 @@
 namespace patronus::curl {
 namespace {
 
-// How long to wait for events: a second, or less if the client ends before.
+// How long to wait for events, in milliseconds: one second, or less if the client's deadline is earlier.
 int poll_ms(std::chrono::steady_clock::time_point end) {
   using std::chrono::milliseconds;
   const auto left = std::chrono::ceil<milliseconds>(end - std::chrono::steady_clock::now());
   return static_cast<int>(std::clamp(left, milliseconds(0), milliseconds(1'000)).count());
 }
 
-bool never_left(CURLcode code) {
+bool failed_before_sending(CURLcode code) {
   return code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST ||
          code == CURLE_SSL_CONNECT_ERROR || code == CURLE_PEER_FAILED_VERIFICATION ||
          code == CURLE_SSL_CACERT_BADFILE || code == CURLE_URL_MALFORMAT ||
          code == CURLE_UNSUPPORTED_PROTOCOL;
 }
 
-// Classifies the codes of libcurl-errors(3). A fault of the network or of the server, which may pass, is
+// Classifies the codes of libcurl-errors(3). A network or server failure that may be temporary becomes
 // kUnreachable, kBroken or kTimedOut.
 Failure failure_of(CURLcode code) {
   switch (code) {
@@ -87,7 +87,7 @@ class Transfer {
   void end(CURLcode code);
   bool has_ended() const { return has_ended_; }
   Reply& reply() { return reply_; }
-  // Keeps the reason if the code is one of an error.
+  // Returns true for CURLE_OK. Otherwise stores the error message in the reply.
   bool check(CURLcode code);
 
  private:
@@ -98,7 +98,7 @@ class Transfer {
   static CURLcode set_up_context(CURL*, void* context, void* transfer);
   static int before_dial(void* transfer, curl_socket_t socket, curlsocktype);
   // Returns 1 to end the transfer.
-  static int gives_up(void* transfer, curl_off_t, curl_off_t, curl_off_t, curl_off_t);
+  static int should_abort(void* transfer, curl_off_t, curl_off_t, curl_off_t, curl_off_t);
 
   // Leaves the default if the text is empty.
   void set_text(CURLoption option, const std::string& text) const;
@@ -208,7 +208,7 @@ void Transfer::set_connection() {
   curl_easy_setopt(curl(), CURLOPT_LOW_SPEED_LIMIT, long{request_.silence_max > Duration{}});
   curl_easy_setopt(curl(), CURLOPT_LOW_SPEED_TIME, static_cast<long>(in_ms(request_.silence_max) / 1'000));
   curl_easy_setopt(curl(), CURLOPT_SOCKOPTFUNCTION, before_dial);
-  curl_easy_setopt(curl(), CURLOPT_XFERINFOFUNCTION, gives_up);
+  curl_easy_setopt(curl(), CURLOPT_XFERINFOFUNCTION, should_abort);
   curl_easy_setopt(curl(), CURLOPT_NOPROGRESS, 0L);
 }
 
@@ -296,7 +296,7 @@ int Transfer::before_dial(void* transfer, curl_socket_t socket, curlsocktype) {
                                                                              : CURL_SOCKOPT_ERROR;
 }
 
-int Transfer::gives_up(void* transfer, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+int Transfer::should_abort(void* transfer, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   const auto& self = *static_cast<Transfer*>(transfer);
   if (self.request_.is_cancelled != nullptr && self.request_.is_cancelled->load()) return 1;
   const bool is_late =
@@ -313,8 +313,8 @@ void Transfer::end(CURLcode code) {
   has_ended_ = true;
   reply_.error.clear();
   reply_.head_status = number(CURLINFO_RESPONSE_CODE);
-  // libcurl takes a connection that ends within the headers for a response without a body, and one that ends
-  // within the status line for another protocol.
+  // Detect a truncated response. libcurl reports success if the connection closes within the headers, and an
+  // unsupported protocol if it closes within the status line.
   const bool is_cut = code == CURLE_OK ? is_in_head_ || reply_.head_status < 200
                                        : code == CURLE_UNSUPPORTED_PROTOCOL && has_connected();
   if (is_cut) code = CURLE_WEIRD_SERVER_REPLY;
@@ -323,7 +323,7 @@ void Transfer::end(CURLcode code) {
         has_refused_address_ && code == CURLE_COULDNT_CONNECT ? Failure::kLinkLocal : failure_of(code);
     reply_.system_error = number(CURLINFO_OS_ERRNO);
     reply_.cause = curl_easy_strerror(code);
-    reply_.was_sent = !never_left(code) && has_connected();
+    reply_.was_sent = !failed_before_sending(code) && has_connected();
     reply_.certificate_expired = reply_.failure == Failure::kUnverified &&
                                  number(CURLINFO_SSL_VERIFYRESULT) == X509_V_ERR_CERT_HAS_EXPIRED;
     return;

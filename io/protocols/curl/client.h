@@ -22,9 +22,10 @@ namespace patronus::curl {
 struct Tls {
   std::string authorities_file = {};
   std::string authorities_pem = {};
-  bool trusts_system = true;  // its directory of authorities; those above replace only its bundle
+  // Also trust the system's CA directory; the two above replace only its CA bundle.
+  bool trusts_system = true;
   bool trusts_anyone = false;
-  std::string pinned_key = {};  // the server must have it, also if its certificate isn't verified
+  std::string pinned_key = {};  // the public key that the server must have, even with trusts_anyone
   std::string certificate_file = {};
   std::string key_file = {};
   std::function<bool(SSL_CTX*)> set_up = {};  // returns false if there is no memory
@@ -39,7 +40,7 @@ struct Mail {
   StartTls start_tls = StartTls::kRequired;
 };
 
-// Times of zero set no limit.
+// A timeout of zero means no limit.
 struct Request {
   std::string method = {};  // empty: GET, or POST with a body
   std::string url = {};
@@ -48,7 +49,7 @@ struct Request {
   std::optional<std::string_view> body = {};
   std::FILE* upload = nullptr;  // instead of a body
   uint64_t upload_bytes = 0;
-  std::string aws_signature = {};  // libcurl signs with this and aws_user
+  std::string aws_signature = {};  // if set, libcurl signs the request (CURLOPT_AWS_SIGV4) with aws_user
   std::string aws_user = {};
   std::string user = {};  // for Basic authentication, or the login at a mail server
   std::string password = {};
@@ -62,25 +63,25 @@ struct Request {
 
   Duration timeout{};
   Duration connect_timeout{};
-  Duration dial_timeout{};  // the same, but counted from when the name is resolved
-  Duration silence_max{};   // in whole seconds
+  Duration dial_timeout{};  // like connect_timeout, but counted from the end of the DNS lookup
+  Duration silence_max{};   // idle timeout, rounded down to whole seconds
   const std::atomic<bool>* is_cancelled = nullptr;
-  bool abandons_look_up = false;  // a request that ends early doesn't wait for its name server
-  bool keeps_dots = false;        // "." and ".." in the path
+  bool abandons_look_up = false;  // a request that ends early doesn't wait for its DNS lookup
+  bool keeps_dots = false;        // send "." and ".." in the path unchanged
   bool needs_new_connection = false;
 
   // If the status is from 200 to streamed_status_max, this gets the body as it arrives, instead of
   // Reply::body. It returns false to end the request.
   std::function<bool(std::string_view part)> on_part = {};
   int streamed_status_max = 200;
-  size_t reply_bytes_max = 0;  // of Reply::body
+  size_t reply_bytes_max = 0;  // the size limit of Reply::body
 };
 
 enum class Failure : uint8_t {
   kNone,
   kNoLibrary,
   kUnreachable,
-  kUnverified,  // the server's certificate
+  kUnverified,  // the server's certificate can't be verified
   kBroken,      // the connection has ended early
   kTimedOut,
   kBodyRefused,  // by reply_bytes_max or on_part
@@ -98,12 +99,12 @@ struct Reply {
   std::string error = {};
   bool was_sent = false;             // without a response: the server may have received the request
   bool was_streamed = false;         // Request::on_part was called
-  bool certificate_expired = false;  // whether that is why there was no response
+  bool certificate_expired = false;  // the request failed because the server's certificate has expired
   std::vector<std::pair<std::string, std::string>> headers = {};  // names in lower case
   std::string body = {};
   std::string redirect_url = {};
   Failure failure = Failure::kNone;
-  int head_status = 0;     // also of an incomplete response
+  int head_status = 0;     // the HTTP status, even if the response is incomplete
   int system_error = 0;    // errno of a connection that has failed; may be 0
   const char* cause = "";  // the kind of error; unlike `error`, it quotes neither the URL nor the server
 
@@ -111,7 +112,7 @@ struct Reply {
   std::string_view header(std::string_view name) const;
 };
 
-// Initialises libcurl once, and returns whether that has worked. The first client does it too.
+// Initialises libcurl once, and returns whether that has worked. The first Client calls it automatically.
 bool start();
 
 // The host to which libcurl would connect, without brackets; empty if the URL is invalid.
@@ -141,8 +142,9 @@ class Client {
 
 class Transfer;
 
-// A connection for another protocol than HTTP/1.1, with TLS if the URL begins with "https". The server may be
-// silent for the request's connect_timeout. Calls return kBroken if it has closed the connection.
+// A connection for another protocol than HTTP/1.1, with TLS if the URL begins with "https". The request's
+// connect_timeout is also the idle timeout. receive() returns kBroken if the server has closed the
+// connection.
 class Stream {
  public:
   explicit Stream(Request request);

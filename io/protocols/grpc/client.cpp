@@ -23,13 +23,14 @@ struct Client::Access {
     const std::string_view name = text_of(name_bytes, name_size);
     const std::string_view value = text_of(value_bytes, value_size);
     if (call == nullptr) return 0;
-    if (name == "grpc-message") call->told.text = percent_decoded(value).value_or(std::string(value));
+    if (name == "grpc-message")
+      call->received_status.text = percent_decoded(value).value_or(std::string(value));
     if (name != "grpc-status") return 0;
     const int64_t code = exact_number(value).value_or(-1);
-    call->told.code = code >= 0 && code <= static_cast<int64_t>(Code::kUnauthenticated)
-                          ? static_cast<Code>(code)
-                          : Code::kUnknown;
-    if (code == 0) call->told.text.clear();
+    call->received_status.code = code >= 0 && code <= static_cast<int64_t>(Code::kUnauthenticated)
+                                     ? static_cast<Code>(code)
+                                     : Code::kUnknown;
+    if (code == 0) call->received_status.text.clear();
     return 0;
   }
 
@@ -44,15 +45,15 @@ struct Client::Access {
   }
 
   static int close_call(nghttp2_session*, int32_t id, uint32_t, void* data) {
-    if (Call* call = call_of(data, id)) call->status = call->told;
+    if (Call* call = call_of(data, id)) call->status = call->received_status;
     return 0;
   }
 
-  static ssize_t give_data(nghttp2_session*, int32_t id, uint8_t* into, size_t room, uint32_t* flags,
+  static ssize_t give_data(nghttp2_session*, int32_t id, uint8_t* into, size_t capacity, uint32_t* flags,
                            nghttp2_data_source*, void* data) {
     Call* call = call_of(data, id);
     if (call == nullptr || (call->output.empty() && !call->is_output_ended)) return NGHTTP2_ERR_DEFERRED;
-    const size_t size = std::min(room, call->output.size());
+    const size_t size = std::min(capacity, call->output.size());
     std::copy_n(bytes_of(call->output), size, into);
     call->output.erase(0, size);
     if (call->output.empty() && call->is_output_ended) *flags |= NGHTTP2_DATA_FLAG_EOF;
@@ -89,7 +90,7 @@ int32_t Client::begin(std::string_view method, const Metadata& metadata) {
   const int32_t id =
       nghttp2_submit_request(session_.get(), nullptr, headers.data(), headers.size(), &provider, nullptr);
   Call& call = calls_[id];
-  if (id < 0) call.status = call.told;
+  if (id < 0) call.status = call.received_status;
   return id;
 }
 

@@ -23,13 +23,13 @@ class Client {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
-  // Returns the call's number.
+  // Starts a call and returns its ID, which the other functions take as `call`.
   [[nodiscard]] int32_t begin(std::string_view method, const Metadata& metadata);
   void send(int32_t call, std::string_view message, bool is_last);
   void cancel(int32_t call);
   [[nodiscard]] std::string take_output();
 
-  // False if the bytes are no HTTP/2.
+  // Takes bytes from the server. Returns false if they are not valid HTTP/2.
   [[nodiscard]] bool feed(std::string_view bytes);
   [[nodiscard]] std::optional<std::string> take_message(int32_t call);
   // nullopt until the call has ended.
@@ -44,7 +44,7 @@ class Client {
     std::string output;
     bool is_output_ended = false;
     std::string input;
-    Status told{Code::kUnavailable, "the call ended without a gRPC status"};
+    Status received_status{Code::kUnavailable, "the call ended without a gRPC status"};
     std::optional<Status> status;
   };
 

@@ -17,11 +17,12 @@ namespace patronus::grpc {
 namespace {
 
 constexpr size_t kHeaderOverhead = 32;
-// Windows don't slow a client down: what it may have sent is limited by limits::kGrpcInputMax.
+// The flow control windows are large enough not to slow a client down. limits::kGrpcInputMax bounds the
+// memory instead.
 constexpr uint32_t kCallWindow = limits::kMiB;
 constexpr int32_t kConnectionWindow = 16 * limits::kMiB;
 
-// Of one call that is answered at once.
+// Typical sizes for a unary call, used to reserve memory.
 constexpr size_t kUsualEvents = 4;
 constexpr size_t kUsualFramingBytes = 96;
 
@@ -29,7 +30,7 @@ std::array<nghttp2_nv, 2> response_headers(std::string_view status = "200") {
   return {header(":status", status), header("content-type", "application/grpc")};
 }
 
-// The last headers of a call: `first`, which are at most two, and those of its status.
+// The final headers of a call: `first` (at most two), followed by grpc-status and grpc-message.
 class Trailers {
  public:
   explicit Trailers(const Status& status, std::span<const nghttp2_nv> first = {})
@@ -49,17 +50,17 @@ class Trailers {
  private:
   std::string code_;
   std::string text_;
-  std::array<nghttp2_nv, 4> all_{};  // they point into the texts
+  std::array<nghttp2_nv, 4> all_{};  // they point into code_ and text_
   size_t size_ = 0;
 };
 
-// Also with a suffix for the encoding, or parameters.
+// Also accepts "+proto" or parameters after the type.
 bool is_grpc_type(std::string_view type) {
   return type == "application/grpc" || type.starts_with("application/grpc+proto") ||
          type.starts_with("application/grpc;");
 }
 
-// Up to eight digits and a unit. nullopt for anything else, and for more than a year.
+// Parses grpc-timeout: a number and a unit letter. nullopt if it is malformed or longer than a year.
 std::optional<Duration> timeout_in(std::string_view text) {
   using namespace std::chrono_literals;
   constexpr std::array<Duration, 6> kUnits{1h, 1min, 1s, 1ms, 1us, 1ns};
@@ -160,11 +161,11 @@ struct Connection::Access {
     return 0;
   }
 
-  static ssize_t give_data(nghttp2_session* session, int32_t id, uint8_t* into, size_t room, uint32_t* flags,
-                           nghttp2_data_source*, void* data) {
+  static ssize_t give_data(nghttp2_session* session, int32_t id, uint8_t* into, size_t capacity_bytes,
+                           uint32_t* flags, nghttp2_data_source*, void* data) {
     Connection& connection = self(data);
     Call& call = connection.calls_.at(id);
-    const std::string_view part = call.output.rest().substr(0, room);
+    const std::string_view part = call.output.rest().substr(0, capacity_bytes);
     if (part.empty() && !call.status) return NGHTTP2_ERR_DEFERRED;
     std::copy_n(bytes_of(part), part.size(), into);
     call.output.drop(part.size());
@@ -246,7 +247,7 @@ void Connection::begin(CallId id, Call& call) {
                        "the metadata exceeds " + std::to_string(limits::kGrpcHeaderBytesMax) + " bytes"});
   }
   if (!call.is_grpc && is_http_path(call.head.method)) {
-    // curl and browsers then ask again.
+    // After HTTP_1_1_REQUIRED, curl and browsers repeat the request with HTTP/1.1.
     call.status = Status{};
     return check(nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, id, NGHTTP2_HTTP_1_1_REQUIRED));
   }
@@ -269,7 +270,8 @@ void Connection::take_data(CallId id, std::string_view data) {
   }
 }
 
-// A client that cancels calls before their responses could make work pile up beyond the limit of calls.
+// Limits the rate of RST_STREAM (the "rapid reset" attack). By cancelling calls before their responses, a
+// client could queue more work than the limit of concurrent calls allows.
 void Connection::count_reset(CallId id) {
   if (const Call* call = open_call(id); call == nullptr || call->is_answered) return;
   resets_paid_ = std::max(resets_paid_, now_) + limits::kGrpcResetInterval;
@@ -337,7 +339,7 @@ void Connection::finish(CallId id, const Status& status) {
     (void)nghttp2_session_resume_data(session_.get(), id);
     return;
   }
-  // A client that knows no gRPC must not take it for a success.
+  // A client that doesn't speak gRPC gets 415, because it would take 200 for a success.
   const auto first =
       response_headers(call->is_grpc || call->head_bytes > limits::kGrpcHeaderBytesMax ? "200" : "415");
   const Trailers headers(status, first);
@@ -383,7 +385,8 @@ std::string Connection::take_output(size_t enough) {
       output.reserve(std::min(enough, static_cast<size_t>(size) + output_bytes_ + kUsualFramingBytes));
     output += text_of(bytes, static_cast<size_t>(size));
   }
-  // Flow control may have held the responses back, and a socket's queue counts only the size.
+  // Free unused capacity, for example if flow control held responses back: the socket's queue accounts only
+  // for the size.
   if (output.capacity() > 2 * (output.size() + kUsualFramingBytes)) output.shrink_to_fit();
   return output;
 }

@@ -1,6 +1,6 @@
 // The server's end of a gRPC connection over HTTP/2, without a socket or a clock: bytes in, calls and their
-// messages out; messages and statuses in, bytes out. It refuses by itself what is no gRPC or passes a limit.
-// After each use the owner looks at take_events(), take_output(), wants_read() and wants_close().
+// messages out; messages and statuses in, bytes out. It rejects requests that aren't gRPC or exceed a limit.
+// After each use, the owner must check take_events(), take_output(), wants_read() and wants_close().
 #pragma once
 
 #include <cstddef>
@@ -29,7 +29,7 @@ struct Head {
   std::string request_id;
   bool needs_leader = false;  // the metadata `hasleader`
   std::optional<Duration> timeout = {};
-  bool is_of_python = false;  // by its user-agent
+  bool is_of_python = false;  // the user-agent says that the client is grpc-python
 };
 
 // The paths that etcd serves as plain HTTP on its port for gRPC.
@@ -38,8 +38,8 @@ struct Head {
 struct Event {
   enum class Kind : uint8_t {
     kBegan,
-    kInput,  // bytes of the client have come, or their end
-    kSent,   // unsent() is lower
+    kInput,  // the client has sent data, or has ended its input
+    kSent,   // unsent() has decreased
     kEnded,  // by finish(), a refusal or the client; what the owner still sends is ignored
   };
   Kind kind = Kind::kBegan;
@@ -64,23 +64,24 @@ class Connection {
   [[nodiscard]] std::optional<std::string> take_message(CallId id);
   // The client sends no more, and all its messages were taken.
   [[nodiscard]] bool is_input_done(CallId id) const;
-  // Messages with their frames, in pieces of any size.
+  // Queues response bytes: messages with their gRPC frame headers, in chunks of any size.
   void send(CallId id, std::string&& bytes);
-  // The status follows what was sent.
+  // Ends the call. The status is sent after all queued bytes.
   void finish(CallId id, const Status& status);
   // Bytes of the call that aren't in the output yet, for example because the client takes no more of them.
   [[nodiscard]] size_t unsent(CallId id) const;
-  // The owner keeps so much memory for the call, until it is closed.
+  // Records that the owner uses `bytes` of memory for the call. kept_bytes() includes them until the call is
+  // closed.
   void set_kept(CallId id, size_t bytes);
-  // Resets the finished calls of which the client has taken nothing for so long. To be called regularly.
+  // Resets finished calls whose response the client has not read for `timeout`. Call this regularly.
   void abandon_unread(Instant now, Duration timeout);
 
-  // Asks the client to begin no more calls here. Those on their way are still taken.
+  // Sends a first GOAWAY, which asks the client to start no more calls. Calls in flight are still accepted.
   void announce_end();
-  // Takes no more calls. The connection ends with the last one.
+  // Sends the final GOAWAY. The connection closes when its last call ends.
   void refuse_calls();
 
-  // At least `enough` bytes, if there are so many.
+  // Returns bytes for the socket: at least `enough`, or all that are ready.
   [[nodiscard]] std::string take_output(size_t enough);
   [[nodiscard]] bool has_output() const;
   [[nodiscard]] bool wants_read() const;
@@ -92,7 +93,7 @@ class Connection {
 
  private:
   struct Access;  // for nghttp2's callbacks
-  // Bytes that are taken from the front.
+  // A byte queue; the first `taken` bytes are already consumed.
   struct Queue {
     std::string bytes;
     size_t taken = 0;
@@ -114,7 +115,7 @@ class Connection {
     std::optional<Instant> unread_since;
   };
 
-  // Null if it has ended.
+  // Null if the call has ended.
   [[nodiscard]] Call* open_call(CallId id);
   void begin(CallId id, Call& call);
   void take_data(CallId id, std::string_view data);
@@ -129,7 +130,7 @@ class Connection {
   size_t output_bytes_ = 0;
   size_t kept_bytes_ = 0;
   Instant now_;
-  Instant resets_paid_;  // when the client's resets so far will be forgotten
+  Instant resets_paid_;  // leaky bucket: the time at which the client's past resets no longer count
   bool has_greeted_ = false;
   bool is_broken_ = false;
   bool refuses_calls_ = false;

@@ -1,4 +1,4 @@
-// What users of nghttp2 share.
+// Helpers for nghttp2 that the gRPC client and server share.
 #pragma once
 
 #include <nghttp2/nghttp2.h>

@@ -1,4 +1,4 @@
-// Messages of protobuf by the numbers of their fields, and gRPC's frame around a message.
+// Reads and writes protobuf messages by field number, without a schema, and gRPC's frame around a message.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,7 @@
 
 namespace patronus::grpc {
 
-// The fields of a message. They point into its bytes.
+// The fields of a message. They point into the message's bytes, which must outlive them.
 class Fields {
  public:
   enum class Kind : uint8_t { kInteger, kBytes, kOther };
@@ -22,15 +22,16 @@ class Fields {
     std::string_view bytes = {};
   };
 
-  // nullopt if the bytes are no message, or one with more fields.
+  // nullopt if the message is malformed or has more than `count_max` fields.
   [[nodiscard]] static std::optional<Fields> parse(std::string_view message, size_t count_max);
-  // The numbers of a packed list; nullopt if the bytes are none, or more.
+  // Decodes a packed repeated field of varints; nullopt if it is malformed or has more than `count_max`
+  // numbers.
   [[nodiscard]] static std::optional<std::vector<uint64_t>> unpack(std::string_view bytes, size_t count_max);
 
   [[nodiscard]] std::span<const One> all() const { return all_; }
-  // The last one counts. Null if there is none.
+  // The last field with this number; null if there is none.
   [[nodiscard]] const One* find(uint32_t number) const;
-  // The default, if the field is missing or of another kind.
+  // These return 0 or "" if the field is missing or of another kind.
   [[nodiscard]] uint64_t integer(uint32_t number) const;
   [[nodiscard]] std::string_view bytes(uint32_t number) const;
 
@@ -38,22 +39,23 @@ class Fields {
   std::vector<One> all_;
 };
 
-// These append a field, also if it has its default.
+// These append a field, even if it has the default value.
 void append_integer(std::string& out, uint32_t number, uint64_t value);
 void append_bytes(std::string& out, uint32_t number, std::string_view value);
-// Turns what was appended from `begin` on into a field.
+// Turns the bytes of `out` from offset `begin` into a length-delimited field, by inserting its tag and
+// length.
 void wrap_field(std::string& out, size_t begin, uint32_t number);
-// What comes before the content of a field with so many bytes.
+// The tag and length of a length-delimited field whose content has `bytes` bytes.
 [[nodiscard]] std::string field_head(uint32_t number, size_t bytes);
-// Of a field with this number.
+// The encoded size of a varint field.
 [[nodiscard]] size_t integer_size(uint32_t number, uint64_t value);
-// Of a field with so many bytes.
+// The encoded size of a length-delimited field whose content has `bytes` bytes.
 [[nodiscard]] size_t field_size(uint32_t number, size_t bytes);
 
-// A frame begins with a byte that says whether it is compressed, and its size.
+// A frame's header is a compression flag (1 byte) and the message's size (4 bytes, big-endian).
 inline constexpr size_t kFrameHeadBytes = 5;
 [[nodiscard]] std::string frame_head(size_t size);
-// `bytes` begins with a whole head.
+// The message size in a frame's header. `bytes` must have at least kFrameHeadBytes.
 [[nodiscard]] size_t frame_size(std::string_view bytes);
 
 }  // namespace patronus::grpc

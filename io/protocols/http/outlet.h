@@ -1,4 +1,4 @@
-// Where the rest of a response with Response::streams goes: to an HTTP connection, or a gRPC call.
+// The destination of a streamed response (Response::streams): an HTTP connection or a gRPC call.
 #pragma once
 
 #include <cstddef>
@@ -19,13 +19,13 @@ class Outlet {
   virtual void finish(Instant now, const grpc::Status& status) = 0;
   // Bytes that the client has not been sent yet.
   [[nodiscard]] virtual size_t unwritten() const = 0;
-  // The stream keeps so much memory, which counts for the client's connection.
+  // Reports how much memory the stream uses, which is charged to the client's connection.
   virtual void set_stream_bytes(size_t) {}
-  // The client's bytes belong to the stream.
+  // True if the connection was upgraded, as for a WebSocket, so that the stream gets the client's input.
   [[nodiscard]] virtual bool is_taken_over() const { return false; }
   // The next message that a gRPC client has sent after its request began.
   [[nodiscard]] virtual std::optional<std::string> take_message() { return std::nullopt; }
-  // No more of them will come.
+  // True if the gRPC client will send no more messages.
   [[nodiscard]] virtual bool is_input_done() const { return false; }
 };
 

@@ -10,7 +10,8 @@
 namespace patronus::oidc {
 namespace {
 
-// Keycloak nests claims, as in realm_access.roles. Other names are URLs with dots.
+// Keycloak nests claims, as in realm_access.roles. Other providers use URLs with dots as names, so try the
+// whole name first.
 const Claims& groups_in(const Claims& claims, const std::string& name) {
   const size_t dot = name.find('.');
   if (dot == std::string::npos || !claim(claims, name).is<picojson::null>()) return claim(claims, name);
@@ -38,13 +39,14 @@ bool has_too_many_groups(const Settings& settings, const Claims& claims) {
          !claim(claim(claims, "_claim_names"), settings.groups_claim).is<picojson::null>();
 }
 
-// Entra sends no email_verified, and xms_edov if it is asked to.
+// Entra never sends email_verified, but can be configured to send xms_edov instead.
 std::optional<bool> is_verified(const Claims& claims) {
   const std::optional<bool> verified = flag_claim(claims, "email_verified");
   return verified ? verified : flag_claim(claims, "xms_edov");
 }
 
-// Anybody can keep a private account of Google with a verified address at a former employer.
+// For Google, trust only `hd`: anybody can keep a private Google account with a verified address at a former
+// employer.
 std::string verified_domain(const Provider& provider, const Claims& claims) {
   if (provider.issuer == kGoogle || !text_claim(claims, "hd").empty())
     return provider_address(text_claim(claims, "hd"));
@@ -57,14 +59,14 @@ bool is_address(const std::string& email) {
          email.size() <= limits::kEmailBytesMax && !email.contains(' ') && for_terminal(email) == email;
 }
 
-// By the methods of RFC 8176.
+// Checks the authentication methods in the amr claim (RFC 8176).
 bool has_second_factor(const Claims& claims) {
   const Texts methods = texts_in(claim(claims, "amr"));
   const auto has = [&](std::string_view method) { return has_text(methods, method); };
   return has("mfa") || (has("pwd") && (has("otp") || has("hwk") || has("swk") || has("sms") || has("sc")));
 }
 
-std::string why_not(const Settings& settings, const Person& person, const std::string& domain) {
+std::string denial_reason(const Settings& settings, const Person& person, const std::string& domain) {
   std::string groups;
   for (const std::string& group : person.groups) groups += (groups.empty() ? "" : ", ") + group;
   std::string text = person.email + " is not allowed to access this site";
@@ -96,17 +98,18 @@ bool add_userinfo(Claims& claims, const Claims& userinfo) {
   if (text_claim(claims, "sub").empty() || text_claim(userinfo, "sub") != text_claim(claims, "sub"))
     return false;
   picojson::object more = userinfo.get<picojson::object>();
-  const std::string own_address = text_claim(claims, "email");
-  const std::string its_address = text_claim(userinfo, "email");
-  const bool is_same = provider_address(own_address) == provider_address(its_address);
-  const bool objects = !is_verified(userinfo).value_or(true);
-  // Each vouches only for the address that it names, and an objection wins.
-  const bool decides = own_address.empty() ? !its_address.empty() || objects
-                       : objects           ? is_same || its_address.empty()
-                                           : is_same && !is_verified(claims);
+  const std::string token_address = text_claim(claims, "email");
+  const std::string userinfo_address = text_claim(userinfo, "email");
+  const bool is_same = provider_address(token_address) == provider_address(userinfo_address);
+  const bool userinfo_denies = !is_verified(userinfo).value_or(true);
+  // Decide which source's email_verified applies. Each source verifies only the address that it names, and
+  // "not verified" wins over "verified".
+  const bool userinfo_decides = token_address.empty() ? !userinfo_address.empty() || userinfo_denies
+                                : userinfo_denies     ? is_same || userinfo_address.empty()
+                                                      : is_same && !is_verified(claims);
   picojson::object& all = claims.get<picojson::object>();
-  const bool own_objects = !is_verified(claims).value_or(true);
-  std::erase_if(decides && !own_objects ? all : more, [](const auto& entry) {
+  const bool token_denies = !is_verified(claims).value_or(true);
+  std::erase_if(userinfo_decides && !token_denies ? all : more, [](const auto& entry) {
     return entry.first == "email_verified" || entry.first == "xms_edov";
   });
   std::erase_if(all,
@@ -126,12 +129,12 @@ Result<Person> admit(const Settings& settings, const Provider& provider, const C
   if (!is_address(person.email))
     return Error::denied("the provider returned no email address for this account in the claim " +
                          settings.email_claim);
-  // Applications get the address, and may take it for the user.
+  // Applications may identify the user by this address, so it must not be unverified.
   const bool is_meant =
       settings.email_claim == "email" || provider_address(text_claim(claims, "email")) == person.email;
   if (is_meant && !is_verified(claims).value_or(true) && !settings.accept_unverified_email)
     return Error::denied("the provider has not verified the email address " + person.email);
-  // An administrator who has named another claim trusts it.
+  // If an administrator has configured another claim than `email`, that claim is trusted.
   person.is_email_doubtful = settings.email_claim == "email" &&
                              (text_claim(claims, "email").empty() || !is_verified(claims).value_or(false));
   person.has_factor = has_second_factor(claims);
@@ -144,7 +147,7 @@ Result<Person> admit(const Settings& settings, const Provider& provider, const C
   }
   const std::string domain = verified_domain(provider, claims);
   if (person.role || settings.admit_all || has_text(settings.domains, domain)) return person;
-  return Error::denied(why_not(settings, person, domain));
+  return Error::denied(denial_reason(settings, person, domain));
 }
 
 }  // namespace patronus::oidc

@@ -16,19 +16,19 @@ struct Person {
   std::string email;
   std::string name;
   Texts groups;
-  std::optional<UserRole> role;    // nullopt: no group gives one
-  bool is_email_doubtful = false;  // the person may have chosen it
-  bool has_factor = false;         // this login has shown a second factor
+  std::optional<UserRole> role;    // nullopt if none of the groups grants a role
+  bool is_email_doubtful = false;  // the address is unverified, so the person may have chosen it freely
+  bool has_factor = false;         // the person used a second factor at this login
 };
 
 // True if the ID token's claims don't suffice. Okta and others have the rest only at their userinfo endpoint.
 [[nodiscard]] bool needs_userinfo(const Settings& settings, const Provider& provider, const Claims& claims);
-// True if they have an address, and groups if those count.
+// True if the claims have an email address, and also groups if the settings use groups.
 [[nodiscard]] bool is_complete(const Settings& settings, const Claims& claims);
-// Adds the claims that are missing. Returns false if `userinfo` is not about the same subject.
+// Adds the claims of `userinfo` that `claims` lacks. Returns false if `userinfo` is about another subject.
 [[nodiscard]] bool add_userinfo(Claims& claims, const Claims& userinfo);
 
-// Otherwise returns why not.
+// Returns the person if the settings allow the login, and otherwise an error with the reason.
 Result<Person> admit(const Settings& settings, const Provider& provider, const Claims& claims);
 
 }  // namespace patronus::oidc

@@ -1,4 +1,4 @@
-// Reads the JSON that a provider sends. What has another type than the wanted one counts as missing.
+// Reads the JSON that a provider sends. A value of an unexpected type counts as missing.
 #pragma once
 
 #include <optional>
@@ -14,16 +14,16 @@ using Claims = picojson::value;
 
 // Null unless the text is a JSON object.
 [[nodiscard]] Claims object_in(std::string_view text);
-// Null if it is missing.
+// Returns JSON null if the claim is missing.
 [[nodiscard]] const Claims& claim(const Claims& claims, const std::string& name);
 [[nodiscard]] std::string text_claim(const Claims& claims, const std::string& name);
-// A single text is a list of one.
+// The strings in a JSON array. A single string counts as a list with one item.
 [[nodiscard]] Texts texts_in(const Claims& value);
 // Some providers send "true" or "True" as text.
 [[nodiscard]] std::optional<bool> flag_claim(const Claims& claims, const std::string& name);
 [[nodiscard]] bool has_text(const Texts& texts, std::string_view text);
 
-// A provider's text for a message: short, in one line and in quotes.
+// Quotes a provider's text for an error message, shortened to one line.
 [[nodiscard]] std::string cited(std::string_view text);
 
 }  // namespace patronus::oidc

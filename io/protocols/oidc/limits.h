@@ -21,12 +21,12 @@ inline constexpr int64_t kProviderSessionSecondsMax = int64_t{30} * 86'400;
 // What the provider sends.
 inline constexpr size_t kProviderUrlBytesMax = 2 * kKiB;
 inline constexpr size_t kProviderKeysMax = 32;
-inline constexpr size_t kProviderQuoteBytesMax = 300;  // of its text in a message
-inline constexpr int64_t kProviderClockSeconds = 120;  // by which its clock may differ
-inline constexpr int64_t kLogoutTokenSeconds = 600;    // for one without exp
+inline constexpr size_t kProviderQuoteBytesMax = 300;  // of the provider's text that an error message quotes
+inline constexpr int64_t kProviderClockSeconds = 120;  // allowed clock skew
+inline constexpr int64_t kLogoutTokenSeconds = 600;    // lifetime of a logout token that has no exp claim
 
 inline constexpr Duration kProviderTimeout = 8s;       // for all requests of one step of a login
-inline constexpr Duration kProviderKnownFor = 10min;   // then its metadata and keys are read again
+inline constexpr Duration kProviderKnownFor = 10min;   // how long the provider's metadata and keys are cached
 inline constexpr Duration kProviderLoginLife = 30min;  // from leaving for the provider to returning
 
 }  // namespace patronus::limits

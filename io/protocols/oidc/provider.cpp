@@ -112,7 +112,8 @@ Attempt::Attempt(std::string own_state, std::string_view secret, std::string own
       verifier(hashed("verifier " + state + " " + std::string(secret))),
       redirect_uri(std::move(own_redirect_uri)) {}
 
-// Dex and Okta send groups only for the scope, and providers that don't list it refuse it.
+// Dex and Okta send groups only if the scope "groups" is requested, but providers that don't list that scope
+// reject it.
 std::string scopes_for(const Settings& settings, const Provider& provider) {
   Texts scopes = list_items(settings.scopes.empty() ? "email profile" : settings.scopes);
   if (settings.scopes.empty() && settings.uses_groups() &&
@@ -136,7 +137,7 @@ std::string authorization_url(const Settings& settings, const Provider& provider
                   {"code_challenge_method", "S256"}});
 }
 
-// Many providers refuse or ignore select_account. Google and Entra have it without saying so.
+// Many providers refuse or ignore select_account. Google and Entra support it without advertising it.
 std::string prompt_for_another_account(const Provider& provider) {
   const bool has_chooser =
       provider.issuer == kGoogle || provider.issuer.starts_with(kEntra) ||
@@ -173,7 +174,8 @@ std::optional<WebRequest> userinfo_request(const Provider& provider, const std::
                     {"Accept: application/json, application/jwt", "Authorization: Bearer " + access_token}};
 }
 
-// Gitea and Forgejo have one error for both, and only its description tells them apart.
+// Gitea and Forgejo return unauthorized_client both for a bad code and for a bad client; only the description
+// differs.
 bool refuses_code(const WebAnswer& answer) {
   const Claims body = object_in(answer.body);
   const std::string error = text_claim(body, "error");

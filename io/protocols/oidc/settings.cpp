@@ -148,7 +148,7 @@ std::string provider_address(std::string_view text) {
       text.size() > 2 * limits::kEmailBytesMax)
     return {};
   std::string address = composed(text);
-  // Its lower case keeps the dot, as in domain names (UTS #46).
+  // The lower case of a dotted capital I keeps the dot, as in domain names (UTS #46).
   for (size_t at = address.find(kDottedI); at != std::string::npos; at = address.find(kDottedI, at))
     address.replace(at, kDottedI.size(), "i\u0307");
   return normal_email(address);

@@ -1,5 +1,5 @@
-// Which OpenID Connect provider users log in at, and whom of its users the cluster admits. Requests,
-// responses and the state have them as the same JSON. The client's secret is kept apart.
+// Single sign-on settings: the OpenID Connect provider, and which of its users may log in. Requests,
+// responses and the replicated state use the same JSON for them. The client secret is stored separately.
 #pragma once
 
 #include <array>
@@ -21,7 +21,7 @@ struct Settings {
   std::string issuer;
   std::string client_id;
   std::string name;    // on the login page; empty: the issuer's host
-  std::string scopes;  // empty: those that the other settings need
+  std::string scopes;  // empty: the scopes that the other settings need
   std::string email_claim = "email";
   std::string groups_claim = "groups";
   Texts admin_groups;
@@ -31,7 +31,7 @@ struct Settings {
   Texts copied_groups;  // "GROUP", or "GROUP=NAME" if it has another name here
   Texts domains;
   bool admit_all = false;
-  UserRole default_role = UserRole::kMember;  // of those whom no group gives one
+  UserRole default_role = UserRole::kMember;  // for a new user whose groups grant no role
   bool accept_unverified_email = false;
   bool secret_in_body = false;  // client_secret_post, although the provider offers client_secret_basic
   int64_t max_age_seconds = limits::kProviderSessionSeconds;
@@ -43,7 +43,7 @@ struct Settings {
   [[nodiscard]] std::string shown_name() const;
 };
 
-// The highest role first.
+// Maps a role to the setting that lists its groups. kRoleGroups has the highest role first.
 struct RoleGroups {
   std::string_view field;
   UserRole role;
@@ -61,18 +61,20 @@ struct CopiedGroup {
 };
 [[nodiscard]] CopiedGroup copied_group(std::string_view setting);
 
-// Changes those that `in` has; null gives the default. Then checks them together.
+// Updates the settings that are present in `in`; null resets a setting to its default. Then validates all
+// settings, and adds errors to `in`.
 void read_settings(json::Fields& in, Settings& settings);
-// Of the JSON in the state, which was checked when it was written.
+// Parses the JSON from the replicated state, which was validated when it was written.
 [[nodiscard]] Settings stored_settings(std::string_view json);
-// Into an open object.
+// Adds the settings as fields to an open JSON object.
 void write_settings(json::Writer& out, const Settings& settings);
 
-// Like normal_email(), for an address or a domain of the provider, where no other letter may pass for one of
-// ASCII. Empty if it has stray spaces, since the provider may have another account without them.
+// Like normal_email(), for an address or domain from the provider, but never turns another letter into an
+// ASCII one. Returns "" if the text has invisible spaces, since the address without them may belong to
+// another account.
 [[nodiscard]] std::string provider_address(std::string_view text);
 
-// HTTPS, or HTTP on loopback; without user and fragment.
+// True for an HTTPS URL, or an HTTP URL on loopback, that has no user name and no fragment.
 [[nodiscard]] bool is_safe_url(std::string_view url);
 
 }  // namespace patronus::oidc

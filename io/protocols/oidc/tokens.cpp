@@ -46,9 +46,10 @@ std::optional<double> seconds_claim(const Claims& claims, const std::string& nam
   return value.is<double>() ? std::optional(value.get<double>()) : std::nullopt;
 }
 
-// `life`: in seconds, of a token that names no end.
+// The checks that ID tokens and logout tokens share. `default_ttl` is the lifetime in seconds of a token
+// without an exp claim; if it is nullopt, the claim is required.
 std::optional<std::string> common_fault(const Claims& claims, const Recipient& to,
-                                        std::optional<int64_t> life) {
+                                        std::optional<int64_t> default_ttl) {
   const std::string issuer = text_claim(claims, "iss");
   const bool is_googles = to.provider.issuer == kGoogle && issuer == "accounts.google.com";
   if (issuer != to.provider.issuer && !is_googles) return "has the unexpected issuer " + cited(issuer);
@@ -58,7 +59,7 @@ std::optional<std::string> common_fault(const Claims& claims, const Recipient& t
     return "has an audience that does not match client " + std::string(to.client_id);
   const std::optional<double> issued = seconds_claim(claims, "iat");
   std::optional<double> end = seconds_claim(claims, "exp");
-  if (issued && life && !end) end = *issued + static_cast<double>(*life);
+  if (issued && default_ttl && !end) end = *issued + static_cast<double>(*default_ttl);
   if (!issued || !end) return "is missing the iat or exp claim";
   const double now = static_cast<double>(to.wall_ms) / 1000;
   if (*end + limits::kProviderClockSeconds <= now)
@@ -80,7 +81,7 @@ CheckedToken check_id_token(std::string_view token, const Recipient& to, std::st
   return claims;
 }
 
-// Some providers name neither issuer nor audience here.
+// Some providers omit the issuer and the audience in a signed userinfo response.
 CheckedToken check_userinfo(std::string_view body, const Recipient& to) {
   if (!trimmed(body).starts_with("ey")) return object_in(body);
   Claims claims = TRY(signed_claims(trimmed(body), to.provider));

@@ -14,7 +14,7 @@ namespace patronus::oidc {
 
 struct TokenFault {
   std::string reason;
-  bool lacks_key = false;  // the provider may have a new one
+  bool lacks_key = false;  // no known key fits; the provider may have rotated its keys
 };
 using CheckedToken = Result<Claims, TokenFault>;
 
@@ -24,11 +24,11 @@ struct Recipient {
   int64_t wall_ms = 0;
 };
 
-// The claims have `sub`.
+// Verifies an ID token and returns its claims, which always include `sub`.
 CheckedToken check_id_token(std::string_view token, const Recipient& to, std::string_view nonce);
-// JSON, or a signed JWT (section 5.3.2). The claims are null if it is neither.
+// Parses a userinfo response: JSON or a signed JWT (section 5.3.2). The claims are null if it is neither.
 CheckedToken check_userinfo(std::string_view body, const Recipient& to);
-// The claims have `sub`, `sid` or both.
+// Verifies a logout token and returns its claims, which include `sub`, `sid` or both.
 CheckedToken check_logout_token(std::string_view token, const Recipient& to);
 // For how long a node may still accept the logout token that has these claims.
 [[nodiscard]] int64_t logout_ms_left(const Claims& claims, int64_t wall_ms);

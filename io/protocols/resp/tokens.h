@@ -12,10 +12,11 @@ inline constexpr std::string_view kLineEnd = "\r\n";
 
 struct Line {
   std::string_view text;
-  size_t bytes = 0;  // with its end
+  size_t bytes = 0;  // the length including the line ending
 };
 
-// Nullopt if its end hasn't arrived. In a command, that may be '\n' alone.
+// Returns the first line, or nullopt if it is incomplete. A line ends with "\r\n" or, in a command, with "\n"
+// alone.
 [[nodiscard]] inline std::optional<Line> first_line(std::string_view bytes) {
   const size_t end = bytes.find('\n');
   if (end == std::string_view::npos) return std::nullopt;
@@ -24,12 +25,12 @@ struct Line {
 
 // A value, or the head of an aggregate, whose elements are the next tokens.
 struct Token {
-  // These stand for a type.
+  // Special values of `type`.
   static constexpr char kIncomplete = 0;
   static constexpr char kMalformed = 1;
   static constexpr char kAbsent = 2;  // "$-1" or "*-1", the nulls of version 2
 
-  char type = kIncomplete;     // its first byte
+  char type = kIncomplete;     // the RESP type byte, such as '+' or '$'
   std::string_view text = {};  // the bytes of a string, or the rest of the line
   int64_t number = 0;          // an integer, or a size
 };

@@ -17,7 +17,7 @@ constexpr std::string_view kCertificateEnd = "-----END CERTIFICATE-----";
 constexpr size_t kPemColumns = 64;
 constexpr size_t kInvitationFieldBytesMax = 16'384;
 
-// In DER, which makes the invitation a quarter shorter.
+// Returns the certificates in DER, which makes the invitation a quarter shorter.
 std::vector<std::string> certificates_in_pem(std::string_view pem) {
   std::vector<std::string> all;
   while (true) {

@@ -45,7 +45,8 @@ bool may_be_date(const std::string& lower) {
   return word.size() >= 3 && lower.find_first_of(kDigits) != kNone && kMonths.find(" " + word) != kNone;
 }
 
-// A program that splits at semicolons sees a further cell behind one, whatever the quotes say.
+// True if text[at] is a semicolon before a formula. A program that splits at semicolons would see a new cell
+// there, even inside quotes.
 bool formula_follows(std::string_view text, size_t at) {
   return text[at] == ';' &&
          may_be_formula(text.substr(std::min(text.find_first_not_of(" \"'", at + 1), text.size())));
@@ -73,7 +74,8 @@ bool is_grouped(std::string_view digits, char mark) {
   return true;
 }
 
-// Empty if the text, in lower case, is no currency. Cents are none, since they would change the amount.
+// The currency's code for a lower-case symbol or name; empty if it is unknown. Cents are not accepted, since
+// they would change the amount.
 std::string currency_named(std::string_view text) {
   constexpr std::pair<std::string_view, std::string_view> kSigns[] = {
       {"$", "USD"},      {"us$", "USD"},    {"a$", "AUD"},     {"c$", "CAD"},     {"ca$", "CAD"},
@@ -113,7 +115,7 @@ NumberParts parts_of(std::string_view cell, std::string_view unit) {
   return {is_negative, std::string(text.substr(0, exponent)), std::string(text.substr(exponent))};
 }
 
-// The last '.' or ',', if it stands only once; else 0.
+// The last '.' or ',', if that character occurs only once; otherwise 0.
 char last_single_mark(const std::string& digits) {
   const size_t last = digits.find_last_of(".,");
   return last != kNone && digits.find(digits[last]) == last ? digits[last] : '\0';
@@ -140,7 +142,7 @@ std::optional<double> value_of(const NumberParts& parts, char mark) {
   return parts.is_negative ? -value : value;
 }
 
-// Adds the cell's decimal mark if it can mean nothing else.
+// Adds the cell's decimal mark to `marks`, unless the mark could also be a thousands separator.
 void note_mark(std::string_view cell, std::string_view unit, std::set<char>& marks) {
   if (cell.find_first_of(".,") == kNone) return;
   const NumberParts parts = parts_of(cell, unit);
@@ -200,7 +202,7 @@ std::optional<bool> boolean_in(std::string_view cell) {
   const auto is_among = [&](std::string_view spellings) {
     return std::ranges::count(list_items(spellings), word) > 0;
   };
-  // Spreadsheets write the first two in their user's language.
+  // Spreadsheets write TRUE and FALSE in their user's language.
   if (is_among("true yes y 1 on enabled wahr vrai verdadero vero")) return true;
   if (is_among("false no n 0 off disabled falsch faux falso")) return false;
   return std::nullopt;

@@ -7,10 +7,11 @@
 
 namespace patronus::limits {
 
-inline constexpr size_t kSheetTitleRowsMax = 100;  // with the header
+inline constexpr size_t kSheetTitleRowsMax = 100;  // rows that are searched for the header
 inline constexpr size_t kSheetColumnsMax = 1'024;
 inline constexpr size_t kSheetCellBytesMax = 1'024;
-inline constexpr size_t kSheetRecordsMax = 1'048'576;  // with empty ones; the rows of a spreadsheet
+// Including empty rows; as many as a spreadsheet can have.
+inline constexpr size_t kSheetRecordsMax = 1'048'576;
 
 // A workbook is read in one turn of the event loop. These suffice for the largest import: 28,000 rows of ten
 // cells.

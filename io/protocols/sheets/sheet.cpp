@@ -84,11 +84,11 @@ std::string essence_of(std::string_view header) {
 
 struct Header {
   GridRow row = {};
-  std::vector<size_t> columns = {};    // for each cell; kNowhere if it isn't wanted
+  std::vector<size_t> columns = {};    // for each cell: the index of its Column, or kNowhere if it has none
   std::vector<size_t> outranked = {};  // for each cell: the column for which it is an unused fallback
   size_t known = 0;
   size_t filled = 0;
-  size_t earlier_header_row = 0;  // of a table above this header; 0: none
+  size_t earlier_header_row = 0;  // the header row of another table above this header; 0: none
 
   // Replaces `best`. A header directly above this header is only a row of group titles.
   void supersede(Header& best) {
@@ -165,7 +165,7 @@ class Headings {
   std::map<std::string, Fallback> fallbacks_;
 };
 
-// The first of the rows that name the most columns.
+// Finds the header: the first of the rows that name the most columns.
 Header find_header(const Grid& grid, std::span<const Column> columns, const Choices& choices) {
   const Headings headings(columns, choices);
   Header best;
@@ -178,11 +178,11 @@ Header find_header(const Grid& grid, std::span<const Column> columns, const Choi
 
 struct CsvHeader {
   Header header;
-  Records records;  // after it
+  Records records;  // positioned after the header
   char separator = ',';
 };
 
-// The same with any separator.
+// Finds the header of a CSV text, and the separator with which it names the most columns.
 CsvHeader find_header(std::string_view text, std::span<const Column> columns, const Choices& choices) {
   const Headings headings(columns, choices);
   CsvHeader best{{}, Records(text, ',')};
@@ -273,7 +273,7 @@ class SheetBuilder {
     return {0, "", "exceeds the limit of " + std::to_string(rows_max_) + " rows"};
   }
 
-  // False once there are enough for a preview.
+  // Collects sample values from the row. Returns false once enough rows were sampled for a preview.
   bool take_samples(const GridRow& row) {
     if (row.cells.size() > sheet.headings.size()) sheet.headings.resize(row.cells.size());
     for (size_t i = 0; i < row.cells.size(); ++i) {
@@ -286,7 +286,7 @@ class SheetBuilder {
     return ++sampled_ < kSampledRows;
   }
 
-  // Takes the texts out of the row.
+  // Adds a row to the sheet. Moves the texts out of `source`.
   std::optional<Fault> add(GridRow& source) {
     take_samples(source);
     if (sheet.rows.size() == rows_max_) return too_many_rows();
@@ -421,7 +421,8 @@ SheetWriter::SheetWriter(std::span<const Column> columns) {
   add_row(names);
 }
 
-// A program that splits at semicolons must not find a formula behind one, so they are quoted too.
+// Cells with a semicolon are quoted too, so that a program that splits at semicolons finds no formula after
+// one.
 void SheetWriter::add_row(const std::vector<std::string>& cells) {
   for (const std::string& cell : cells) {
     if (&cell != cells.data()) text_ += ',';

@@ -1,5 +1,7 @@
-// Tables as people keep them: a title above the header, empty rows, and columns in any order and spelling.
-// They come from CSV with any usual separator and encoding, or from the cells of a workbook.
+// Reads tables as people keep them: with a title above the header, empty rows, and columns in any order and
+// spelling. They come from CSV with any usual separator and encoding, or from a workbook. A Column is a field
+// that the caller wants, a Heading is a cell in the file's header row, a Grid is the raw cells, and a Sheet
+// is the result.
 #pragma once
 
 #include <cstddef>
@@ -20,17 +22,17 @@ struct Column {
   bool is_required = false;
   std::string_view aliases = {};  // separated by spaces; in lower case, letters only
   bool is_number = false;
-  // Like aliases, but such a heading counts only if the column has no other. The earliest in this list wins,
-  // even against another column of that name.
+  // Like aliases, but used only if no other heading matches this column. The earliest fallback in this list
+  // wins, even if its heading is also the name of another column.
   std::string_view fallbacks = {};
 };
 
 inline constexpr size_t kNoColumn = SIZE_MAX;
 
-// What the caller knows better than the headings.
+// The user's explicit mapping of headings to columns, which overrides the automatic matching.
 struct Choices {
-  std::map<std::string, size_t> columns = {};  // by heading_key(); kNoColumn: ignore it
-  bool is_preview = false;                     // only the headings and their samples, whatever is wrong
+  std::map<std::string, size_t> columns = {};  // heading_key() to column index; kNoColumn ignores the heading
+  bool is_preview = false;                     // read only the headings and sample values, and ignore errors
 };
 // Equal for headings that differ only in case, accents or stray spaces.
 [[nodiscard]] std::string heading_key(std::string_view heading);
@@ -39,7 +41,7 @@ struct Heading {
   std::string text;
   std::string essence;  // its letters and digits, in lower case
   size_t column = kNoColumn;
-  size_t outranked = kNoColumn;           // the column that it would be without another heading
+  size_t outranked = kNoColumn;           // the column that this heading lost to a better heading
   std::vector<std::string> samples = {};  // the first different values
   bool is_confirmed = false;              // Choices::columns has this heading
 };
@@ -55,7 +57,7 @@ struct Fault {
 
 struct SheetRow {
   size_t number = 0;
-  std::vector<std::string> cells;  // one for each wanted column, in their order
+  std::vector<std::string> cells;  // one for each Column that the caller has passed, in that order
 };
 struct Sheet {
   char separator = ',';
@@ -70,7 +72,7 @@ struct Sheet {
   [[nodiscard]] const Heading* heading_of(size_t column) const;
 };
 
-// A row that names so many columns is a header, not a title or the header of another kind of table.
+// A row that names this many columns is a header, and not a title or the header of another kind of table.
 inline constexpr size_t kColumnsOfTable = 3;
 
 // kFormula: a formula whose result isn't in the file.

@@ -26,7 +26,7 @@ constexpr size_t kServedNamesMax = 100;  // as at Let's Encrypt
 constexpr size_t kServedNameBytesMax = 253;
 constexpr size_t kServedCertificatesMax = 8;
 constexpr int kServedSecurityBitsMin = 112;       // RSA with 2,048 bits; Debian's OpenSSL refuses less
-constexpr int64_t kServedClockSkewSeconds = 300;  // of an authority that has just signed
+constexpr int64_t kServedClockSkewSeconds = 300;  // the clock of a CA that has just signed may be ahead
 
 // The SHA-256 of what an i2d function has allocated, in hexadecimal; empty if that function has failed.
 std::string hash_and_free(unsigned char* der, int size) {
@@ -57,7 +57,8 @@ bool has_signed(const Certificate& issuer, const Certificate& certificate) {
          X509_verify(certificate.get(), X509_get0_pubkey(issuer.get())) == 1;
 }
 
-// Puts the key's certificate first, and each issuer after what it has signed. Returns what is wrong.
+// Sorts the chain: first the key's certificate, then each certificate's issuer. Fails if the certificates
+// form no chain.
 Result<> order_chain(std::vector<Certificate>& chain, EVP_PKEY* key) {
   const auto own = std::ranges::find_if(chain, [&](const Certificate& certificate) {
     return X509_check_private_key(certificate.get(), key) == 1;

@@ -1,4 +1,4 @@
-// The certificate that load balancers show to clients, and the key of the ACME account that renews it.
+// The certificate that load balancers present to clients, and the key of the ACME account that renews it.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ struct ServedInfo {
   int64_t not_before = 0;  // Unix seconds
   int64_t not_after = 0;
 };
-// Of the first certificate in a PEM text; nullopt if there is none.
+// Describes the first certificate in a PEM text; nullopt if there is none.
 [[nodiscard]] std::optional<ServedInfo> served_info(std::string_view pem);
 
 struct Served {
@@ -26,9 +26,9 @@ struct Served {
   std::string key;    // PKCS #8
   ServedInfo info;
 };
-// Checks that HAProxy can show this chain with this key, and that clients can accept it at `now_s`. The texts
-// may have a byte order mark, CRLF and other PEM blocks, and the certificates may be in any order. An error
-// is a sentence about "the chain" and "the key".
+// Checks that HAProxy can serve this chain with this key, and that clients can accept it at `now_s`. The
+// texts may have a byte order mark, CRLF and other PEM blocks, and the certificates may be in any order. An
+// error is a sentence about "the chain" and "the key".
 Result<Served> check_served(std::string_view chain, std::string_view key, int64_t now_s);
 
 // The SHA-256 of the public key in a signing request, in hexadecimal; empty if the request is invalid.
@@ -41,9 +41,9 @@ struct AccountKey {
 // nullopt only if memory is short.
 [[nodiscard]] std::optional<AccountKey> make_account_key();
 
-// `key` is that of an AccountKey. Its public part, as a JSON Web Key in the form of RFC 7638.
+// Returns the public part of an AccountKey::key as a JSON Web Key, in the canonical form of RFC 7638.
 Result<std::string> account_jwk(std::string_view key);
-// The signature ES256 (RFC 7518 section 3.4).
+// Signs `bytes` with an AccountKey::key, using ES256 (RFC 7518 section 3.4).
 Result<std::string> account_signature(std::string_view key, std::string_view bytes);
 
 }  // namespace patronus::tls

@@ -14,11 +14,13 @@ namespace patronus::tls {
   return without_authorities(authorities, other) != with_authorities(authorities);
 }
 
-// One list for each of the authorities that has any: that of `present`, or else that of `added`.
+// Returns one revocation list for each CA in `authorities`: from `present` if that has one, or else from
+// `added`.
 [[nodiscard]] std::string lists_of(std::string_view authorities, std::string_view present,
                                    std::string_view added = {});
 
-// True if one of the authorities has signed the chain's first certificate; or any of its certificates.
+// is_signed_by() is true if one of the CAs has signed the chain's first certificate. depends_on() is true if
+// one of them has signed any certificate in the chain.
 [[nodiscard]] bool is_signed_by(std::string_view chain, std::string_view authorities);
 [[nodiscard]] bool depends_on(std::string_view chain, std::string_view authorities);
 

@@ -63,8 +63,8 @@ class Client {
   struct Error : std::runtime_error {
     Error(std::string error_code, const std::string& message, bool may_be_applied = false)
         : runtime_error(message), code(std::move(error_code)), maybe_applied(may_be_applied) {}
-    // That of the HTTP API, such as quota_exceeded or compacted; or unavailable, invalid_argument or
-    // wrong_type.
+    // The error code of the HTTP API, such as quota_exceeded or compacted; or one of the library's own:
+    // unavailable, invalid_argument or wrong_type.
     std::string code;
     bool maybe_applied;  // the write may have taken effect, or may still do so
   };
@@ -72,7 +72,7 @@ class Client {
   struct Entry {
     std::string key;
     std::string value;
-    Revision revision = 0;  // of its last change
+    Revision revision = 0;  // the revision of the key's last change
     std::string type = {};  // empty, unless Redis commands have made it a collection or a long string
 
     template <typename T>
@@ -85,7 +85,7 @@ class Client {
   };
   struct Listing {
     std::vector<Entry> entries;  // in the order of their keys
-    Revision revision = 0;       // at which all were read; watch from the next one
+    Revision revision = 0;       // all entries were read at this revision; watch from the next one
   };
   struct Change : Entry {
     bool is_removal = false;
@@ -98,10 +98,10 @@ class Client {
     std::vector<std::string> groups;
   };
 
-  // A thread renews it. Destroying it removes its keys.
+  // A background thread renews the lease. Destroying the Lease revokes it and removes its keys.
   class Lease {
    public:
-    // False if it has ended, or could not be renewed for three quarters of its time to live.
+    // False if the lease has ended, or could not be renewed for three quarters of its time to live.
     [[nodiscard]] bool is_held() const;
 
    protected:
@@ -116,7 +116,7 @@ class Client {
   // A lock has a lease of its own. Destroying it releases the lock.
   class Lock : public Lease {
    public:
-    // Greater than that of every earlier holder.
+    // Greater than the fencing token of every earlier holder.
     [[nodiscard]] uint64_t fencing_token() const;
   };
 
@@ -136,7 +136,7 @@ class Client {
     std::string lease_;
   };
 
-  // Up to 128 conditions, and as many writes.
+  // An atomic transaction with up to 128 conditions and up to 128 writes.
   class Batch {
    public:
     // The revision 0 means that the key doesn't exist.
@@ -220,12 +220,12 @@ class Client {
   [[nodiscard]] Watch watch(std::string_view prefix = {}, Revision from = 0) const;
 
   [[nodiscard]] Lease lease(std::chrono::seconds ttl) const;
-  // nullopt if another client still holds it after `wait`, to which the timeout is added. The lock lasts for
-  // `ttl` after this program dies.
+  // Acquires a lock. Returns nullopt if another client still holds it after `wait`. The call may take `wait`
+  // plus the client's timeout. If this program dies, the lock is released after `ttl`.
   [[nodiscard]] std::optional<Lock> lock(std::string_view name, std::chrono::seconds wait,
                                          std::chrono::seconds ttl = std::chrono::seconds(15)) const;
-  // Like lock(), for electing a leader. While the winner holds the lock, the key `name` has its `candidate`,
-  // which others can get and watch.
+  // Like lock(), for electing a leader. While the winner holds the lock, the key `name` has the value
+  // `candidate`, which other clients can get and watch.
   [[nodiscard]] std::optional<Lock> campaign(std::string_view name, std::string_view candidate,
                                              std::chrono::seconds wait,
                                              std::chrono::seconds ttl = std::chrono::seconds(15)) const;

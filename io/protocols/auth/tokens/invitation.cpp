@@ -10,9 +10,9 @@ namespace {
 
 constexpr std::string_view kInvitationMark = "$invitation$";
 constexpr char kInviterMark = '@';
-constexpr size_t kInvitationSecretBytes = 24;  // need no padding
+constexpr size_t kInvitationSecretBytes = 24;  // a multiple of 3, so base64 needs no padding
 
-// The hash doesn't depend on the cluster secret, so a link outlasts its replacement.
+// The hash doesn't depend on the cluster secret, so a link stays valid when that secret is replaced.
 std::string stored_invitation(std::string_view token, int64_t expires_wall_ms, std::string_view inviter,
                               Crypto& crypto) {
   return std::string(kInvitationMark) + std::to_string(expires_wall_ms) + "$" +

@@ -12,7 +12,8 @@ namespace {
 
 constexpr std::string_view kPersonalPrefix = "patronus_pat_";
 constexpr size_t kPersonalSecretBytes = 32;
-// The random part of a program's token may begin with "pat_" too.
+// The length of an API token. Its random part may also begin with "pat_", so only the length tells the two
+// kinds apart.
 constexpr size_t kProgramTokenChars = 52;
 
 }  // namespace

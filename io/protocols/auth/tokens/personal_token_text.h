@@ -11,11 +11,11 @@ namespace patronus::auth {
 
 [[nodiscard]] std::string new_personal_token(Crypto& crypto);
 [[nodiscard]] bool is_personal_token(std::string_view text);
-// The name under which it is stored. It doesn't reveal the secret.
+// The ID under which the token is stored. It doesn't reveal the secret.
 [[nodiscard]] std::string personal_token_id(std::string_view secret, Crypto& crypto);
-// Finds one in the value of an Authorization header: after any scheme, or as the name or password of Basic.
-// Clients differ in where they put a token, and no application may ever get it. What begins like one counts
-// too, since it may be one with a stray character.
+// Finds a personal token in an Authorization header: after any scheme, or as the user name or password of
+// Basic. Clients differ in where they put a token, and it must never be passed on to an application. So any
+// text with the token's prefix counts, even if it is malformed.
 [[nodiscard]] std::optional<std::string> personal_token_in(std::string_view authorization);
 
 }  // namespace patronus::auth

@@ -14,9 +14,9 @@
 namespace patronus::sheets {
 namespace {
 
-constexpr size_t kPieceBytes = 64 * limits::kKiB;
-// expat parses a tag again from its beginning with each piece, so an endless tag would take quadratic time.
-constexpr size_t kTagBytesMax = 4 * kPieceBytes;
+constexpr size_t kXmlChunkBytes = 64 * limits::kKiB;
+// expat parses a tag again from its beginning with each chunk, so an endless tag would take quadratic time.
+constexpr size_t kTagBytesMax = 4 * kXmlChunkBytes;
 constexpr size_t kUnpackedBytesPerWork = 2;
 constexpr Work kXmlElementWork = 12;
 constexpr Work kXmlAttributeWork = 6;
@@ -75,7 +75,7 @@ struct Package::Zip {
   std::map<std::string, unz64_file_pos> parts = {};  // by their names in lower case
 };
 
-// Passes expat's calls on. A few calls may still follow a refusal.
+// Forwards expat's callbacks to the handlers. expat may make a few more calls after the package was refused.
 struct Package::Parser {
   Package& package;
   const XmlHandlers& handlers;
@@ -132,10 +132,11 @@ struct Package::Parser {
     });
   }
 
-  // An empty piece is the end.
-  bool parse(const char* piece, int size) {
+  // Parses the next chunk; an empty chunk marks the end. Returns false if the XML is malformed or a tag is
+  // too long.
+  bool parse(const char* chunk, int size) {
     bytes_without_call += static_cast<size_t>(size);
-    return XML_Parse(expat.get(), piece, size, size == 0 ? 1 : 0) == XML_STATUS_OK &&
+    return XML_Parse(expat.get(), chunk, size, size == 0 ? 1 : 0) == XML_STATUS_OK &&
            bytes_without_call <= kTagBytesMax;
   }
 };
@@ -173,17 +174,17 @@ void Package::read(std::string_view part, const XmlHandlers& handlers) {
       unzOpenCurrentFile(archive) != UNZ_OK)
     return refuse_as_damaged();
   parser.set_handlers();
-  std::string piece(kPieceBytes, '\0');
+  std::string chunk(kXmlChunkBytes, '\0');
   // The sizes that the archive states may be false, so only what it really yields is counted.
   for (int size = 1; size > 0 && !refusal_ && !(handlers.has_enough && handlers.has_enough());) {
-    size = unzReadCurrentFile(archive, piece.data(), kPieceBytes);
+    size = unzReadCurrentFile(archive, chunk.data(), kXmlChunkBytes);
     const auto bytes = static_cast<size_t>(std::max(size, 0));
     meter_.add(bytes / kUnpackedBytesPerWork);
     unpacked_bytes_ += bytes;
     if (unpacked_bytes_ > limits::kWorkbookUnpackedBytesMax)
       refuse_as_too_large(std::to_string(limits::kWorkbookUnpackedBytesMax / limits::kMiB) +
                           " MiB uncompressed");
-    if (size < 0 || !parser.parse(piece.data(), size)) refuse_as_damaged();
+    if (size < 0 || !parser.parse(chunk.data(), size)) refuse_as_damaged();
   }
   if (unzCloseCurrentFile(archive) != UNZ_OK) refuse_as_damaged();
 }

@@ -1,4 +1,4 @@
-// The parts of a workbook: XML files in a zip archive. minizip unpacks them, and expat parses them in pieces.
+// The parts of a workbook: XML files in a zip archive. minizip unpacks them, and expat parses them in chunks.
 #pragma once
 
 #include <cstddef>
@@ -27,22 +27,23 @@ struct XmlHandlers {
   std::function<void(std::string_view name, const XmlAttributes&)> begin;
   // `text` is what stands directly before the end tag, cut after limits::kSheetCellBytesMax + 1 bytes.
   std::function<void(std::string_view name, std::string_view text)> end = nullptr;
-  std::function<bool()> has_enough = nullptr;  // asked after each piece
+  std::function<bool()> has_enough = nullptr;  // called after each chunk; true stops the reading
 };
 
 class Package {
  public:
-  // `bytes` and `meter` must outlive it.
+  // `bytes` and `meter` must outlive the Package.
   Package(std::string_view bytes, WorkMeter& meter);
   Package(const Package&) = delete;
   Package& operator=(const Package&) = delete;
   ~Package();
 
   [[nodiscard]] bool has(std::string_view part) const;
-  // Does nothing after a refusal.
+  // Parses the XML file `part` and calls the handlers. Does nothing once refuse() has been called.
   void read(std::string_view part, const XmlHandlers& handlers);
 
-  // Ends all reading. The first reason stays; it continues a sentence about the file.
+  // Rejects the workbook and stops all reading. refusal() returns the first reason, as an error message about
+  // the file.
   void refuse(std::string reason);
   void refuse_as_damaged();
   // `limit` is such as "64 sheets".

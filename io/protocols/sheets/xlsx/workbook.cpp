@@ -34,7 +34,8 @@ class Relations {
     if (package.has(list)) package.read(list, {begin});
   }
 
-  // Empty if there is none of this type, or none with this id if that is given.
+  // The name of the part with this type, and with this ID if `id` isn't empty. Empty if there is no such
+  // part.
   std::string part(std::string_view type, std::string_view id = {}) const {
     const auto found = id.empty() ? std::ranges::find_if(
                                         by_id_, [&](const auto& entry) { return entry.second.first == type; })

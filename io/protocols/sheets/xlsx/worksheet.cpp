@@ -23,19 +23,19 @@ std::optional<size_t> index_in(std::string_view text) {
   return error == std::errc() && end == text.data() + text.size() ? std::optional(index) : std::nullopt;
 }
 
-struct CellPlace {
+struct CellPosition {
   size_t column = 0;  // from 0
   size_t row = 0;     // from 1
 };
 
-// Such as AB12.
-std::optional<CellPlace> place_in(std::string_view reference) {
+// Parses a cell reference such as AB12.
+std::optional<CellPosition> parse_cell_reference(std::string_view reference) {
   size_t letters = 0;
   size_t column = 0;
   for (; letters < 3 && letters < reference.size() && reference[letters] >= 'A'; ++letters)
     column = column * 26 + static_cast<size_t>(reference[letters] - 'A' + 1);
   const std::optional<size_t> row = index_in(reference.substr(letters));
-  return letters > 0 && row ? std::optional(CellPlace{column - 1, *row}) : std::nullopt;
+  return letters > 0 && row ? std::optional(CellPosition{column - 1, *row}) : std::nullopt;
 }
 
 // Joins the runs of a text with several fonts, without the hints on its pronunciation.
@@ -59,7 +59,7 @@ class RichText {
       if (is_escape) at += 6;
     }
   }
-  // The text, which is empty afterwards.
+  // Returns the collected text and clears it.
   std::string take() {
     std::string text = std::exchange(text_, {});
     return text.size() > limits::kSheetCellBytesMax ? text : std::string(trimmed(text));
@@ -108,7 +108,8 @@ class Worksheets::Reader {
 
  private:
   void begin_cell(const XmlAttributes& attributes) {
-    if (const std::optional<CellPlace> position = place_in(attributes["r"])) at_.column = position->column;
+    if (const std::optional<CellPosition> position = parse_cell_reference(attributes["r"]))
+      at_.column = position->column;
     type_ = attributes["t"];
     style_ = index_in(attributes["s"]).value_or(0);
     has_value_ = has_formula_ = false;
@@ -153,8 +154,8 @@ class Worksheets::Reader {
   // several columns stays in the first column.
   void merge(std::string_view range) {
     const size_t colon = range.find(':');
-    const std::optional<CellPlace> first = place_in(range.substr(0, colon));
-    const std::optional<CellPlace> last = place_in(range.substr(colon + 1));
+    const std::optional<CellPosition> first = parse_cell_reference(range.substr(0, colon));
+    const std::optional<CellPosition> last = parse_cell_reference(range.substr(colon + 1));
     if (!first || !last) return;
     const auto top = std::ranges::lower_bound(grid_, first->row, {}, &GridRow::number);
     if (top == grid_.end() || top->number != first->row || first->column >= top->cells.size()) return;
@@ -166,8 +167,8 @@ class Worksheets::Reader {
   Worksheets& book_;
   size_t last_row_;
   Grid grid_;
-  CellPlace at_;
-  // Of the open cell.
+  CellPosition at_;
+  // The state of the cell that is being parsed.
   std::string type_;
   size_t style_ = 0;
   bool has_value_ = false;

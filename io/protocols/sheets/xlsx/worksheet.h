@@ -18,14 +18,15 @@ class Worksheets {
   // Reads the parts that all sheets share. Either name may be empty.
   Worksheets(Package& package, std::string_view strings_part, std::string_view styles_part, WorkMeter& meter);
 
-  // The rows up to this number. The package learns what is wrong.
+  // Reads the sheet's rows up to `last_row`. Errors are reported through Package::refusal().
   [[nodiscard]] Grid read(std::string_view part, size_t last_row);
 
  private:
   class Reader;
   void read_strings(std::string_view part);
   void read_styles(std::string_view part);
-  // Counts cells and their text against the limits. False above them.
+  // Counts cells and their text towards the limits. Returns false, and refuses the package, if a limit is
+  // exceeded.
   bool admit(size_t cells, size_t text_bytes);
 
   Package& package_;
