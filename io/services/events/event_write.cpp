@@ -10,7 +10,7 @@
 namespace patronus::events {
 namespace {
 
-// Between two characters of UTF-8.
+// Truncates the text to limits::kEventTextBytesMax, between two UTF-8 characters.
 void cut_event_text(std::string& text) {
   if (text.size() <= limits::kEventTextBytesMax) return;
   size_t end = limits::kEventTextBytesMax - 3;
@@ -44,7 +44,7 @@ void EventWrite::change(StoredEvent stored) {
   ++head_.sequence;
   contract::ClusterEvent& event = stored.event;
   for (std::string* text : {&event.text, &event.remedy, &event.subject.name}) cut_event_text(*text);
-  // Part of a command might do something else.
+  // Drop a command that is too long: a truncated command might do something else.
   if (event.command.size() > limits::kEventTextBytesMax) event.command.clear();
   changed_.push_back(std::move(stored));
 }
@@ -63,7 +63,8 @@ void EventWrite::add_outage(contract::ClusterEvent event, Index index) {
   end({++head_.sequence, 0, {}, std::move(event)}, end_ms);
 }
 
-// Those that have ended first go first, since the end of a long event is still news.
+// Drops the oldest ended events. They are ordered by their end, so that a long event is kept for a while
+// after it ends.
 void EventWrite::drop_old(int64_t now_ms, BatchOp& batch) {
   std::vector<const StoredEvent*> ended;
   for (const auto* events : {&stored(), &std::as_const(changed_)}) {

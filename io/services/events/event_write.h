@@ -1,4 +1,5 @@
-// One write to the history. It takes effect only if nobody has written since the state that it was made from.
+// Builds one write to the event history. The write takes effect only if the history is unchanged since
+// `state` was read. An event's quiet time is how long its problem must be gone before the event ends.
 #pragma once
 
 #include <cstdint>
@@ -16,17 +17,19 @@ class EventWrite {
   explicit EventWrite(const StateView& state) : state_(state), head_(head_of(state)) {}
 
   [[nodiscard]] const Head& head() const { return head_; }
-  // Further changes must wait for the next write.
+  // True if further changes must wait for the next write.
   [[nodiscard]] bool is_full() const { return changed_.size() >= limits::kEventsPerWrite; }
 
-  // If the same problem has ended a short while ago, the new event gets a longer quiet time.
+  // Opens an event. If the same problem has ended recently, the event gets a longer quiet time than `quiet`.
   void begin(contract::ClusterEvent event, Duration quiet);
   void change(StoredEvent stored);
   void end(StoredEvent stored, int64_t at_ms);
-  // `event` has an id and has ended, by the change of leader at `index`.
+  // Records an outage that is already over. `event` must have its id and end time. `index` is the log index
+  // of the leader change that ended the outage.
   void add_outage(contract::ClusterEvent event, Index index);
 
-  // Also drops old events. nullopt if nothing has changed, or the state has no room for it.
+  // Returns the batch, which also deletes old events. Returns nullopt if nothing has changed or the batch
+  // would exceed the quota.
   [[nodiscard]] std::optional<BatchOp> finish(int64_t now_ms) &&;
 
  private:
@@ -39,7 +42,7 @@ class EventWrite {
   std::optional<std::vector<StoredEvent>> stored_;
 };
 
-// The quiet time for a problem that has come back after it was away for so long.
+// Returns the quiet time for a problem that has come back after being gone for `away`.
 [[nodiscard]] Duration quiet_after(Duration away);
 
 }  // namespace patronus::events

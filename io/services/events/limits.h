@@ -8,39 +8,43 @@
 
 namespace patronus::limits {
 
-// These two count for the cluster and for the network apart, so that alarms push nothing else out.
-inline constexpr size_t kOpenEventsMax = 100;  // and one event for the rest
+// These two limits apply separately to cluster events and to network alarms, so that alarms can't push out
+// cluster events.
+inline constexpr size_t kOpenEventsMax = 100;  // plus one event that summarizes the rest
 inline constexpr size_t kEndedEventsKept = 400;
-inline constexpr size_t kStoredEventsMax = 2'000;  // also while dropping lags behind
+inline constexpr size_t kStoredEventsMax = 2'000;  // holds even while the deletion of old events lags
 inline constexpr Duration kEndedEventAgeMax = 90 * 24h;
-inline constexpr size_t kEventTextBytesMax = 600;  // each of its texts
-inline constexpr size_t kEventKeyBytes = 512;      // more than a key counts in the quota, besides its value
+inline constexpr size_t kEventTextBytesMax = 600;  // for each text of an event
+inline constexpr size_t kEventKeyBytes = 512;      // an upper bound on a key's quota use, without its value
 inline constexpr size_t kEventsPerWrite = 24;
 inline constexpr size_t kEventsDroppedPerWrite = 48;
 
-inline constexpr Duration kRecorderInterval = 1s;   // between two looks at the findings
-inline constexpr size_t kAlarmScanSecondsMax = 10;  // between two looks at the alarms
-inline constexpr size_t kSitesPerSecond = 2'000;    // with more sites and paths, alarms are seen less often
+inline constexpr Duration kRecorderInterval = 1s;   // between two checks of the findings
+inline constexpr size_t kAlarmScanSecondsMax = 10;  // the longest time between two alarm scans
+inline constexpr size_t kSitesPerSecond = 2'000;    // this many sites and paths add 1 s between alarm scans
 inline constexpr Duration kEventStall = 5s;         // after a longer pause, the recorder starts afresh
 
-// How long a problem lasts before it is an event.
+// Hold-down times: how long a problem must last before it becomes an event.
 inline constexpr Duration kEventHoldDown = 8s;
 inline constexpr Duration kRestartHoldDown = 30s;  // for a node that was shut down, or isn't ready yet
 inline constexpr Duration kUpgradeHoldDown = 5min;
-// A shorter one is an event if it comes so often, each time within kEventEpisodeGap.
+// A shorter problem becomes an event if it occurs this many times, with gaps of at most kEventEpisodeGap.
 inline constexpr size_t kEventEpisodes = 4;
 inline constexpr Duration kEventEpisodeGap = 2min;
-inline constexpr size_t kProblemsTrackedMax = 1'000;  // beyond it, those that went away are forgotten at once
+// With more, problems that are gone are forgotten at once.
+inline constexpr size_t kProblemsTrackedMax = 1'000;
 
-// How long a problem is away before its event ends. After a return it is twice the time that it was away.
+// Quiet times: how long a problem must be gone before its event ends. If the problem comes back, the quiet
+// time rises to twice the time that it was gone.
 inline constexpr Duration kEventQuiet = 10s;
 inline constexpr Duration kAlarmQuiet = 75s;
 inline constexpr Duration kBackupQuiet = 45s;  // a new leader reports a failing target after half a minute
 inline constexpr Duration kEventQuietMax = 5min;
-inline constexpr Duration kNewLeaderQuiet = 10s;  // is added until a new leader has heard everybody
+inline constexpr Duration kNewLeaderQuiet = 10s;  // extra time for a new leader to hear from all nodes
 inline constexpr Duration kFlapWriteInterval = 10s;
 
-inline constexpr Duration kOutageMin = 5s;  // beyond two contact timeouts
+// A shorter time without a leader, plus two contact timeouts, is no outage.
+inline constexpr Duration kOutageMin = 5s;
 inline constexpr Duration kNodeMaintenanceMax = 2h;
 
 static_assert(2 * (kOpenEventsMax + 1 + kEndedEventsKept) + kEventsPerWrite < kStoredEventsMax);

@@ -9,8 +9,9 @@
 
 namespace patronus::events {
 
-// A node forgets its drain when it stops, so it keeps a mark in the state, which expires by itself. `left`:
-// of its maintenance; 0 or less if it has none. nullopt if the state says that already.
+// A node forgets that it was drained when it stops, so it keeps a key with a TTL in the state. Returns the
+// write that sets or deletes that key, or nullopt if none is needed. `left` is the node's remaining
+// maintenance time, or at most 0 if it isn't drained.
 [[nodiscard]] std::optional<BatchOp> missing_drain_mark(const StateView& state, const NodeId& node,
                                                         Duration left);
 
@@ -18,7 +19,8 @@ namespace patronus::events {
   return subject.kind == contract::SubjectKind::kNode || subject.kind == contract::SubjectKind::kBalancer;
 }
 
-// A load balancer with the name of a node is on that node's machine.
+// True if the subject is a drained node, or a load balancer with that node's name, which runs on the same
+// machine.
 [[nodiscard]] bool is_drained(const StateView& state, const contract::EventSubject& subject);
 
 }  // namespace patronus::events

@@ -54,14 +54,14 @@ ClusterEvent outage_between(const LeaderChange& before, const LeaderChange& chan
 
 }  // namespace
 
-struct Recorder::Look {
+struct Recorder::Tick {
   const RecordingNode& node;
   Scan findings;
   AlarmContext& context;
   std::map<std::string, StoredEvent> open = {};  // by identity
   std::set<std::string> seen = {};               // identities
 
-  // The problem may last although it isn't seen.
+  // True if the problem can't be observed at the moment, so it may still exist.
   [[nodiscard]] bool is_hidden(const ClusterEvent& event) const {
     if (event.subject.kind == SubjectKind::kNode) return findings.unheard.contains(event.subject.id);
     return context.is_hidden(event);
@@ -72,8 +72,8 @@ struct Recorder::Look {
 };
 
 std::optional<BatchOp> Recorder::look(const RecordingNode& node, const Scanner& scanner) {
-  const bool has_stalled = node.now > next_look_ + limits::kEventStall;
-  next_look_ = node.now + limits::kRecorderInterval;
+  const bool has_stalled = node.now > next_tick_ + limits::kEventStall;
+  next_tick_ = node.now + limits::kRecorderInterval;
   const Term term = node.state.base().term;
   if (node.silence >= shortest_outage(node.contact_timeout)) silence_ = {term, node.now - node.silence};
   const Term led = node.leads && node.is_current ? term : Term{};
@@ -99,7 +99,8 @@ std::optional<BatchOp> Recorder::look(const RecordingNode& node, const Scanner& 
   return batch;
 }
 
-// A leader that has just been started doesn't know how long there was none. A node that has waited does.
+// Records past outages. Every node does this, because a leader that has just started doesn't know how long
+// the cluster had none, while a node that kept running does.
 void Recorder::add_outages(const RecordingNode& node, EventWrite& write) {
   const std::vector<LeaderChange> changes = node.state.history().changes;
   bool is_any = false;
@@ -121,34 +122,34 @@ void Recorder::add_outages(const RecordingNode& node, EventWrite& write) {
 }
 
 void Recorder::follow_problems(const RecordingNode& node, const Scanner& scanner, EventWrite& write) {
-  Look look{node, scanner.findings(), *scanner.context};
+  Tick tick{node, scanner.findings(), *scanner.context};
   SubjectIds subjects;
   for (StoredEvent& stored : open_events(node.state)) {
     const std::string identity = identity_of(stored.event);
-    // An earlier leader has seen it until now, for all that this one knows.
+    // Assume that the previous leader saw the problem until now.
     tracks_.try_emplace(identity, Track{.seen = node.now, .flaps = stored.event.flaps});
-    look.context.note_cause(stored.event);
+    tick.context.note_cause(stored.event);
     subjects.insert(stored.event.subject.id);
-    look.open.emplace(identity, std::move(stored));
+    tick.open.emplace(identity, std::move(stored));
   }
   if (node.now >= next_alarms_) {
     const size_t seconds = std::min(scanner.rows / limits::kSitesPerSecond, limits::kAlarmScanSecondsMax);
     next_alarms_ = node.now + std::chrono::seconds(seconds);
     alarms_ = scanner.alarms(subjects);
   }
-  for (const ClusterEvent& alarm : alarms_.problems) look.context.note_cause(alarm);
-  take(look.findings, SubjectKind::kCluster, look);
-  take(alarms_, SubjectKind::kNetwork, look);
+  for (const ClusterEvent& alarm : alarms_.problems) tick.context.note_cause(alarm);
+  take(tick.findings, SubjectKind::kCluster, tick);
+  take(alarms_, SubjectKind::kNetwork, tick);
 
   // The cluster's own events come first, if they don't all fit into one write.
   for (const bool of_network : {false, true}) {
     for (auto& [identity, track] : tracks_) {
-      const auto open = look.open.find(identity);
-      const bool is_open = open != look.open.end();
+      const auto open = tick.open.find(identity);
+      const bool is_open = open != tick.open.end();
       if ((is_open ? open->second.event : track.event).subject.is_of_network() != of_network) continue;
-      track.is_present = look.seen.contains(identity);
+      track.is_present = tick.seen.contains(identity);
       if (is_open) {
-        continue_event(open->second, track, look, write);
+        continue_event(open->second, track, tick, write);
       } else if (track.is_due && !write.is_full()) {
         write.begin(track.event, first_quiet(track.event));
       }
@@ -157,46 +158,46 @@ void Recorder::follow_problems(const RecordingNode& node, const Scanner& scanner
   const bool are_many = tracks_.size() > limits::kProblemsTrackedMax;
   std::erase_if(tracks_, [&](const auto& entry) {
     const Track& track = entry.second;
-    if (look.open.contains(entry.first) || track.is_present || track.is_due) return false;
+    if (tick.open.contains(entry.first) || track.is_present || track.is_due) return false;
     return are_many || track.has_event || node.now - track.seen > limits::kEventEpisodeGap;
   });
 }
 
-void Recorder::take(const Scan& scan, SubjectKind whole, Look& look) {
-  const auto has_place = [&](const std::string& identity) {
+void Recorder::take(const Scan& scan, SubjectKind whole, Tick& tick) {
+  const auto has_slot = [&](const std::string& identity) {
     const auto track = tracks_.find(identity);
-    return look.open.contains(identity) || (track != tracks_.end() && track->second.is_due);
+    return tick.open.contains(identity) || (track != tracks_.end() && track->second.is_due);
   };
-  size_t places = 0;
+  size_t slots = 0;
   for (const auto& [identity, track] : tracks_) {
-    const auto open = look.open.find(identity);
-    const ClusterEvent& event = open != look.open.end() ? open->second.event : track.event;
+    const auto open = tick.open.find(identity);
+    const ClusterEvent& event = open != tick.open.end() ? open->second.event : track.event;
     const bool is_of_whole = event.subject.is_of_network() == (whole == SubjectKind::kNetwork);
-    if (is_of_whole && has_place(identity) && !event.code.starts_with("more_")) ++places;
+    if (is_of_whole && has_slot(identity) && !event.code.starts_with("more_")) ++slots;
   }
   size_t rest = scan.left_out;
   EventSeverity severity = EventSeverity::kWarning;
   for (const ClusterEvent& problem : scan.problems) {
     const std::string identity = identity_of(problem);
-    if (look.seen.contains(identity) || look.is_planned(problem)) continue;
-    if (!has_place(identity)) {
-      if (look.context.is_consequence(problem)) continue;
-      if (++places > limits::kOpenEventsMax) {
+    if (tick.seen.contains(identity) || tick.is_planned(problem)) continue;
+    if (!has_slot(identity)) {
+      if (tick.context.is_consequence(problem)) continue;
+      if (++slots > limits::kOpenEventsMax) {
         ++rest;
         severity = std::max(severity, problem.severity);
         continue;
       }
     }
-    see(problem, look);
+    observe(problem, tick);
   }
-  if (rest > 0) see(rest_of(whole, rest, severity), look);
+  if (rest > 0) observe(rest_of(whole, rest, severity), tick);
 }
 
-void Recorder::see(const ClusterEvent& problem, Look& look) {
-  const Instant now = look.node.now;
+void Recorder::observe(const ClusterEvent& problem, Tick& tick) {
+  const Instant now = tick.node.now;
   const std::string identity = identity_of(problem);
-  const bool is_open = look.open.contains(identity);
-  look.seen.insert(identity);
+  const bool is_open = tick.open.contains(identity);
+  tick.seen.insert(identity);
   Track& track = tracks_[identity];
   if (track.has_event && !is_open) track = {};
   contract::Time began = track.event.began_at;
@@ -207,11 +208,11 @@ void Recorder::see(const ClusterEvent& problem, Look& look) {
       track.quiet = std::max(track.quiet, quiet_after(now - track.seen));
     }
     track.since = now;
-    track.hold_down = hold_down_of(problem, look);
-    // A node may be restarted on purpose as often as anybody likes.
+    track.hold_down = hold_down_of(problem, tick);
+    // Planned restarts don't count as repeated episodes, however often they happen.
     if (!is_open && !track.is_due && track.hold_down > limits::kEventHoldDown) track.episodes = 0;
     if (track.episodes++ == 0)
-      began = problem.began_at.unix_ms > 0 ? problem.began_at : contract::Time{look.node.wall_ms};
+      began = problem.began_at.unix_ms > 0 ? problem.began_at : contract::Time{tick.node.wall_ms};
   }
   track.event = problem;
   track.event.began_at = began;
@@ -222,33 +223,33 @@ void Recorder::see(const ClusterEvent& problem, Look& look) {
       track.is_due || now - track.since >= track.hold_down || track.episodes >= limits::kEventEpisodes;
 }
 
-Duration Recorder::hold_down_of(const ClusterEvent& problem, const Look& look) const {
-  if (!is_machine(problem.subject)) return look.context.hold_down(problem);
+Duration Recorder::hold_down_of(const ClusterEvent& problem, const Tick& tick) const {
+  if (!is_machine(problem.subject)) return tick.context.hold_down(problem);
   // A node drains before it stops, unless it fails.
   const auto drain =
       tracks_.find(identity_of({.code = "drains", .subject = {SubjectKind::kNode, problem.subject.id}}));
   const bool was_stopped =
-      drain != tracks_.end() && look.node.now - drain->second.seen <= limits::kEventHoldDown;
-  if (was_stopped && look.findings.is_upgrading) return limits::kUpgradeHoldDown;
+      drain != tracks_.end() && tick.node.now - drain->second.seen <= limits::kEventHoldDown;
+  if (was_stopped && tick.findings.is_upgrading) return limits::kUpgradeHoldDown;
   const bool is_usual = was_stopped || problem.code == "drains" || problem.code == "not_ready";
   return is_usual ? limits::kRestartHoldDown : limits::kEventHoldDown;
 }
 
-void Recorder::continue_event(StoredEvent stored, Track& track, const Look& look, EventWrite& write) const {
-  const Instant now = look.node.now;
+void Recorder::continue_event(StoredEvent stored, Track& track, const Tick& tick, EventWrite& write) const {
+  const Instant now = tick.node.now;
   ClusterEvent& event = stored.event;
-  const bool is_planned = look.is_planned(event);
+  const bool is_planned = tick.is_planned(event);
   track.has_event = true;
   track.is_due = false;
-  track.is_hidden = !track.is_present && (is_planned || look.is_hidden(event));
+  track.is_hidden = !track.is_present && (is_planned || tick.is_hidden(event));
   if (track.is_hidden) track.seen = now;
   if (write.is_full()) return;
   stored.quiet = std::max(stored.quiet, track.quiet);
   const bool has_flapped = track.flaps > event.flaps && now >= track.written + limits::kFlapWriteInterval;
   event.flaps = std::max(event.flaps, track.flaps);
   if (now - std::max(track.seen, leads_since_ + limits::kNewLeaderQuiet) >= stored.quiet)
-    return write.end(std::move(stored), look.node.wall_ms - in_ms(now - track.seen));
-  // After a maintenance it keeps its mark until the problem is seen again, or it ends.
+    return write.end(std::move(stored), tick.node.wall_ms - in_ms(now - track.seen));
+  // After maintenance, the event stays marked until the problem is seen again or the event ends.
   const bool is_marked = is_planned || (event.in_maintenance && !track.is_present);
   const bool has_risen = track.is_present && track.event.severity > event.severity;
   if (!has_flapped && !has_risen && is_marked == event.in_maintenance) return;

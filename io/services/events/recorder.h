@@ -1,4 +1,6 @@
-// Turns what is wrong into events. It remembers only times, so a new leader continues from the state.
+// Turns problems (findings and alarms) into events in the history. An episode is one uninterrupted appearance
+// of a problem, and a flap is a reappearance. limits.h defines hold-down and quiet times. The recorder keeps
+// only timers in memory, so a new leader continues from the replicated state.
 #pragma once
 
 #include <cstdint>
@@ -20,34 +22,34 @@ struct RecordingNode {
   Instant now;
   int64_t wall_ms = 0;  // the cluster's time
   Duration contact_timeout{};
-  bool is_current = false;  // it hears the leader, and has applied an entry of its term
+  bool is_current = false;  // the node hears the leader and has applied an entry of its term
   bool leads = false;
-  Duration silence{};  // since it has last heard a leader, or was one
+  Duration silence{};  // the time since the node last heard a leader or was the leader
 };
 
 class Recorder {
  public:
-  [[nodiscard]] bool is_due(Instant now) const { return now >= next_look_; }
-  // Call it on every node when it is due. Only the leader asks the surveyor.
+  [[nodiscard]] bool is_due(Instant now) const { return now >= next_tick_; }
+  // Call it on every node when is_due(). Returns the write to submit, if any. Only the leader uses `scanner`.
   [[nodiscard]] std::optional<BatchOp> look(const RecordingNode& node, const Scanner& scanner);
 
  private:
   // A problem that was seen lately, or has an open event.
   struct Track {
-    contract::ClusterEvent event = {};  // as last seen, with the first begin
-    Instant since = {};                 // when it last came
-    Instant seen = {};                  // or could not be ruled out
+    contract::ClusterEvent event = {};  // as last seen, but with the start time of the first episode
+    Instant since = {};                 // when the current episode began
+    Instant seen = {};                  // when the problem was last seen, or could not be ruled out
     Instant written = {};
     Duration hold_down{};
     Duration quiet{};
     uint64_t episodes = 0;
     uint64_t flaps = 0;
     bool is_present = false;
-    bool is_hidden = false;  // it isn't seen, but may last
-    bool has_event = false;  // or had one
+    bool is_hidden = false;  // the problem can't be observed, so it may still exist
+    bool has_event = false;  // the problem has or had an event
     bool is_due = false;     // it becomes an event, even if it goes away before that can be written
   };
-  struct Look;
+  struct Tick;
   struct Silence {
     Term after;  // the last term that this node knew
     Instant since;
@@ -55,21 +57,21 @@ class Recorder {
 
   void add_outages(const RecordingNode& node, EventWrite& write);
   void follow_problems(const RecordingNode& node, const Scanner& scanner, EventWrite& write);
-  void take(const Scan& scan, contract::SubjectKind whole, Look& look);
-  void see(const contract::ClusterEvent& problem, Look& look);
-  [[nodiscard]] Duration hold_down_of(const contract::ClusterEvent& problem, const Look& look) const;
-  void continue_event(StoredEvent stored, Track& track, const Look& look, EventWrite& write) const;
+  void take(const Scan& scan, contract::SubjectKind whole, Tick& tick);
+  void observe(const contract::ClusterEvent& problem, Tick& tick);
+  [[nodiscard]] Duration hold_down_of(const contract::ClusterEvent& problem, const Tick& tick) const;
+  void continue_event(StoredEvent stored, Track& track, const Tick& tick, EventWrite& write) const;
 
-  Instant next_look_;
-  Term term_;                            // that this node leads; 0: none
-  Instant leads_since_;                  // without a pause
+  Instant next_tick_;
+  Term term_;                            // the term in which this node is the leader; 0: none
+  Instant leads_since_;                  // reset after a stall
   std::map<std::string, Track> tracks_;  // by identity
-  Scan alarms_;                          // the latest
+  Scan alarms_;                          // the result of the latest alarm scan
   Instant next_alarms_;
-  Term outages_checked_;            // up to this term
-  std::optional<Silence> silence_;  // the latest long one
-  Index written_after_;             // the head's revision, when the last write was made
-  Instant next_write_;              // if that hasn't changed
+  Term outages_checked_;            // outages are recorded up to this term
+  std::optional<Silence> silence_;  // the latest long period without a leader
+  Index written_after_;             // the head's revision on which the last write was based
+  Instant next_write_;              // when to retry if the head still has that revision
 };
 
 }  // namespace patronus::events

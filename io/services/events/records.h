@@ -1,4 +1,6 @@
-// The history of findings and alarms, as keys of the state. Only the recorder writes events.
+// The event history as keys of the replicated state. An event records one problem (a finding or an alarm)
+// from its beginning to its end, and is open in between. The head is the key that lists the open events. Only
+// the recorder writes events.
 #pragma once
 
 #include <cstdint>
@@ -19,15 +21,15 @@ inline constexpr std::string_view kHeadKey = "head";
 // Every write of events replaces the head, on condition that it is unchanged.
 struct Head {
   uint64_t sequence = 0;            // rises with every begin, end or other change of an event
-  Index outage = {};                // the change of leader that ended the latest recorded outage
+  Index outage = {};                // the log index of the leader change after the last recorded outage
   std::vector<uint64_t> open = {};  // the numbers of the open events
-  Index revision = {};              // of the key; 0: nothing was ever recorded
+  Index revision = {};              // the head key's revision; 0: nothing was ever recorded
 };
 
 struct StoredEvent {
-  uint64_t number = 0;                // the sequence number of its begin
-  uint64_t ended = 0;                 // of its end; 0: it is open
-  Duration quiet{};                   // it ends when its problem has been away for so long
+  uint64_t number = 0;                // Head::sequence when the event began
+  uint64_t ended = 0;                 // Head::sequence when it ended; 0: it is open
+  Duration quiet{};                   // the event ends when its problem has been gone for this long
   contract::ClusterEvent event = {};  // without the acknowledgement, which has its own key
 };
 
@@ -40,20 +42,22 @@ struct StoredEvent {
 [[nodiscard]] Head head_of(const StateView& state);
 [[nodiscard]] std::optional<StoredEvent> stored_event(const StateView& state, uint64_t number);
 [[nodiscard]] std::optional<StoredEvent> event_with_id(const StateView& state, std::string_view id);
-// Both in the order in which they were recorded. To read all takes up to a millisecond.
+// Both return the events in the order in which they were recorded. Reading all events takes up to a
+// millisecond.
 [[nodiscard]] std::vector<StoredEvent> all_events(const StateView& state);
 [[nodiscard]] std::vector<StoredEvent> open_events(const StateView& state);
-// With its acknowledgement.
+// Returns the event as the API shows it, including its acknowledgement.
 [[nodiscard]] contract::ClusterEvent body_of(const StateView& state, StoredEvent stored);
 
-// Equal for events about the same problem. Of those, at most one is open.
+// Returns a key that is equal for all events about the same problem. At most one of those events is open.
 [[nodiscard]] std::string identity_of(const contract::ClusterEvent& event);
 [[nodiscard]] std::string new_event_id(const contract::ClusterEvent& event, uint64_t number);
 
-// A lost majority can't be written while it lasts. The next leader records it, begun and ended at once. Its
-// id follows from the last leader before it, so nodes know it meanwhile.
+// Returns the event id for a loss of quorum. Nothing can be written during the outage, so the event is
+// recorded afterwards. The id derives from the last leader before the outage, so nodes can already use it in
+// notifications.
 [[nodiscard]] std::string id_of_outage_after(const LeaderChange& last);
-// A shorter time without a leader is an election, and no event.
+// Returns the minimum length of an outage. A shorter time without a leader is a normal election.
 [[nodiscard]] Duration shortest_outage(Duration contact_timeout);
 
 }  // namespace patronus::events

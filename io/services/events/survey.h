@@ -1,5 +1,5 @@
-// What the leader sees to be wrong at one moment: the cluster's findings, or the bundled application's
-// alarms.
+// The recorder's input. A scan lists the problems that the leader sees at one moment: either the cluster's
+// findings or the alarms of the bundled application (the SD-WAN).
 #pragma once
 
 #include <cstddef>
@@ -18,10 +18,10 @@ namespace patronus::events {
 using SubjectIds = std::set<std::string, std::less<>>;
 
 struct Scan {
-  // The most serious first. They have no id, and a begin only if that is known.
+  // The most serious problem comes first. The entries have no id, and a start time only if it is known.
   std::vector<contract::ClusterEvent> problems = {};
-  size_t left_out = 0;        // further ones
-  SubjectIds unheard = {};    // nodes whose problems can't be known
+  size_t left_out = 0;        // the number of problems that were omitted
+  SubjectIds unheard = {};    // the unreachable nodes, whose problems are unknown
   bool is_upgrading = false;  // the nodes run different programs, or the cluster's version is held
 };
 
@@ -32,12 +32,12 @@ class AlarmContext {
 
   // Called first, with each open event and each present alarm.
   virtual void note_cause(const contract::ClusterEvent&) {}
-  // It follows from another problem, and so gets no event.
+  // True if the alarm is caused by another problem, and so gets no event.
   [[nodiscard]] virtual bool is_consequence(const contract::ClusterEvent&) const { return false; }
-  // It may last although it isn't seen.
+  // True if the problem can't be observed at the moment, so it may still exist.
   [[nodiscard]] virtual bool is_hidden(const contract::ClusterEvent&) const { return false; }
   [[nodiscard]] virtual bool is_planned(const contract::ClusterEvent&) const { return false; }
-  // How long it lasts before it is an event.
+  // Returns how long the problem must last before it becomes an event.
   [[nodiscard]] virtual Duration hold_down(const contract::ClusterEvent&) const {
     return limits::kEventHoldDown;
   }
@@ -45,10 +45,11 @@ class AlarmContext {
 
 struct Scanner {
   std::function<Scan()> findings;
-  // Leaves out no alarm about these subjects, and has more than limits::kOpenEventsMax others if it does.
+  // Returns all alarms about the given subjects. It may omit other alarms, but only after returning more than
+  // limits::kOpenEventsMax of them.
   std::function<Scan(const SubjectIds&)> alarms;
   std::unique_ptr<AlarmContext> context;
-  size_t rows = 0;  // that `alarms` looks at
+  size_t rows = 0;  // the number of table rows that `alarms` scans
 };
 
 }  // namespace patronus::events

@@ -12,7 +12,7 @@ namespace {
 
 using events::StoredEvent;
 
-// Several clusters may share a receiver.
+// The key begins with the cluster's id, because several clusters may share a receiver.
 std::string alert_key(const std::string& cluster, const std::string& rest) {
   return cluster.substr(0, 8) + "-" + rest;
 }

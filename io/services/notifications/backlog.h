@@ -1,4 +1,5 @@
-// Finds out what a target has not heard yet.
+// Computes the notifications that a target has not received yet. records.h defines target, outbox and
+// progress.
 #pragma once
 
 #include <cstddef>
@@ -10,10 +11,11 @@
 
 namespace patronus::notify {
 
-// The history's event for a lost majority. Targets hear of it through the record of outages instead.
+// The event code for a loss of quorum. These events are skipped, because targets are notified from the
+// Outages record instead.
 inline constexpr const char* kOutageCode = "no_quorum";
 
-// What there is to tell.
+// A snapshot of everything that notifications are made from.
 struct Happenings {
   std::string cluster = {};
   std::vector<events::StoredEvent> events = {};
@@ -22,12 +24,13 @@ struct Happenings {
 };
 [[nodiscard]] Happenings happenings_in(const StateView& state);
 
-// The progress after the present outbox was delivered. Its outbox has the next notifications: ends before
-// begins, and at most `count_max`, which must be 2 or more.
+// Returns the progress that follows once the current outbox is delivered. Its outbox has the next
+// notifications, resolved ones first, and at most `count_max`, which must be 2 or more.
 [[nodiscard]] Progress advanced(Progress progress, const Target& target, const Happenings& happenings,
                                 size_t count_max);
 
-// The begins of all open events that the target knows, for a repeat.
+// Returns a firing notification for each alert that the target has received and that isn't resolved yet.
+// Alertmanager needs these repeated.
 [[nodiscard]] std::vector<Notification> still_firing(const Progress& progress, const Happenings& happenings);
 
 [[nodiscard]] Notification begin_of(const Outage& outage, const std::string& cluster);

@@ -22,7 +22,7 @@ namespace {
 
 using TargetError = std::optional<std::string>;
 
-// Without a fragment, and with the scheme and the host in lower case.
+// After normalize_target_url(), the URL has no fragment, and its scheme and host are in lower case.
 struct TargetUrl : Url {
   using Url::Url;
   std::string host;
@@ -52,7 +52,7 @@ TargetError normalize_target_url(TargetUrl& url) {
   return std::nullopt;
 }
 
-Kind kind_shown_by(const TargetUrl& url) {
+Kind detect_target_kind(const TargetUrl& url) {
   if (url.is_mail()) return Kind::kMail;
   if (url.host == "hooks.slack.com" && url.rest.starts_with("/services/")) return Kind::kSlack;
   if (url.is_below("webhook.office.com") || url.is_below("api.powerplatform.com")) return Kind::kTeams;
@@ -119,13 +119,13 @@ TargetError check_target_secrets(Kind kind, const TargetUrl& url, const Access& 
   if (kind == Kind::kWebhook && access.token.starts_with(kKeyPrefix) &&
       json::base64_decode(access.token.substr(kKeyPrefix.size())).value_or("").empty())
     return "the whsec_ prefix must be followed by a Base64-encoded key";
-  // The rest of the limit is for a key that the node adds.
+  // Reserve 64 bytes for a signing key that the node may add.
   if (serialized(access).size() + 64 > limits::kWrappedPlainBytesMax)
     return "the URL and credentials are too long";
   return std::nullopt;
 }
 
-// Also takes "Name <address>".
+// Validates an email address and stores it in `address`. Also accepts "Name <address>".
 TargetError take_mail_address(std::string_view typed, std::string& address) {
   address = without_stray_spaces(typed);
   if (const size_t open = address.find('<'); open != std::string::npos && address.ends_with('>'))
@@ -168,7 +168,7 @@ Result<NewTarget> new_target(const contract::DesiredNotifyTarget& desired) {
         "underscores");
   TargetUrl url(without_stray_spaces(desired.url));
   if (TargetError error = normalize_target_url(url)) return Error::invalid(*error);
-  target.kind = desired.kind.empty() ? kind_shown_by(url) : kind_named(desired.kind);
+  target.kind = desired.kind.empty() ? detect_target_kind(url) : kind_named(desired.kind);
   if (url.is_mail() != (target.kind == Kind::kMail))
     return Error::invalid(
         "mail targets require an smtp:// or smtps:// URL; all other kinds require https:// or http://");

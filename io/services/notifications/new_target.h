@@ -1,4 +1,4 @@
-// Checks a target as an administrator has typed it.
+// Validates and normalizes a notification target that an administrator wants to add.
 #pragma once
 
 #include <string>
@@ -10,8 +10,8 @@
 namespace patronus::notify {
 
 struct NewTarget {
-  Target target;  // without what depends on the cluster, such as the encrypted access
-  Access access;  // a webhook's key may still be missing
+  Target target;  // the caller adds the cluster's id and the encrypted secrets
+  Access access;  // a webhook's signing key may still be missing
 };
 
 // The error says what to change, and repeats no secret.

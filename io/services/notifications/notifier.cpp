@@ -13,7 +13,8 @@
 namespace patronus::notify {
 namespace {
 
-// Tells the notifier's tickets from those of clients' requests, which count from 1.
+// This bit distinguishes the notifier's request ids (tickets) from those of clients' requests, which count
+// from 1.
 constexpr uint64_t kNotifierTicket = uint64_t{1} << 63U;
 
 }  // namespace
@@ -54,7 +55,8 @@ std::vector<BatchOp> Notifier::step(bool leads, Now now) {
   return std::exchange(writes_, {});
 }
 
-// The state of a restored or forked node has the id of the original until its first entry is applied.
+// Skips targets that belong to another cluster id. The id comes from the gateway, because the state of a
+// restored or forked node has the original's id until its first entry is applied.
 void Notifier::follow_targets() {
   std::map<Index, Channel> present;
   for (Target& target : targets_in(node_.state)) {
@@ -151,7 +153,8 @@ void Notifier::refill_outbox(Channel& channel, const Stored<Progress>& progress,
   channel.next_write = now.mono + kWriteTimeout;
 }
 
-// Both go on during a pause, or the other side would draw wrong conclusions.
+// Sends heartbeats and Alertmanager's repeats. Both continue during a pause, or the receiver would assume a
+// dead cluster or a resolved alert.
 void Notifier::beat(Channel& channel, const Progress& progress, Now now) {
   if (now.mono < channel.next_beat) return;
   if (channel.target.kind == Kind::kHeartbeat) return send(channel, Purpose::kBeat, {}, now);

@@ -1,5 +1,6 @@
-// A node's part in notifications. The leader delivers each target's outbox, and calls the heartbeats. A node
-// without a majority reports that itself. It is pure, and does nothing while there is no target.
+// Sends notifications (records.h defines the terms). The leader delivers each target's outbox and sends the
+// heartbeats. A node that has lost quorum reports that itself. The class does no I/O of its own, and is idle
+// while there is no target.
 #pragma once
 
 #include <cstddef>
@@ -28,7 +29,7 @@ class Notifier {
   // Returns what the node must write. `leads`: this node is the leader, and has applied all that is
   // committed.
   [[nodiscard]] std::vector<BatchOp> step(bool leads, Now now);
-  // Returns false if the response is to a request of somebody else.
+  // Handles the response to a delivery. Returns false if the notifier didn't make the request.
   bool take(const WebAnswer& answer, Now now);
 
  private:
@@ -36,21 +37,22 @@ class Notifier {
   struct Delivery {
     uint64_t ticket = 0;
     Purpose purpose = Purpose::kOutbox;
-    size_t count = 0;  // of its notifications
+    size_t count = 0;  // the number of notifications in the request
   };
-  // What this process knows about one target. It has at most one request under way.
+  // The in-memory delivery state of one target. At most one request is in flight for each target.
   struct Channel {
     Target target;
     std::optional<Delivery> delivery = {};
-    std::optional<std::string> result = {};  // of the last delivery, until it is stored; empty: a success
+    std::optional<std::string> result = {};  // the last delivery's error until it is stored; empty: success
     Duration retry_delay{};
     Instant next_try = {};
     Instant next_beat = {};
-    Index outbox = {};     // the revision of the progress that the following members are about
-    size_t delivered = 0;  // so many of its notifications
+    Index outbox = {};     // the revision of the Progress key to which the members below refer
+    size_t delivered = 0;  // how many notifications of that outbox are delivered
     Instant next_write = {};
-    std::optional<Instant> waiting_since = {};  // notifications that aren't in the outbox yet
-    uint64_t settled = 0;                       // the `happenings_version_` at which none was waiting
+    // Since when new notifications have waited to enter the outbox.
+    std::optional<Instant> waiting_since = {};
+    uint64_t settled = 0;  // the last happenings_version_ that had nothing new to send
   };
 
   void follow_targets();
@@ -67,7 +69,7 @@ class Notifier {
   OutageWatch outages_;
   std::map<Index, Channel> channels_;  // by the revision that created the target
   Happenings happenings_;
-  std::vector<Index> happenings_revisions_;  // of the keys that `happenings_` were read from
+  std::vector<Index> happenings_revisions_;  // the revisions of the keys that happenings_ was read from
   uint64_t happenings_version_ = 0;
   std::vector<BatchOp> writes_;
   uint64_t requests_ = 0;

@@ -15,7 +15,8 @@
 namespace patronus::notify {
 namespace {
 
-// One of another format or cluster, or with a wrong checksum, is ignored.
+// A node's on-disk record of the outage that it has reported. A note with another format or cluster, or with
+// a wrong checksum, is ignored.
 struct OutageNote {
   uint32_t format = 1;
   std::string cluster = {};
@@ -40,7 +41,7 @@ uint64_t next_outage_number(const StateView& state) {
   return highest + 1;
 }
 
-// The other nodes may well go on without this one.
+// Describes the outage from this node's view. The other nodes may still have a quorum without it.
 std::string outage_text(const Status& status) {
   if (status.writes == WriteService::kDisksFull)
     return "writes are unavailable: a majority of the nodes have full disks or are lagging";
@@ -55,7 +56,8 @@ std::string outage_text(const Status& status) {
          " are required. Either writes are unavailable or this node is isolated";
 }
 
-// The event is named after the last leader before the outage. This node may already know the next one.
+// Returns the outage's event id, which derives from the last leader before the outage. This node may already
+// know a later leader.
 std::string event_of_outage(const StateView& state, int64_t began_ms) {
   const std::vector<LeaderChange> leaders = state.history().changes;
   if (leaders.empty()) return "";
@@ -64,8 +66,9 @@ std::string event_of_outage(const StateView& state, int64_t began_ms) {
   return events::id_of_outage_after(before != leaders.end() ? *before : leaders.front());
 }
 
-// A leader that was just started can't know how long there was none. But lease time has stood still since the
-// last entry and wall time has not, which gives an upper bound. A single voter can't have reported anything.
+// Finds the latest outage in the leader history. A leader that has just started can't know its length, but
+// lease time stops without a leader and wall time doesn't, which gives an upper bound. With a single voter,
+// no node can have reported an outage.
 std::optional<Outage> last_outage_in_history(const StateView& state, Duration shortest) {
   if (state.members().configuration().voters() < 2) return std::nullopt;
   const std::vector<LeaderChange> changes = state.history().changes;
@@ -182,7 +185,7 @@ std::optional<BatchOp> OutageWatch::orphaned_end(int64_t since_ms, Now now) {
     since_ms = std::max(since_ms, recorded.ended_ms);
   std::optional<Outage> outage =
       last_outage_in_history(state, events::shortest_outage(node_.gateway.contact_timeout()));
-  // Nobody can begin a pause during an outage, so the pause covers all of it if it covers its end.
+  // A pause can't begin during an outage, so a pause that covers the end of the outage covers all of it.
   if (!outage || outage->ended_ms <= since_ms ||
       stored<QuietTime>(state, kQuietKey).covers(outage->ended_ms, outage->ended_ms)) {
     leader_changes_checked_ = state.leader_changes();
@@ -194,8 +197,8 @@ std::optional<BatchOp> OutageWatch::orphaned_end(int64_t since_ms, Now now) {
   return record(std::move(*outage), now);
 }
 
-// It waits until orphaned_end() has nothing to record, since that needs the number that the reporter has
-// used.
+// Waits until orphaned_end() has nothing to record, because that record needs the number that the reporting
+// node has used.
 std::optional<BatchOp> OutageWatch::skipped_number(const Happenings& happenings, Now now) {
   if (leader_changes_checked_ != node_.state.leader_changes() || now.mono < next_write_) return std::nullopt;
   uint64_t last_end = 0;

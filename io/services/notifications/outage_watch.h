@@ -1,6 +1,8 @@
-// Notices that this node has no majority, and records the outage when it is over. Nothing can be written
-// meanwhile, so each node works from its own state. A node keeps a note of its report on its disk, because
-// the others may never learn of it, and a node that was cut off for long restarts in order to catch up.
+// Detects that this node has lost quorum, and records the outage when it is over. Nothing can be written to
+// the log meanwhile, so each node works from its own state. A report is a notification about the outage.
+//
+// A node stores a note of its report on its disk, because the other nodes may never learn of the report, and
+// a node that was isolated for long restarts in order to catch up.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +15,8 @@
 
 namespace patronus::notify {
 
-// The cluster's time. Without a leader that may be as old as this node's last entry, so the machine's clock
-// counts if it is later.
+// Returns the cluster's time in Unix milliseconds. Without a leader, that time may be as old as the last
+// entry, so the machine's clock is used if it is later.
 [[nodiscard]] int64_t present_ms(const api::View& node, Now now);
 
 class OutageWatch {
@@ -24,13 +26,13 @@ class OutageWatch {
   void observe(const Status& status, Now now);
   // The outage that this node must report now; null if there is none.
   [[nodiscard]] const Outage* to_report() const { return is_due_ ? &*outage_ : nullptr; }
-  // A request about the outage has ended. The target may have got it even if it has failed.
+  // Records that a report has finished. The target may have received it even if the request failed.
   void note_report(const std::string& target, bool is_delivered, Now now);
-  // Call it before each such request.
+  // Call it before sending each report.
   void note_attempt(Now now);
 
-  // The write that ends the outage that this node has reported; nullopt if there is none or it isn't over.
-  // Call it only while no report is under way, so that the all-clear can't overtake one.
+  // Returns the write that ends the outage that this node has reported, or nullopt if there is none or it
+  // isn't over. Call it only while no report is in flight, so that the all-clear can't overtake the report.
   [[nodiscard]] std::optional<BatchOp> own_end(Now now);
   // For the leader: the write that ends an outage between two leaders for which no node has recorded an end.
   // The node that reported it may be dead. Outages that ended before `since_ms` concern no target.
@@ -45,9 +47,9 @@ class OutageWatch {
   [[nodiscard]] std::optional<BatchOp> record(Outage outage, Now now);
 
   const api::View& node_;
-  std::optional<Instant> failing_since_;  // this node has seen no majority that can write since then
+  std::optional<Instant> failing_since_;  // when this node last lost a quorum that can write
   std::optional<Outage> outage_;
-  bool is_due_ = false;  // only with an outage
+  bool is_due_ = false;  // outage_ is set and must be reported now
   std::optional<Instant> last_report_;
   bool has_read_note_ = false;
   bool is_recalled_ = false;  // only an earlier process has reported the outage

@@ -6,7 +6,7 @@
 namespace patronus::notify {
 namespace {
 
-std::string place_of_access(const std::string& name) { return "notification-target:" + name; }
+std::string access_wrapping_context(const std::string& name) { return "notification-target:" + name; }
 
 }  // namespace
 
@@ -60,13 +60,14 @@ bool is_paused(const StateView& state, int64_t now_ms) {
 
 std::string wrapped(const Access& access, const std::string& name, auth::Crypto& crypto) {
   std::string plain = serialized(access);
-  std::string bytes = crypto.wrap(plain, place_of_access(name));
+  std::string bytes = crypto.wrap(plain, access_wrapping_context(name));
   auth::wipe(plain);
   return bytes;
 }
 
 std::optional<Access> access_to(const Target& target, auth::Crypto& crypto) {
-  const std::optional<std::string> plain = crypto.unwrap(target.wrapped_access, place_of_access(target.name));
+  const std::optional<std::string> plain =
+      crypto.unwrap(target.wrapped_access, access_wrapping_context(target.name));
   return plain ? deserialized<Access>(*plain) : std::nullopt;
 }
 

@@ -1,4 +1,8 @@
-// What the state has about notifications, as keys of kNotificationNamespace.
+// The records of notifications, stored as keys of kNotificationNamespace.
+//
+// A target is a receiver, such as a webhook or a mail server. An alert is one occurrence of a problem, and a
+// notification says that an alert has fired, was raised to critical, or was resolved (an all-clear). Each
+// target has a Progress record, whose outbox holds the next notifications to deliver.
 #pragma once
 
 #include <cstddef>
@@ -20,7 +24,7 @@ namespace patronus::notify {
 
 using Kind = contract::NotifyKind;
 
-// Decoding accepts this much, so that a later release can raise the limits of what it writes.
+// The decoding limits are generous, so that a later release can write larger records.
 inline constexpr size_t kStoredBytesMax = 65'536;
 inline constexpr size_t kStoredItemsMax = 4'096;
 
@@ -51,9 +55,9 @@ struct Target {
   std::string authority = {};
   std::string sender = {};
   std::vector<std::string> recipients = {};
-  std::string cluster = {};  // the id of the only cluster that may send to it
+  std::string cluster = {};  // the id of the only cluster that may notify this target
   int64_t created_ms = 0;
-  // These follow from its key.
+  // These three aren't serialized; they come from the record's key.
   std::string name = {};
   Index created = {};
   Index revision = {};
@@ -109,10 +113,11 @@ struct Notification {
   friend bool operator==(const Notification&, const Notification&) = default;
 };
 
-// The leader writes the outbox before it sends anything, so the next leader repeats exactly the same. The
-// other members say what the target knows once it has the outbox.
+// How far a target has been notified. The leader stores the outbox before it sends anything, so the next
+// leader repeats exactly the same notifications. The other members describe the target's state once the
+// outbox is delivered.
 struct Progress {
-  uint64_t ended_through = 0;  // the sequence number of the last end of an event
+  uint64_t ended_through = 0;  // the sequence number of the last event end that was handled
   Index outages_through = {};
   std::vector<Alert> firing = {};
   std::vector<Notification> outbox = {};
@@ -126,7 +131,7 @@ struct Progress {
   friend bool operator==(const Progress&, const Progress&) = default;
 };
 
-// As in contract::NotifyTarget.
+// The delivery status of a target. The times are Unix milliseconds, or 0 for never.
 struct TargetHealth {
   int64_t delivered_ms = 0;
   int64_t failing_since_ms = 0;
@@ -139,8 +144,8 @@ struct TargetHealth {
   }
 };
 
-// Under kPauseKey the present pause. Under kQuietKey the last one, also when it is over: no target hears of
-// an event that began and ended within it.
+// A pause of notifications. kPauseKey holds the current pause. kQuietKey holds the latest pause even after it
+// is over, because targets aren't notified of events that began and ended within it.
 struct QuietTime {
   int64_t since_ms = 0;
   int64_t until_ms = 0;
@@ -158,14 +163,14 @@ struct QuietTime {
 
 // A time in which a node, or the whole cluster, had no majority. It is recorded when it is over.
 struct Outage {
-  uint64_t number = 0;  // follows the highest recorded or skipped one, so all nodes know it beforehand
-  Index recorded = {};  // rises from each record to the next
+  uint64_t number = 0;  // the highest recorded or skipped number plus 1, so all nodes agree on it
+  Index recorded = {};  // the applied index when the outage was recorded
   std::string event = {};
   std::string code = {};
   std::string text = {};
   int64_t began_ms = 0;
   int64_t ended_ms = 0;
-  std::vector<std::string> told = {};  // the targets that have heard of its begin
+  std::vector<std::string> told = {};  // the targets that were notified of the outage's beginning
 
   void serialize(auto& ar) {
     ar(number);
@@ -180,8 +185,8 @@ struct Outages {
   std::vector<Outage> all = {};
   // A node that was cut off may have used a number, and been lost before it could record that. So a number
   // is skipped whenever a silent node is back or removed.
-  uint64_t skipped = 0;      // the last such number
-  uint64_t skipped_for = 0;  // the sequence number of that event's end
+  uint64_t skipped = 0;      // the last skipped number
+  uint64_t skipped_for = 0;  // the sequence number at which that node's "silent" event ended
 
   void serialize(auto& ar) {
     ar(all, kStoredItemsMax, 1);
@@ -208,7 +213,7 @@ template <typename Record>
 // Builds a batch on the keys of notifications.
 class Batch {
  public:
-  // Revision 0: the key must not exist.
+  // Makes the batch conditional on the key's revision. With revision 0, the key must not exist.
   Batch& unchanged(std::string_view prefix, std::string_view name, Index revision);
   template <typename Record>
   Batch& put(std::string_view prefix, std::string_view name, const Record& record) {
@@ -222,21 +227,21 @@ class Batch {
   BatchOp op_{std::string(kNotificationNamespace), {}, {}, std::nullopt};
 };
 
-// Ordered by name.
+// Returns all targets, sorted by name.
 [[nodiscard]] std::vector<Target> targets_in(const StateView& state);
 [[nodiscard]] std::string cluster_of(const StateView& state);
-// A write by which a restored or recovered cluster takes over the targets of those that it continues; nullopt
-// if there are none. A fork continues no cluster.
+// Returns the write by which a restored or recovered cluster takes over the targets of its predecessors, or
+// nullopt if there are none. A fork has no predecessors.
 [[nodiscard]] std::optional<BatchOp> adopted_targets(const StateView& state);
 [[nodiscard]] bool is_paused(const StateView& state, int64_t now_ms);
 
 [[nodiscard]] std::string wrapped(const Access& access, const std::string& name, auth::Crypto& crypto);
-// nullopt if this node's secrets don't decrypt it.
+// Decrypts the target's secrets. Returns nullopt if this node's cluster secrets can't decrypt them.
 [[nodiscard]] std::optional<Access> access_to(const Target& target, auth::Crypto& crypto);
 // A write that encrypts the targets' secrets with the active cluster secret; nullopt if they are already.
 [[nodiscard]] std::optional<BatchOp> rewrapped_targets(const StateView& state, auth::ClusterSecrets& secrets);
 
-// Adds what the findings about notifications need.
+// Adds the failing and unconfirmed targets to `status`, from which the findings are derived.
 void add_to_status(contract::ClusterStatus& status, const StateView& state, int64_t now_ms);
 
 }  // namespace patronus::notify

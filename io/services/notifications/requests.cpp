@@ -46,7 +46,7 @@ std::string webhook_body(const Message& message) {
   return body;
 }
 
-// As Standard Webhooks 1.0 specifies.
+// Signs the request as specified by Standard Webhooks 1.0.
 void sign_webhook(WebRequest& request, const Message& message, const std::string& secret,
                   auth::Crypto& crypto) {
   const std::optional<std::string> decoded =
@@ -71,7 +71,7 @@ std::string slack_body(const Message& message) {
   return body;
 }
 
-// The stored kind is webhook, so targets that earlier releases have added work too.
+// Discord is recognized by its URL. Its targets are stored with the kind webhook, as in earlier releases.
 bool is_discord_webhook(const std::string& text) {
   const Url url(text);
   const std::string host = "." + url.authority;
@@ -79,7 +79,7 @@ bool is_discord_webhook(const std::string& text) {
          url.rest.starts_with("/api/") && url.rest.contains("/webhooks/");
 }
 
-// Discord takes 2,000 characters, and reads Markdown and mentions outside a code block.
+// Discord accepts at most 2,000 characters, and interprets Markdown and mentions outside a code block.
 std::string discord_body(const Message& message) {
   constexpr size_t kTextBytesMax = 1'980;
   constexpr int kSuppressEmbeds = 4;
@@ -93,7 +93,7 @@ std::string discord_body(const Message& message) {
   return body;
 }
 
-// A TextBlock would read Markdown. A TextRun doesn't.
+// Uses a TextRun, because a TextBlock would interpret Markdown.
 void add_card_line(json::Writer& out, std::string_view text, bool is_title, bool begins_paragraph) {
   out.begin_object().field("type", "RichTextBlock").field("spacing", begins_paragraph ? "Medium" : "None");
   out.begin_array("inlines").begin_object().field("type", "TextRun").field("text", text);
@@ -137,7 +137,7 @@ void add_ntfy_headers(WebRequest& request, const Message& message) {
   if (!message.link().empty()) request.headers.push_back("X-Click: " + message.link());
 }
 
-// Its labels identify an alert, so they must be the same in the all-clear.
+// Alertmanager identifies an alert by its labels, so they must be the same when the alert is resolved.
 void add_prometheus_alert(json::Writer& out, const Message& message, const Notification& notification,
                           int64_t ends_ms) {
   out.begin_object().begin_object("labels").field("alertname", notification.alert.code);
@@ -164,9 +164,9 @@ std::string alertmanager_body(const Message& message) {
   out.begin_array();
   for (const Notification& notification : message.notifications) {
     if (message.is_outdated(notification)) continue;
-    const Duration life = notification.alert.code == kTestCode ? kTestAlertLife : kAlertLife;
+    const Duration ttl = notification.alert.code == kTestCode ? kTestAlertTtl : kAlertTtl;
     add_prometheus_alert(out, message, notification,
-                         notification.is_resolved() ? notification.ended_ms : message.now_ms + in_ms(life));
+                         notification.is_resolved() ? notification.ended_ms : message.now_ms + in_ms(ttl));
     if (notification.change != Change::kRaised) continue;
     Notification warning = notification;
     warning.alert.is_critical = false;

@@ -12,7 +12,8 @@
 
 namespace patronus::notify {
 
-// Standard Webhooks writes a key as this prefix and Base64. Any other text is a key as it is.
+// Standard Webhooks writes a signing key as this prefix followed by Base64. Text without the prefix is used
+// as the key directly.
 inline constexpr std::string_view kKeyPrefix = "whsec_";
 inline constexpr const char* kTestCode = "test";
 inline constexpr const char* kLockedTarget =
@@ -21,7 +22,7 @@ inline constexpr const char* kLockedTarget =
 // nullopt if this node can't decrypt the target's URL.
 [[nodiscard]] std::optional<WebRequest> request_for(const Target& target, const Message& message,
                                                     auth::Crypto& crypto);
-// Why the target has not taken the message; empty if it has.
+// Returns why the delivery failed, or an empty string if it succeeded.
 [[nodiscard]] std::string failure_in(const WebAnswer& answer);
 
 }  // namespace patronus::notify

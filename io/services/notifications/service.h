@@ -1,4 +1,4 @@
-// What the handlers of notifications use and keep.
+// The state that the HTTP handlers for notifications share.
 #pragma once
 
 #include <array>
@@ -10,7 +10,8 @@
 namespace patronus::api {
 
 struct NotificationService : View {
-  // When the tests that are under way end at the latest. Tests must leave a thread to each target.
+  // The deadline of each test notification in flight. Their number is limited so that each target still has a
+  // thread for real deliveries.
   std::array<Instant, notify::kTestsMax> tests_end = {};
 };
 

@@ -107,7 +107,8 @@ std::vector<std::string> paragraphs_of(const Message& message) {
   for (const Notification& notification : message.notifications) {
     if (!message.is_outdated(notification)) current.push_back(&notification);
   }
-  // Each gets at least a headline. The first ones get the details, as long as those fit.
+  // Every notification gets at least a headline. The first notifications also get their details, as long as
+  // those fit.
   std::vector<std::string> paragraphs;
   size_t bytes = 0;
   for (const Notification* notification : current)

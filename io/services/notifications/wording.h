@@ -11,37 +11,38 @@
 
 namespace patronus::notify {
 
-// What one request tells a target.
+// The notifications that one request delivers to a target.
 struct Message {
   std::span<const Notification> notifications;  // empty only for a heartbeat
   std::string cluster;
   std::string public_url;  // may be empty
   int64_t now_ms = 0;
 
-  // It depends only on the notifications.
+  // Returns an id that depends only on the notifications, so a retry has the same id.
   [[nodiscard]] std::string id() const;
-  // The most serious one that fires, or else the first all-clear. There must be a notification.
+  // Returns the most serious firing notification, or else the first resolved one. The message must not be
+  // empty.
   [[nodiscard]] const Notification& foremost() const;
-  // True for a begin whose all-clear is in this message too.
+  // True for a firing notification whose alert is resolved in this same message.
   [[nodiscard]] bool is_outdated(const Notification& notification) const;
-  // To the dashboard's history; empty without a public URL.
+  // Both return a link to the dashboard's history page, or an empty string without a public URL.
   [[nodiscard]] std::string link() const;
   [[nodiscard]] std::string link_to(const Notification& notification) const;
 };
 
-// One line.
+// Returns a one-line title, such as a mail subject.
 [[nodiscard]] std::string title_of(const Message& message);
-// Together at most about 3,500 bytes. They don't have the link.
+// Returns the body's paragraphs, without the link. Together they have at most about 3,500 bytes.
 [[nodiscard]] std::vector<std::string> paragraphs_of(const Message& message);
-// The paragraphs and the link.
+// Returns the whole body: the paragraphs and the link.
 [[nodiscard]] std::string text_of(const Message& message);
 
 // The value of a header, encoded by RFC 2047 if it needs that. `separator` stands between encoded words.
 [[nodiscard]] std::string header_text(std::string_view text, std::string_view separator);
-// With its headers, and with CRLF at the end of each line.
+// Returns the complete email, with headers and with CRLF line ends.
 [[nodiscard]] std::string mail_of(const Message& message, const Target& target);
 
-// The longest beginning of valid UTF-8 that ends with a whole character.
+// Returns the longest prefix of at most `bytes_max` bytes that doesn't split a UTF-8 character.
 [[nodiscard]] std::string_view whole_characters(std::string_view text, size_t bytes_max);
 
 }  // namespace patronus::notify

@@ -37,7 +37,7 @@ contract::SiteInvitationView site_invitation_view(const View& node, const std::s
   return view;
 }
 
-// The ids in ascending order, also of sites that have an agent.
+// Returns the sorted ids of the requested sites, including sites that already have an agent.
 Checked<std::vector<std::string>> sites_to_invite(const Tables& tables,
                                                   const contract::SiteInvitationRequest& request) {
   std::vector<std::string> ids;
@@ -76,8 +76,10 @@ Problem site_invitation_problem(const WriteResult& result) {
                                            "; revoke some with patronusctl site uninvite ID");
 }
 
-// The word that patronusctl site join takes; empty without addresses.
-std::string invitation_word(const contract::SiteInvitationRequest& request, const std::string& secret) {
+// Returns the invitation as `patronusctl site join` accepts it, or an empty string if the request has no
+// addresses.
+std::string encoded_site_invitation(const contract::SiteInvitationRequest& request,
+                                    const std::string& secret) {
   if (request.addresses.empty()) return {};
   return auth::format_site_invitation({secret, request.addresses, request.authorities});
 }
@@ -85,7 +87,7 @@ std::string invitation_word(const contract::SiteInvitationRequest& request, cons
 bool has_usable_authorities(const contract::SiteInvitationRequest& request) {
   if (request.addresses.empty() || request.authorities.empty()) return true;
   const std::string any_secret(auth::kSiteInvitationSecretBytes, '0');
-  const auto parsed = auth::parse_site_invitation(invitation_word(request, any_secret));
+  const auto parsed = auth::parse_site_invitation(encoded_site_invitation(request, any_secret));
   const auto* text = parsed.if_ok();
   return text != nullptr && !text->authorities.empty();
 }
@@ -113,15 +115,15 @@ Step invite_sites(View& node, Call& call, Now now) {
   }
   const std::string secret = node.crypto.random(auth::kSiteInvitationSecretBytes);
   const std::string hash = site_secret_hash(secret, node.crypto);
-  const auto life_ms =
+  const auto ttl_ms =
       static_cast<int64_t>(request.expires_in_seconds.value_or(limits::kSiteInvitationSeconds)) * 1'000;
-  InviteSitesOp op{site_invitation_id(hash), hash, std::move(ids), life_ms,
+  InviteSitesOp op{site_invitation_id(hash), hash, std::move(ids), ttl_ms,
                    inviter_for(node.state, *call.caller)};
   const SiteInvitation planned{hash, op.sites, node.state.applied().next(),
-                               node.cluster_stamp(now).wall_ms + life_ms};
+                               node.cluster_stamp(now).wall_ms + ttl_ms};
   const contract::NewSiteInvitation body{site_invitation_view(node, op.id, planned),
                                          json::base64url_encode(secret), left_out,
-                                         invitation_word(request, secret)};
+                                         encoded_site_invitation(request, secret)};
   return Write{write_by(*call.caller, SiteAgentOp{std::move(op)}),
                [response = respond_with(body, 201)](const WriteResult& result, Now) -> Step {
                  return result.outcome == Outcome::kOk ? Step(response) : site_invitation_problem(result);

@@ -10,7 +10,7 @@
 namespace patronus::api {
 namespace {
 
-constexpr Duration kAgentNewsDelay = std::chrono::milliseconds(100);
+constexpr Duration kAgentChangeDelay = std::chrono::milliseconds(100);
 constexpr Duration kAgentHeartbeatDelay = std::chrono::seconds(2);
 static_assert(limits::kAgentReportsPerEntryMax <= limits::kVerdictsPerEntryMax);
 
@@ -29,28 +29,28 @@ std::vector<Report> take_agent_batch(std::map<Key, Report>& waiting, Key& last) 
 
 }  // namespace
 
-void AgentReports::add(AgentHeartbeat heartbeat, bool is_news, Instant now) {
+void AgentReports::add(AgentHeartbeat heartbeat, bool has_changed, Instant now) {
   AgentHeartbeat& slot = heartbeats_[heartbeat.site];
   slot = std::move(heartbeat);
-  due_ = std::min(due_, now + (is_news ? kAgentNewsDelay : kAgentHeartbeatDelay));
+  due_ = std::min(due_, now + (has_changed ? kAgentChangeDelay : kAgentHeartbeatDelay));
 }
 
 void AgentReports::add(AgentRoute route, Instant now) {
   AgentRoute& slot = routes_[{route.site, route.policy, route.peer}];
   slot = std::move(route);
-  due_ = std::min(due_, now + kAgentNewsDelay);
+  due_ = std::min(due_, now + kAgentChangeDelay);
 }
 
 void AgentReports::add(EndpointVerdict line, Instant now) {
   EndpointVerdict& slot = lines_[{line.site, line.address}];
   slot = std::move(line);
-  due_ = std::min(due_, now + kAgentNewsDelay);
+  due_ = std::min(due_, now + kAgentChangeDelay);
 }
 
 void AgentReports::add(PathVerdict path, Instant now) {
   PathVerdict& slot = paths_[path.key];
   slot = std::move(path);
-  due_ = std::min(due_, now + kAgentNewsDelay);
+  due_ = std::min(due_, now + kAgentChangeDelay);
 }
 
 void AgentReports::write(Gateway& gateway, Now now) {
@@ -68,7 +68,7 @@ void AgentReports::write(Gateway& gateway, Now now) {
     gateway.meter().add((op.heartbeats.size() + op.routes.size()) * limits::kCopiedRowWork);
     write.op = SiteAgentOp{std::move(op)};
   }
-  due_ = has_verdicts() || has_others() ? now.mono + kAgentNewsDelay : Instant::never();
+  due_ = has_verdicts() || has_others() ? now.mono + kAgentChangeDelay : Instant::never();
   is_writing_ = true;
   gateway.submit({this, {}}, std::move(write), now);
 }

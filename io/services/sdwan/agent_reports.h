@@ -1,5 +1,5 @@
-// What agents have told this node, until it is written to the log in batches. A batch that is lost is not
-// sent again: the state then still differs from what the agents say, and so they are noted again.
+// Buffers the reports that agents send to this node, and writes them to the log in batches. A lost batch is
+// not retried: the state then still differs from what the agents see, so they report again.
 #pragma once
 
 #include <map>
@@ -15,12 +15,13 @@ namespace patronus::api {
 
 class AgentReports final : private Gateway::Codec {
  public:
-  // `is_news`: its status differs from the state's, or it counts as silent.
-  void add(AgentHeartbeat heartbeat, bool is_news, Instant now);
+  // `has_changed` is true if the agent's status differs from the stored one or the agent counts as offline.
+  // The heartbeat is then written sooner.
+  void add(AgentHeartbeat heartbeat, bool has_changed, Instant now);
   void add(AgentRoute route, Instant now);
   void add(EndpointVerdict line, Instant now);
   void add(PathVerdict path, Instant now);
-  // Submits a batch if one is due, and none is under way.
+  // Submits a batch if one is due and none is in flight.
   void write(Gateway& gateway, Now now);
   [[nodiscard]] Instant deadline() const { return is_writing_ ? Instant::never() : due_; }
 
@@ -33,12 +34,13 @@ class AgentReports final : private Gateway::Codec {
   std::map<RouteKey, AgentRoute> routes_;
   std::map<EndpointKey, EndpointVerdict> lines_;
   std::map<PathKey, PathVerdict> paths_;
-  // The next batch continues after these, so that no site can keep the others waiting.
+  // The next batch continues after these keys, so that no site can starve the others.
   std::string last_heartbeat_;
   RouteKey last_route_;
   EndpointKey last_line_;
   PathKey last_path_;
-  bool wrote_verdicts_ = false;  // in the last batch; the two kinds take turns
+  // The last batch had uplinks and paths; they alternate with the other reports.
+  bool wrote_verdicts_ = false;
   Instant due_ = Instant::never();
   bool is_writing_ = false;
 };

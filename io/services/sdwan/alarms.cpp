@@ -33,7 +33,7 @@ sdwan::Alarms present_alarms(const SdwanService& node, Now now,
                             is_wanted, sdwan::routing_alarms(tables, node.cluster_stamp(now), overlaps));
 }
 
-// A site or line that keeps failing has its alarm also while it answers.
+// Returns the present alarms, plus an alarm for each flapping site or uplink that is reachable at the moment.
 sdwan::Alarms current_alarms(const SdwanService& node, Now now) {
   sdwan::Alarms alarms = present_alarms(node, now);
   const size_t present = alarms.all.size();
@@ -92,7 +92,7 @@ contract::AlarmView alarm_view(const sdwan::Alarm& alarm) {
   return view;
 }
 
-// With as many alarms as a request may ask for.
+// Returns the cached list, which has as many alarms as the largest page.
 const contract::AlarmList& alarm_list(const SdwanService& node, Now now) {
   return node.alarms.get(now.mono, node.rows(), [&] {
     const sdwan::Alarms alarms = current_alarms(node, now);
@@ -111,7 +111,8 @@ class SiteAlarmContext final : public events::AlarmContext {
     if (event.code == "site_down") down_sites_.insert(event.subject.id);
     if (event.code == "line_down") sites_with_down_lines_.insert(event.subject.id);
   }
-  // The lines and paths of a site don't fail and return in the same second.
+  // The uplinks and paths of a site fail and recover at slightly different times, so their alarms count as
+  // consequences of the site's alarm.
   bool is_consequence(const contract::ClusterEvent& event) const override {
     if (event.code == "site_down" || event.code == "policy_overlap" || event.code == "cost_missing")
       return false;
@@ -132,7 +133,7 @@ class SiteAlarmContext final : public events::AlarmContext {
   }
 
  private:
-  // The ids of a site, or of a policy's ends.
+  // Returns the id of the subject if it is a site, or the ids of the sites that a policy names.
   std::vector<std::string> sites_of(const contract::EventSubject& subject) const {
     if (subject.kind == contract::SubjectKind::kSite) return {subject.id};
     const Policy* policy =
@@ -232,12 +233,12 @@ std::unique_ptr<events::AlarmContext> SdwanService::alarm_context(Now now) const
   return std::make_unique<SiteAlarmContext>(state.tables(), cluster_stamp(now).wall_ms);
 }
 
-// Anybody may ask, so those of sites, paths, policies and alarms are made at most once a second, and less
-// often for a large network.
+// /metrics needs no credentials, so the metrics of sites, paths, policies and alarms are cached for a second,
+// and longer for a large network.
 std::string SdwanService::metrics_text(Now now) {
   auto& [text, until] = network_metrics;
   if (now.mono >= until) {
-    until = now.mono + std::max<Duration>(std::chrono::seconds(1), Overview<std::string>::life(rows()));
+    until = now.mono + std::max<Duration>(std::chrono::seconds(1), Overview<std::string>::ttl(rows()));
     text = render_network_metrics(state.tables(), current_alarms(*this, now), cluster_stamp(now).wall_ms);
   }
   return (probes ? render_probe_metrics(*probes) : "") + text;

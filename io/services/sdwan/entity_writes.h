@@ -1,4 +1,4 @@
-// What the operations on one site and on one policy share. Segment 3 of a request's path is the id.
+// Helpers that the HTTP handlers for a single entity share. An entity is a site or a policy.
 #pragma once
 
 #include <optional>
@@ -17,25 +17,26 @@ namespace patronus::api {
 
 inline constexpr double kMicros = 1'000'000;
 
-// Converts a decimal number from a body to the log's integer unit; nullopt if it is out of range.
+// Returns value * factor, rounded to the integer unit that the log uses. Returns nullopt if the value is
+// missing or negative, or the result exceeds `most`.
 [[nodiscard]] std::optional<uint64_t> scaled(std::optional<double> value, double factor, double most);
 
 // The error response for a failed write to a "site" or "policy".
 [[nodiscard]] Problem table_problem(const std::string& what, const WriteResult& result);
-// For a write that would exceed this limit.
+// The error response for a write that would exceed this limit.
 [[nodiscard]] Problem limit_problem(TableLimit limit);
 
 struct EntityKind {
   std::string_view noun;
   std::string_view table;
-  // nullopt if there is none with this id.
+  // Renders the entity. Returns nullopt if no entity has this id.
   std::optional<http::Response> (*response)(SdwanService& node, const std::string& id, Now now);
 };
 
 [[nodiscard]] Step get_entity(const EntityKind& kind, SdwanService& node, const http::Request& request,
                               Now now);
 
-// Fills in the operation of a POST, which gets a fresh id, or of a PUT. `read` takes the body's fields.
+// Fills in `op` from a POST, which gets a fresh id, or from a PUT. `read` parses the body's fields.
 template <typename Op>
 [[nodiscard]] std::optional<Problem> read_put(SdwanService& node, const Call& call, Op& op,
                                               const CheckBody& read) {
@@ -51,7 +52,7 @@ template <typename Op>
 [[nodiscard]] std::optional<Problem> overlap_problem(SdwanService& node,
                                                      const ImportPlan<PolicyFields>& plan);
 
-// Responds with what was written, as it is then. `kind` must be a constant.
+// Writes `op`, and responds with the entity as it is afterwards. `kind` must outlive the request.
 [[nodiscard]] Step put_entity(const EntityKind& kind, SdwanService& node, Call& call, TableOp op);
 
 template <typename Op>

@@ -37,7 +37,7 @@ bool is_misspelling(std::string_view typed, std::string_view known) {
   return typed.size() == 2 && known.size() == 2 && typed[0] == known[1] && typed[1] == known[0];
 }
 
-// For example "Netwroks", or "Cost per GB (CHF)".
+// True if the heading is probably meant for the column, such as "Netwroks" or "Cost per GB (CHF)".
 bool resembles(const sheets::Heading& heading, const sheets::Column& column) {
   std::vector<std::string> names = list_items(column.aliases);
   std::erase(names.emplace_back(column.name), '_');
@@ -72,9 +72,9 @@ std::string sign_of_use(const sheets::Sheet& sheet, const sheets::Heading& headi
   return address == heading.samples.end() ? "" : "it contains addresses such as " + sheets::shown(*address);
 }
 
-// An import ignores columns such as "Notes". A column that seems to be meant for a field is ignored only if
-// the user has mapped it to none.
-// An error for each such column that lacks a mapping. `columns` are those that the sheet was read with.
+// An import silently ignores columns such as "Notes". Returns an error for each ignored column that seems to
+// be meant for a field, unless the user has mapped it to none. `columns` are the columns that the sheet was
+// read with.
 std::vector<sheets::Fault> check_ignored_columns(const sheets::Sheet& sheet,
                                                  std::span<const sheets::Column> columns) {
   std::vector<sheets::Fault> faults;
@@ -95,7 +95,7 @@ std::vector<sheets::Fault> check_ignored_columns(const sheets::Sheet& sheet,
 
 json::FieldError error_of_file(const sheets::Fault& fault) { return {fault.place(), fault.reason}; }
 
-// What the API says about an item besides its fields, so that its lists can be imported too.
+// Ignores the read-only fields of an item, so that the API's list responses can be imported too.
 void skip_read_only(json::Fields& in) {
   for (const char* name : {"id", "status", "last_seen", "selected_path", "compliance", "created_at",
                            "create_revision", "mod_revision", "version"})

@@ -1,4 +1,5 @@
-// What the files of sites and of policies share (table_files.h).
+// The import code that site files and policy files share (table_files.h). A sheet is a CSV file or a
+// worksheet.
 #pragma once
 
 #include <algorithm>
@@ -18,7 +19,8 @@
 
 namespace patronus::api {
 
-// Ends an error that a column mapping resolves. `field` may be none.
+// Returns advice to append to an error, such as "use the column mapping 'wan=address'". `field` may be
+// "none".
 [[nodiscard]] std::string mapping_advice(std::string_view heading, std::string_view field);
 
 // Collects the errors of a sheet.
@@ -28,16 +30,17 @@ class SheetErrors {
       : columns_(columns), errors_(errors) {}
 
   void add(size_t row, size_t column, std::string reason);
-  // The column is the end of the fault's field.
+  // `field` is a path such as "endpoints[0].address", whose last part names the column.
   void add(size_t row, std::string_view field, std::string reason);
   [[nodiscard]] size_t count() const { return errors_.size(); }
 
   struct Range {
-    double factor = 1;  // to the unit of the state
-    double least = 0;   // in the unit of the file, like the next
+    double factor = 1;  // converts the file's unit to the stored unit
+    double least = 0;   // `least` and `most` are in the file's unit
     double most = 0;
   };
-  // nullopt if the cell is empty or wrong.
+  // Returns the cell's number in the stored unit. Returns nullopt if the cell is empty, or adds an error and
+  // returns nullopt if it is invalid.
   [[nodiscard]] std::optional<int64_t> number(const sheets::SheetRow& row, size_t column,
                                               const sheets::NumberColumn& numbers, const Range& range);
 
@@ -46,6 +49,7 @@ class SheetErrors {
   std::vector<json::FieldError>& errors_;
 };
 
+// Describes how to read one kind of file, in JSON and as a sheet.
 struct FileForm {
   std::string_view list;  // the member of a JSON file that has the items
   size_t items_max = 0;
@@ -56,7 +60,8 @@ struct FileForm {
   // Returns the columns with which to read the sheet again, if its headings need more than `columns`.
   std::function<std::span<const sheets::Column>(const sheets::Sheet&)> columns_for = {};
 };
-// Calls read_item() or read_rows().
+// Detects the file's format, and calls form.read_item() for each JSON item or form.read_rows() for a sheet.
+// Errors and notes go to `file`.
 void read_file(std::string_view bytes, const FileForm& form, const FileOptions& options, FileFindings& file);
 
 template <typename Rows>

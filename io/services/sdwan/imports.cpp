@@ -30,7 +30,7 @@
 namespace patronus::api {
 namespace {
 
-// The rest of an entry is its origin, user and Idempotency-Key.
+// The remaining 4 KiB of a log entry are reserved for its origin, user and Idempotency-Key.
 constexpr size_t kImportOpBytesMax = limits::kEntryBytesMax - 4 * limits::kKiB;
 constexpr size_t kSharedAddressNotesMax = 20;
 
@@ -86,7 +86,7 @@ bool removes_something(const Tables&, const PolicyFields& a, const PolicyFields&
          (a.priority != 0 && b.priority == 0);
 }
 
-// `report` counts all rows as unchanged.
+// On entry, `report` counts all rows as unchanged.
 http::Response import_response(contract::TableImport report, const ImportCounts& counts) {
   report.created = counts.created;
   report.changed = counts.changed;
@@ -107,8 +107,8 @@ std::vector<contract::ImportChange> changes_of(const Tables& tables, const Impor
   return changes;
 }
 
-// A new name that differs from another one only in case, or in how its accents are encoded, is probably meant
-// to be that one. In a sheet, it needs a confirmed name column.
+// A new name that differs from an existing name only in case or Unicode normalization is probably a typo. In
+// a sheet that is an error unless the user has confirmed the name column; otherwise it is a note.
 template <typename Rows, typename Fields>
 void check_similar_names(const Rows& present, const ImportPlan<Fields>& plan, FileFindings& file) {
   if (plan.created == 0) return;
@@ -140,8 +140,9 @@ Problem file_problem(std::vector<json::FieldError>&& errors) {
       .with_errors(std::move(errors));
 }
 
-// All rows go into the entry, so that it alone decides what changes. Only if they don't fit, those are left
-// out that are equal to this node's state.
+// Normally all rows go into the log entry, so that the result doesn't depend on this node's state. If they
+// don't fit, the rows that are unchanged on this node are left out. Returns an error if the rest is still too
+// large.
 template <typename Op, typename Fields>
 std::optional<Problem> fit_into_entry(Op& op, const ImportPlan<Fields>& plan) {
   if (serialized(op).size() <= kImportOpBytesMax) return std::nullopt;
@@ -182,7 +183,8 @@ Step import_file(SdwanService& node, const Call& call, const std::string& what, 
                                .notes = std::move(file.notes)};
   if (is_dry_run) report.columns = std::move(file.columns);
   if (std::optional<Problem> too_large = fit_into_entry(file.op, plan)) return std::move(*too_large);
-  // With a key, the log may have the response to an earlier attempt.
+  // With an Idempotency-Key, write even an empty import, because the log may have the result of an earlier
+  // attempt.
   if (is_dry_run || (plan.steps.empty() && call.request.header("idempotency-key") == nullptr))
     return import_response(report, {plan.created, plan.steps.size() - plan.created});
   if (plan.steps.empty()) file.op.rows.clear();
@@ -219,11 +221,12 @@ void clean_names(const Tables& tables, TableFile<ImportSitesOp>& file) {
   }
 }
 
-// Two sites can't both answer there, unless they are in separate private networks.
+// Adds a note for each uplink address that two sites share. That works only if the sites are in separate
+// private networks.
 void note_shared_addresses(const Tables& tables, TableFile<ImportSitesOp>& file) {
   std::unordered_map<std::string_view, std::string_view> owners;  // names by addresses
   std::unordered_set<std::string_view> replaced;
-  const auto look_at = [&](const SiteFields& site, bool is_of_file) {
+  const auto check_site = [&](const SiteFields& site, bool is_of_file) {
     for (const SiteEndpoint& line : site.endpoints) {
       const auto at =
           is_of_file ? owners.try_emplace(line.address, site.name).first : owners.find(line.address);
@@ -234,11 +237,11 @@ void note_shared_addresses(const Tables& tables, TableFile<ImportSitesOp>& file)
     }
   };
   for (const ImportedSite& site : file.op.rows) {
-    look_at(site.fields, true);
+    check_site(site.fields, true);
     if (!site.keeps_lines && !file.op.adds_lines) replaced.insert(site.name());
   }
   for (const auto& [id, site] : tables.sites()) {
-    if (!replaced.contains(site.fields.name)) look_at(site.fields, false);
+    if (!replaced.contains(site.fields.name)) check_site(site.fields, false);
   }
 }
 

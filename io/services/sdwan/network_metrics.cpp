@@ -121,11 +121,11 @@ class NetworkMetrics : public MetricFamilies {
   }
 
  private:
-  // Of its pairs.
+  // Totals over the pairs of one policy.
   struct PolicyTotals {
     size_t within = 0;
     size_t outside = 0;
-    std::optional<uint64_t> switches;  // not of a policy from a tag, whose sum falls when a site leaves it
+    std::optional<uint64_t> switches;  // unset for a tag-based policy, whose sum could decrease
   };
 
   PolicyTotals totals_of(const Policy& policy) const {
@@ -140,7 +140,8 @@ class NetworkMetrics : public MetricFamilies {
     return totals;
   }
 
-  // Also adds the number of those that are left out.
+  // Returns the rows that get their own metrics, preferring rows with problems. Also adds a metric that
+  // counts the omitted rows.
   template <typename Rows, typename Test>
   std::vector<const typename Rows::value_type*> chosen(const char* kind, const Rows& rows,
                                                        const Test& has_problem) {
@@ -156,7 +157,7 @@ class NetworkMetrics : public MetricFamilies {
     return all;
   }
 
-  // The kind of the line. The second one of a kind is "fiber#2".
+  // Returns the uplink's label, which is its type. The second uplink of a type is "fiber#2".
   static std::string line_of(const Site& site, const std::string& address) {
     const std::vector<SiteEndpoint>& lines = site.fields.endpoints;
     const auto own = std::ranges::find(lines, address, &SiteEndpoint::address);

@@ -1,5 +1,5 @@
-// Metrics of each site, path, policy and alarm. Anybody who reaches /metrics reads them, so their labels have
-// names and kinds of lines, but no addresses.
+// Prometheus metrics for each site, path, policy and alarm. /metrics needs no credentials, so the labels
+// contain names and uplink types, but no addresses.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 namespace patronus {
 
 [[nodiscard]] std::string render_probe_metrics(const sdwan::Figures& probes);
-// Of each kind at most limits::kMeasuredObjects, those with problems first.
+// Covers at most limits::kMeasuredObjects objects of each kind, preferring those with problems.
 [[nodiscard]] std::string render_network_metrics(const Tables& tables, const sdwan::Alarms& alarms,
                                                  int64_t now_wall_ms);
 

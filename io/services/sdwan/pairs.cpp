@@ -1,4 +1,5 @@
-// The pairs of policies: which path each selects and why, and what the agents at its ends have applied.
+// Lists pairs. A pair is a policy with one of its source sites. The list shows which path each pair selects
+// and why, and what the agents at its ends have applied.
 #include <algorithm>
 #include <array>
 #include <span>
@@ -20,7 +21,7 @@
 namespace patronus::api {
 namespace {
 
-// By EndRouting::Verdict.
+// Indexed by EndRouting::Verdict.
 constexpr std::array<std::string_view, 5> kEndStates{"no_agent", "silent", "not_routing", "applied",
                                                      "differs"};
 constexpr std::array<std::string_view, 3> kCompliances{"within", "outside", "unmeasured"};
@@ -48,7 +49,7 @@ class PairPage {
   [[nodiscard]] const std::string& first_policy() const { return first_policy_; }
   [[nodiscard]] http::Response response() const { return page_.response(); }
 
-  // False if the page is full, like the next.
+  // Returns false if the page is full, as does add().
   bool add_pairs_of(const Policy& policy) {
     meter_.add(limits::kLookedKeyWork);
     const PolicyFields& fields = policy.fields;

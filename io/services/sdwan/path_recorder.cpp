@@ -30,7 +30,7 @@ void PathRecorder::add(WallTime now, const Tables& tables, const Samples& sample
                        std::vector<history::Record>& records) {
   turn_ = (turn_ + 1) % recorded_ms_.size();
   int64_t& recorded_ms = recorded_ms_.at(turn_);
-  // After a start or a jump of the clock, only the last minute.
+  // After a restart or a clock jump, record only the last minute.
   const int64_t turns_ms = limits::kHistoryPathTurns * 1'000;
   const bool is_known = recorded_ms > now.unix_ms - 2 * turns_ms && recorded_ms < now.unix_ms;
   const WallTime from{(is_known ? recorded_ms : now.unix_ms - turns_ms) + 1};

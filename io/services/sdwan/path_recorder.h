@@ -1,4 +1,4 @@
-// Collects what a node measures of paths, as records for its history.
+// Converts this node's path measurements into records for its metrics history.
 #pragma once
 
 #include <array>
@@ -12,7 +12,7 @@
 
 namespace patronus::sdwan {
 
-// As a point of a path's track.
+// Converts a sample to a point in the path's time series.
 [[nodiscard]] history::Point point_of(const Sample& sample);
 
 class PathRecorder {
@@ -22,8 +22,9 @@ class PathRecorder {
 
  private:
   size_t turn_ = 0;
-  PathKey last_path_;                                             // of the last turn
-  std::array<int64_t, limits::kHistoryPathTurns> recorded_ms_{};  // by turn: up to when paths are recorded
+  PathKey last_path_;  // the last path that the previous turn handled
+  // For each turn, the Unix time up to which its paths are recorded.
+  std::array<int64_t, limits::kHistoryPathTurns> recorded_ms_{};
 };
 
 }  // namespace patronus::sdwan

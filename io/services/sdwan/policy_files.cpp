@@ -1,4 +1,4 @@
-// Files of policies. They name sites by their names; an import takes ids too.
+// Imports and exports policies. The files refer to sites by name; an import accepts ids too.
 #include <algorithm>
 #include <optional>
 #include <set>
@@ -48,7 +48,8 @@ constexpr sheets::Column kColumns[] = {
     {"networks", false, "destinationnetworks"},
     {"priority", false, "", true}};
 
-// Replaces ids of sites by their names, and checks the rules of the state. `names` has the earlier policies.
+// Replaces site ids with names, and validates the policy. `names` collects the names of the file's policies,
+// to detect duplicates.
 std::vector<FieldFault> complete(ImportedPolicy& policy, const Tables& tables, std::set<std::string>& names) {
   std::vector<FieldFault> faults;
   for (const auto& [field, text] : {std::pair("source_site", &policy.source_site),

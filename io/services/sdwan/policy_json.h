@@ -16,17 +16,17 @@ namespace patronus::api {
 [[nodiscard]] std::string_view preference_text(PathPreference prefer);
 [[nodiscard]] std::optional<PathPreference> preference_of(std::string_view text);
 
-// The sites are as the text names them, in at most so many bytes. `has_tag`: the policy is from a tag
-// already, so the text needs no source.
+// Reads a policy from JSON. The sites are returned as written, as names or ids of at most `site_bytes_max`
+// bytes. `has_tag` means that the existing policy has a source tag, so the JSON needs no source.
 [[nodiscard]] ImportedPolicy read_policy_fields(json::Fields& in, size_t site_bytes_max,
                                                 bool has_tag = false);
-// With the default value for each field that isn't given.
+// Returns the policy with defaults for all missing fields.
 [[nodiscard]] PolicyFields with_defaults(const ImportedPolicy& policy);
 
 [[nodiscard]] contract::DesiredPolicy policy_body(const PolicyFields& fields, std::string_view source,
                                                   std::string_view destination);
 [[nodiscard]] contract::PairCounts count_pairs(const Tables& tables, std::span<const PolicyPair> pairs);
-// `counts`: of its pairs.
+// `counts` is the result of count_pairs() for the policy's pairs.
 [[nodiscard]] contract::PolicyView view_of(const Tables& tables, const Policy& policy,
                                            const contract::PairCounts& counts);
 [[nodiscard]] contract::PathView path_view(const Tables& tables, const PathKey& key,

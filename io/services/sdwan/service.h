@@ -1,4 +1,4 @@
-// What the handlers of sites, paths and policies use and keep.
+// The state that the HTTP handlers for sites, paths and policies share.
 #pragma once
 
 #include <chrono>
@@ -24,19 +24,19 @@
 
 namespace patronus::api {
 
-// A result that takes a pass over many rows, and that each open page asks for. If there are few rows, it is
-// made anew for each request.
+// Caches a result that needs a scan of many rows and that every open dashboard page requests. The TTL grows
+// with the number of rows; with few rows, the result is computed for each request.
 template <typename Value>
 class Overview {
  public:
-  [[nodiscard]] static Duration life(size_t rows) {
+  [[nodiscard]] static Duration ttl(size_t rows) {
     return std::chrono::seconds(rows / limits::kOverviewRowsPerSecond);
   }
   template <typename Make>
   const Value& get(Instant now, size_t rows, const Make& make) {
-    if (now < until_ && life(rows) > Duration{0}) return value_;
+    if (now < until_ && ttl(rows) > Duration{0}) return value_;
     value_ = make();
-    until_ = now + life(rows);
+    until_ = now + ttl(rows);
     return value_;
   }
 
@@ -78,21 +78,22 @@ struct SdwanService final : BundledService {
   void add_status_events(int64_t since_ms, std::vector<ClusterEvent>& found) override;
 
   const sdwan::Samples* samples = nullptr;  // null if this node doesn't probe
-  std::optional<sdwan::Figures> probes;     // the same
+  std::optional<sdwan::Figures> probes;     // also empty if this node doesn't probe
   sdwan::PathRecorder path_recorder;
   PathKey next_sampled_path;  // with more than limits::kSampledPathsMax, the paths take turns
-  // The last status of each, and when something about it changed last: it may have changed back meanwhile.
+  // The last streamed status of each site and path, with the time of its last change. The time reveals a
+  // status that has changed and changed back.
   std::map<std::string, std::pair<std::string_view, int64_t>> site_statuses;
   std::map<PathKey, std::pair<PathStatus, int64_t>> path_statuses;
-  std::pair<std::string, Instant> network_metrics = {};  // and until when they are served
+  std::pair<std::string, Instant> network_metrics = {};  // the cached text and its expiry
   SitePlans plans = {};
   AgentReports agent_reports = {};
   Overview<contract::NetworkSummary> summary = {};
-  // Of policies with many pairs, by id and mod_revision.
+  // Cached counts for policies with many pairs, by id and mod_revision.
   std::map<std::pair<std::string, Index>, Overview<contract::PairCounts>> pair_counts = {};
   mutable Overview<contract::AlarmList> alarms = {};
   mutable std::pair<std::optional<uint64_t>, std::vector<sdwan::Overlap>> overlaps =
-      {};  // and Tables::version()
+      {};  // the cached overlaps, with the Tables::version() that they were computed for
 };
 
 [[nodiscard]] std::span<const Resource> sdwan_resources();

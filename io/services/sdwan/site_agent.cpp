@@ -36,14 +36,15 @@ std::optional<std::string_view> agent_credentials(const http::Request& request, 
   return header == nullptr ? std::nullopt : auth::credentials_of(*header, scheme);
 }
 
-// An agent's texts reach the audit log, alarms and notifications, where each must stay in its line.
+// Replaces control characters with spaces. An agent's texts appear in the audit log, alarms and
+// notifications, and must not break their lines.
 std::string agent_text(std::string text) {
   std::ranges::replace_if(
       text, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }, ' ');
   return text;
 }
 
-AgentStatus status_in_lines(const AgentStatus& status) {
+AgentStatus sanitized_agent_status(const AgentStatus& status) {
   return {agent_text(status.host), agent_text(status.version), status.routing, agent_text(status.problem)};
 }
 
@@ -59,7 +60,7 @@ Problem site_agent_revoked() {
                                   "invitation from patronusctl site invite");
 }
 
-// The same for a site that doesn't exist, so that an invitation reveals no other names.
+// The error is the same for a site that doesn't exist, so that an invitation reveals no other sites' names.
 Problem site_not_invited(const Tables& tables, const SiteInvitation& invitation,
                          const std::string& requested) {
   std::string names;
@@ -156,19 +157,19 @@ Step claim_site(SdwanService& node, Call& call, Now now) {
   if (site == nullptr) return site_not_invited(tables, *invitation, claim.site);
   ClientWrite write;
   write.op = SiteAgentOp{ClaimSiteOp{id, site->id, site_secret_hash(claim.credential, node.crypto),
-                                     status_in_lines(claim.status),
+                                     sanitized_agent_status(claim.status),
                                      claim.reach.value_or(contract::AgentReachView{})}};
   return Write{std::move(write), [&node, site_id = site->id](const WriteResult& result, Now) {
                  return claim_response(node, site_id, result);
                }};
 }
 
-struct ProvenAgent {
+struct AuthenticatedSiteAgent {
   std::string site;
   Index claim;
 };
 
-Checked<ProvenAgent> prove_site_agent(const View& node, const http::Request& request) {
+Checked<AuthenticatedSiteAgent> authenticate_site_agent(const View& node, const http::Request& request) {
   const std::string_view credentials = agent_credentials(request, "site").value_or("");
   const size_t dot = std::min(credentials.find('.'), credentials.size());
   const std::string hash =
@@ -180,11 +181,11 @@ Checked<ProvenAgent> prove_site_agent(const View& node, const http::Request& req
         "unknown agent credential: another machine has joined as this site, or the site was deleted");
   }
   if (agent->is_revoked) return site_agent_revoked();
-  return ProvenAgent{std::string(credentials.substr(0, dot)), agent->revision};
+  return AuthenticatedSiteAgent{std::string(credentials.substr(0, dot)), agent->revision};
 }
 
 struct PlanPoll {
-  ProvenAgent agent;
+  AuthenticatedSiteAgent agent;
   KnownPlan known;
   Instant until;
 };
@@ -213,7 +214,7 @@ Step continue_plan_poll(SdwanService& node, const std::shared_ptr<const PlanPoll
 }
 
 Step poll_plan(SdwanService& node, Call& call, Now now) {
-  auto proven = TRY(prove_site_agent(node, call.request));
+  auto proven = TRY(authenticate_site_agent(node, call.request));
   contract::PlanRequest request;
   std::optional<contract::PartDigests> parts;
   const auto check = [&](json::Fields& in) {
@@ -227,21 +228,21 @@ Step poll_plan(SdwanService& node, Call& call, Now now) {
                                                 {request.site_digest, std::move(parts.value())},
                                                 now.mono + std::chrono::seconds(request.wait_seconds)});
   const SiteAgent& agent = *node.state.tables().agents().active(poll->agent.site);
-  const AgentStatus status = status_in_lines(request.status);
+  const AgentStatus status = sanitized_agent_status(request.status);
   const int64_t lease_ms = node.cluster_stamp(now).lease_ms;
 
   const AgentReach reach = request.reach ? static_cast<const AgentReach&>(*request.reach) : AgentReach{};
-  const bool is_news = agent.status != status || agent.reach != reach || agent.is_silent(lease_ms);
-  if (is_news || lease_ms - agent.heard_lease_ms >= limits::kAgentHeartbeatMs)
-    node.agent_reports.add({poll->agent.site, poll->agent.claim, status, reach}, is_news, now.mono);
+  const bool has_changed = agent.status != status || agent.reach != reach || agent.is_silent(lease_ms);
+  if (has_changed || lease_ms - agent.heard_lease_ms >= limits::kAgentHeartbeatMs)
+    node.agent_reports.add({poll->agent.site, poll->agent.claim, status, reach}, has_changed, now.mono);
   return after_recording(
       node.state, std::string(kSiteStepPrefix) + poll->agent.site, request.authority_step.value_or(Index{}),
       [&node, poll](Now later) { return continue_plan_poll(node, poll, 0, later); }, now);
 }
 
 Step take_route_report(SdwanService& node, Call& call, Now now) {
-  const auto proven = TRY(prove_site_agent(node, call.request));
-  const ProvenAgent& agent = proven;
+  const auto proven = TRY(authenticate_site_agent(node, call.request));
+  const AuthenticatedSiteAgent& agent = proven;
   contract::RouteReport report;
   const auto check = [&](json::Fields& in) {
     const auto is_wrong = [](const contract::ReportedRoute& route) {
@@ -275,8 +276,8 @@ Step take_route_report(SdwanService& node, Call& call, Now now) {
   return respond_with(receipt, 202);
 }
 
-// All of them catch up first. So a node that lags neither refuses a new agent, nor serves a revoked one, nor
-// sends an older plan than the agent has.
+// All these operations first catch up with the leader. So a lagging node neither refuses a new agent, nor
+// serves a revoked one, nor sends an older plan than the agent has.
 const Operation kSiteAgentOperations[] = {
     {.route = contract::kClaimSite,
      .id = "claimSite",
@@ -324,13 +325,13 @@ std::string site_invitation_id(std::string_view secret_hash) { return to_hex(has
 // Wakes the agents whose plans may have changed, and writes their reports.
 void SdwanService::feed(LongPolls& polls, Now now) {
   plans.follow(state);
-  const std::optional<std::set<std::string>> news = plans.take_news();
+  const std::optional<std::set<std::string>> changed_sites = plans.take_news();
   // A node that is cut off would let its agents wait while the others switch paths.
   const bool is_cut_off = polls.size() > 0 && !gateway.vouches(now);
-  if (!news || is_cut_off) {
+  if (!changed_sites || is_cut_off) {
     polls.wake_all(now.mono);
   } else {
-    for (const std::string& site : *news) polls.wake(site, now.mono);
+    for (const std::string& site : *changed_sites) polls.wake(site, now.mono);
   }
   agent_reports.write(gateway, now);
 }

@@ -36,7 +36,7 @@ constexpr size_t kGroups = 4;
 
 struct Grouped {
   size_t column;
-  std::string_view endings;  // of the headings, after such as "WAN1"
+  std::string_view endings;  // the endings of headings that begin with a prefix such as "WAN1"
 };
 constexpr std::array<Grouped, 5> kGrouped{{{kAddress, "ip ipaddress address ipv4 publicip"},
                                            {kType, "type linetype circuittype"},

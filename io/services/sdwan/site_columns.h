@@ -1,4 +1,5 @@
-// The columns of a sheet of sites, and what to make of the headings that circuit lists have.
+// The columns of a spreadsheet of sites. A sheet has either one row for each uplink, or one row for each site
+// with a group of columns for each uplink, such as "WAN1 IP" and "WAN1 Type".
 #pragma once
 
 #include <cstdint>
@@ -26,12 +27,12 @@ enum : uint8_t {
 
 [[nodiscard]] std::span<const sheets::Column> columns();
 
-// For FileForm::columns_for. It finds a group of columns for each uplink, such as WAN1 IP and WAN2 IP.
+// Returns columns(), extended by the grouped columns if the sheet's headings have groups.
 [[nodiscard]] std::span<const sheets::Column> columns_for(const sheets::Sheet& sheet);
 // The first column that describes a single uplink, such as Type, in a sheet with such groups; null if none
 // does.
 [[nodiscard]] const sheets::Heading* ungrouped_uplink_column(const sheets::Sheet& sheet);
-// A sheet with such groups as one with a row for each line; nullopt for any other.
+// Converts a sheet with groups to one row for each uplink. Returns nullopt if the sheet has no groups.
 [[nodiscard]] std::optional<sheets::Sheet> unfolded(const sheets::Sheet& sheet);
 
 }  // namespace patronus::api::site_sheet

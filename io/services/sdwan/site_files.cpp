@@ -31,7 +31,8 @@ contract::DesiredSite exported_site(const contract::SiteView& view) {
   return site;
 }
 
-// Reads over what a list of sites has besides the fields of a file. True if something of that could matter.
+// Skips the fields that the API's site list has but an import ignores. Returns true if one of them has a
+// value that the user may expect to be imported.
 bool skip_unimported(json::Fields& in) {
   for (const char* name : {"in_maintenance", "next_maintenance", "maintenance_problem"})
     (void)in.optional_value(name);
@@ -41,7 +42,8 @@ bool skip_unimported(json::Fields& in) {
          (generation != nullptr && generation->to_str() != "1");
 }
 
-// A file that adds lines often has the other columns too, but leaves them empty.
+// Drops the changes that would clear a value. A file that only adds uplinks often has the other columns too,
+// but leaves them empty.
 void drop_removals(DetailsChange& details) {
   if (details.tags && details.tags->empty()) details.tags.reset();
   if (details.coordinates && !*details.coordinates) details.coordinates.reset();

@@ -24,7 +24,7 @@ namespace {
 constexpr json::StringLimits kTypedText{.bytes_max = limits::kSheetCellBytesMax};
 constexpr json::StringLimits kTypedWord{.bytes_max = 64};
 
-// A mistake becomes an error of the field, and the value is then empty.
+// Returns the parsed value. On failure, adds an error for the field and returns an empty value.
 template <typename T>
 T typed_value(json::Fields& in, std::string_view field, Result<T> read) {
   if (T* value = read.if_ok()) return std::move(*value);
@@ -37,7 +37,7 @@ bool has_text(json::Fields& in, std::string_view field) {
   return value != nullptr && value->is<std::string>();
 }
 
-// A text, or a list of texts joined by commas.
+// Reads a field that is a string or a list of strings. A list is joined with commas.
 std::string typed_list(json::Fields& in, std::string_view field, size_t items_max) {
   if (has_text(in, field)) return in.optional_string(field, kTypedText).value_or("");
   std::string text;
@@ -60,7 +60,7 @@ void read_coordinates(json::Fields& in, DetailsChange& details) {
   details.coordinates.emplace();
   if (latitude.has_value() != longitude.has_value() && in.errors().size() == known)
     in.error(latitude ? "longitude" : "latitude", "is also required; specify both coordinates or neither");
-  // Larger values are refused like 1000.
+  // Clamp to avoid an overflow. Validation rejects the clamped value later.
   const auto micros = [](double degrees) { return std::llround(std::clamp(degrees, -1e3, 1e3) * kMicros); };
   if (latitude && longitude) *details.coordinates = Coordinates{micros(*latitude), micros(*longitude)};
 }
@@ -81,7 +81,8 @@ SiteEndpoint read_site_line(json::Fields& in, LinesRead& lines, const Site* befo
   const std::optional<uint64_t> micros =
       scaled(cost.value_or(0), kMicros, static_cast<double>(limits::kCostMicrosMax));
   if (!micros) in.error("cost_per_gb", "must be between 0 and 1000000");
-  // A program may send back what it has read, with a cost of its own.
+  // A client may send back a site that it has read with only the cost changed, so a nonzero cost overrides
+  // cost_unknown.
   const bool is_unknown = (in.optional_bool("cost_unknown").value_or(false) && micros == 0U) || !cost;
   const bool stays_free = !in.has("cost_per_gb") && !in.has("cost_unknown") && is_free(before, line.address);
   line.cost_per_gb_micros = is_unknown && !stays_free ? SiteEndpoint::kUnknownCost : micros.value_or(0);

@@ -16,30 +16,32 @@
 
 namespace patronus::api {
 
-// What the lines of one file or request have in common.
+// State that is collected while the lines (uplinks) of one file or request are read.
 struct LinesRead {
-  bool is_file = false;  // then they may have what a list of sites says about them
+  bool is_file = false;  // if true, the read-only field `reachable` is ignored
   std::optional<uint16_t> default_port = {};
-  std::set<bool> costs = {};  // whether a line has the field cost_per_gb
+  std::set<bool> costs = {};  // has true if a line had cost_per_gb, and false if a line lacked it
   typed::OneCurrency currency = {};
-  std::map<std::string, std::string> renamed_types = {};  // the first few, by their texts
+  // The first few normalized types, by their original text.
+  std::map<std::string, std::string> renamed_types = {};
 
-  // typed::interface_type_in(), which is recorded in `renamed_types`.
+  // Normalizes an uplink type with typed::interface_type_in(), and records any change in `renamed_types`.
   [[nodiscard]] std::string type_in(const std::string& text);
 };
 
-// Reads name, endpoints, tags, networks and coordinates. The key's generation is 0. A cost that is left out
-// is unknown, unless it is 0 in `before`.
+// Reads name, endpoints, tags, networks and coordinates, and leaves the key generation 0. A missing cost
+// means unknown, unless that uplink has the cost 0 in `before`.
 [[nodiscard]] ImportedSite read_site_fields(json::Fields& in, LinesRead& lines, const Site* before = nullptr);
 // Reads maintenance and recurring_maintenance.
 void read_maintenances(json::Fields& in, int64_t now_wall_ms, DetailsChange& details);
-// These two take a list, or one text as people type it. nullopt if the field is missing; empty for null.
+// Both accept a JSON list or one comma-separated string. They return nullopt if the field is missing, and an
+// empty list for null.
 [[nodiscard]] std::optional<std::vector<std::string>> read_tags(json::Fields& in, const char* field);
 [[nodiscard]] std::optional<std::vector<Network>> read_networks(json::Fields& in);
 
 // An error for each new address that would be misread. `before` may be null.
 [[nodiscard]] std::vector<json::FieldError> misread_addresses(const ImportedSite& site, const Site* before);
-// Checks the rules of the state.
+// Validates the site as the state machine would, and adds any error to `in`.
 void judge_site(json::Fields& in, const ImportedSite& site);
 
 // True if the site, which may be null, has this line with the cost 0.

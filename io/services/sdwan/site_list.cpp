@@ -93,7 +93,7 @@ std::optional<Problem> check_list_parameters(const http::Request& request) {
   return std::nullopt;
 }
 
-// To filter or to sort it. Names beyond ASCII take longer.
+// Returns the estimated work to filter or sort one site. Non-ASCII names take longer.
 Work work_to_list(const Site& site) {
   const std::string& name = site.fields.name;
   return (2 + site.fields.endpoints.size()) * limits::kRedisFindWork + (is_ascii(name) ? 0 : 4 * name.size());

@@ -1,4 +1,4 @@
-// The list of sites: which of them a request wants, and in which order.
+// The handler that lists sites, with filtering, sorting and paging.
 #pragma once
 
 #include "io/node/operations/call.h"

@@ -22,7 +22,7 @@
 namespace patronus::api {
 namespace {
 
-// A response ends with the part in which it reaches so many pairs and paths together.
+// A response takes no further parts once it has this many pairs and paths in total.
 constexpr size_t kPlannedItemsPerResponse = 1'024;
 constexpr Work kPairDigestWork = 100;
 constexpr Work kPlannedPairWork = 300;
@@ -55,7 +55,7 @@ uint64_t second_choice_of_side(const Tables& tables, const PairSide& side) {
   return selection == nullptr ? 0 : selection->second_choice;
 }
 
-// Of an agent's addresses within its site, the one of this family that the other end routes to it.
+// Returns the agent's address of this family that lies within `routed`, or an empty string.
 std::string routed_inside(const SiteAgent* agent, const std::vector<Network>& routed, bool is_v6) {
   if (agent == nullptr) return "";
   for (const std::string& text : agent->reach.inside) {
@@ -98,8 +98,9 @@ contract::PlannedPath planned_path(const Tables& tables, const PairSide& side, c
   return path;
 }
 
-// It covers only what the journal of links follows, or nodes would disagree. So it has the statuses of the
-// paths and not their order, which changes with every measurement.
+// Hashes one pair as one site sees it. The hash may cover only data whose changes the link journal records,
+// or nodes would disagree. So it includes the statuses of the paths but not their order, which changes with
+// every measurement.
 uint64_t digest_of_side(const Tables& tables, const PairSide& side, Index exempt) {
   const Policy& policy = *side.pair.policy;
   const Site& peer = peer_of_side(side);
@@ -238,14 +239,14 @@ void SitePlans::follow(const StateView& state) {
   // The index falls if this node has discarded its data.
   if (!links || seen > seen_) {
     plans_.clear();
-    news_.reset();
+    changed_sites_.reset();
     return;
   }
   state.meter().add(links->size() * limits::kCopiedRowWork);
   const auto touch = [&](const std::string& site, const std::string& peer) {
     const auto plan = plans_.find(site);
     if (plan == plans_.end()) return;
-    if (news_) news_->insert(site);
+    if (changed_sites_) changed_sites_->insert(site);
     if (!peer.empty()) plan->second.touched_peers.insert(peer);
     // The agent is gone, or has stopped asking this node.
     if (state.tables().agents().active(site) == nullptr ||
@@ -259,7 +260,7 @@ void SitePlans::follow(const StateView& state) {
 }
 
 std::optional<std::set<std::string>> SitePlans::take_news() {
-  return std::exchange(news_, std::set<std::string>());
+  return std::exchange(changed_sites_, std::set<std::string>());
 }
 
 const SitePlans::Plan& SitePlans::current_plan(const StateView& state, const Site& site) {
@@ -292,7 +293,7 @@ contract::PlanChanges SitePlans::changes(const StateView& state, auth::Crypto& c
   state.meter().add(limits::kRequestWork + (plan.parts.size() + known.parts.size()) * limits::kLookedKeyWork);
   std::vector<uint32_t> numbers = plan.differing_parts(known);
   if (numbers.empty()) return changes;
-  // Parts that keep changing must not keep the others waiting.
+  // Start at a varying part, so that parts that change often can't starve the others.
   const auto first = static_cast<ptrdiff_t>(hash64(row_name(state.applied())) % numbers.size());
   std::ranges::rotate(numbers, numbers.begin() + first);
   auth::HmacSha256 hmac;

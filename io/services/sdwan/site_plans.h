@@ -1,5 +1,7 @@
-// The plans of the agents that ask this node (io/contract/sdwan/plan_copy.h). It keeps a digest of each pair,
-// and computes again only those whose link an entry has touched.
+// Computes the plans of the agents that poll this node (io/contract/sdwan/plan_copy.h). A plan lists a site's
+// pairs: its policies, each with the site at the other end. The pairs are hashed into parts, and an agent
+// receives only the parts whose digests differ from its own. A pair's digest is recomputed only when a log
+// entry affects its two sites.
 #pragma once
 
 #include <cstddef>
@@ -23,7 +25,7 @@ struct PlannedSite;
 
 namespace patronus::api {
 
-// What an agent says that it has.
+// The digests of the plan that an agent already has.
 struct KnownPlan {
   std::string site_digest = {};
   std::map<uint32_t, uint64_t> parts = {};
@@ -34,11 +36,12 @@ struct KnownPlan {
 
 class SitePlans {
  public:
-  // Notes what the entries since the last call have changed.
+  // Marks the plans that the log entries since the last call have affected.
   void follow(const StateView& state);
-  // The sites whose plans may have changed since the last call; nullopt: any.
+  // Returns the ids of the sites whose plans may have changed since the last call, or nullopt if any plan may
+  // have changed.
   [[nodiscard]] std::optional<std::set<std::string>> take_news();
-  // The site must have an agent.
+  // Returns what differs from the agent's copy. The site must have an agent.
   [[nodiscard]] contract::PlanChanges changes(const StateView& state, auth::Crypto& crypto, const Site& site,
                                               const KnownPlan& known);
 
@@ -63,7 +66,7 @@ class SitePlans {
 
   std::map<std::string, Plan, std::less<>> plans_;  // by the site's id
   Index seen_;
-  std::optional<std::set<std::string>> news_ = std::set<std::string>();
+  std::optional<std::set<std::string>> changed_sites_ = std::set<std::string>();
 };
 
 }  // namespace patronus::api

@@ -26,8 +26,8 @@
 namespace patronus::api::site_sheet {
 namespace {
 
-// The address in the row of a site without endpoints. An empty one is a mistake, such as a sum below the
-// rows.
+// The address cell of a site without uplinks. An empty cell is an error, because the row may be something
+// else, such as a total.
 constexpr std::string_view kNoAddress = "none";
 constexpr std::string_view kDynamicWords = "dhcp dynamic dyn auto automatic pppoe nat cgnat";
 constexpr std::string_view kUnknownWords = "tbd tba tbc todo pending unknown n/a na null - ?";
@@ -80,7 +80,7 @@ class Reader {
     return errors_.count() == 0;
   }
 
-  // A mistake becomes an error of the cell, and the value is then empty.
+  // Returns the parsed value. On failure, adds an error for the cell and returns an empty value.
   template <typename T>
   T value_of(const sheets::SheetRow& row, size_t column, Result<T> read) {
     if (T* value = read.if_ok()) return std::move(*value);
@@ -88,7 +88,8 @@ class Reader {
     return {};
   }
 
-  // CSV has a merged cell in its first row only, and people leave out a name that repeats.
+  // A row without a name belongs to the site above it: CSV exports a merged cell only in its first row, and
+  // people omit repeated names.
   std::string name_in(const sheets::SheetRow& row) {
     std::string name = sheets::text_in(row.cells[kName]);
     if (name.empty() && has(kAddress) && row.number == last_row_ + 1 && !last_name_.empty()) {
@@ -234,7 +235,7 @@ class Reader {
           at == columns().end() ? "" : row.cells[static_cast<size_t>(at - columns().begin())];
       return errors_.add(row.number, column, (cell.empty() ? "" : sheets::shown(cell) + " ") + fault->reason);
     }
-    const auto [at, is_new] = places_.try_emplace(content.name, op_.rows.size());
+    const auto [at, is_new] = positions_.try_emplace(content.name, op_.rows.size());
     if (is_new) {
       DetailsChange& details =
           op_.rows.emplace_back(ImportedSite{{content.name, {}, 0}, {}, !has(kAddress)}).details;
@@ -288,7 +289,7 @@ class Reader {
   ImportSitesOp& op_;
   sheets::NumberColumn costs_;
   std::vector<std::string> notes_;
-  std::map<std::string, size_t> places_;  // in op_.rows, by name
+  std::map<std::string, size_t> positions_;  // each site's position in op_.rows, by name
   size_t last_row_ = 0;
   std::string last_name_;
   bool has_nameless_row_ = false;
@@ -314,7 +315,8 @@ void add_rows(sheets::SheetWriter& out, const SiteContent& site, size_t width) {
     cells[kType] = sheets::text_cell(line.interface_type);
     cells[kCost] =
         line.has_cost() ? sheets::number_cell(static_cast<int64_t>(line.cost_per_gb_micros), 6) : "";
-    // Where points group thousands, a spreadsheet takes 192.168.100.254 for a number.
+    // Export as text: in locales that group thousands with points, a spreadsheet reads 192.168.100.254 as a
+    // number.
     cells[kGateway] = sheets::text_cell(exit.gateway);
     cells[kDevice] = sheets::text_cell(exit.interface);
     add_row();

@@ -16,8 +16,8 @@ namespace patronus::api::site_sheet {
 [[nodiscard]] std::vector<std::string> read(const sheets::Sheet& sheet, SheetErrors& errors, LinesRead& lines,
                                             ImportSitesOp& op);
 
-// The columns for routing are there only if a site uses them, so that earlier releases can import other
-// files.
+// Exports all sites as CSV. The routing columns appear only if a site uses them, so that earlier releases can
+// import the file otherwise.
 [[nodiscard]] std::string csv_of(const Tables& tables);
 
 }  // namespace patronus::api::site_sheet

@@ -26,9 +26,9 @@ sdwan::Sample sample_of_verdict(const PathVerdict& verdict, int64_t wall_ms) {
           verdict.loss_ppm,  verdict.score,      verdict.loss_ppm < 1'000'000};
 }
 
-// Brings `known` up to date with one key of an ordered walk over all; `at` is the position of the walk.
-// Returns whether the status is another one than before, or is it again after a change. Times that are set
-// back, because the cluster's time was wrong, are no change.
+// Updates `known` for one key. The caller passes all keys in order, and `at` is the current position; skipped
+// keys are erased. Returns true if the status is new, has changed, or has changed and changed back. A time
+// that moves backwards, because the cluster's clock was corrected, is not a change.
 template <typename Map>
 bool note_status(Map& known, typename Map::iterator& at, const typename Map::key_type& key,
                  const typename Map::mapped_type& value) {
@@ -45,7 +45,7 @@ bool note_status(Map& known, typename Map::iterator& at, const typename Map::key
 
 }  // namespace
 
-// A node that doesn't probe sends the cluster's verdicts.
+// A node that doesn't probe sends the measurements that are stored in the cluster's state.
 void SdwanService::add_samples(WallTime now, std::vector<std::string>& messages) {
   const auto& paths = state.tables().paths();
   auto at = paths.size() > limits::kSampledPathsMax ? paths.lower_bound(next_sampled_path) : paths.begin();

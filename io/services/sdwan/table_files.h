@@ -16,11 +16,13 @@
 
 namespace patronus::api {
 
+// What reading a file has found besides its rows.
 struct FileFindings {
   std::vector<json::FieldError> errors;  // their `field` names the row and column
   std::vector<std::string> notes;        // what was assumed or ignored
   std::vector<contract::ImportColumn> columns;
-  std::map<std::string, std::string> unconfirmed_headings;  // by the fields that they were mapped to
+  // The headings that were mapped automatically, by field.
+  std::map<std::string, std::string> unconfirmed_headings;
 };
 // If there are errors, the operation is incomplete.
 template <typename Op>
@@ -28,22 +30,22 @@ struct TableFile : FileFindings {
   Op op;  // without its id
 };
 struct FileOptions {
-  WorkMeter* meter = nullptr;   // for what a workbook takes beyond the size of its file
+  WorkMeter* meter = nullptr;   // is charged for a workbook's work beyond the size of its file
   std::string_view sheet = {};  // of a workbook; empty: the sheet with the fitting columns
   // Only for sites.
   std::optional<uint16_t> default_port = {};
   bool adds_lines = false;
-  // For both again.
+  // For both sites and policies.
   std::string_view columns = {};  // lines of HEADING=COLUMN, where COLUMN may be none
   bool is_preview = false;        // only the columns are read
 };
-// The content decides whether it is CSV, JSON or a workbook.
+// Both detect from the content whether the file is CSV, JSON or a workbook.
 [[nodiscard]] TableFile<ImportSitesOp> read_sites_file(std::string_view bytes,
                                                        const FileOptions& options = {});
 [[nodiscard]] TableFile<ImportPoliciesOp> read_policies_file(std::string_view bytes, const Tables& tables,
                                                              const FileOptions& options = {});
 
-// Sorted by name.
+// Both return an export as JSON or CSV, sorted by name.
 [[nodiscard]] std::string sites_file(const Tables& tables, bool as_json);
 [[nodiscard]] std::string policies_file(const Tables& tables, bool as_json);
 

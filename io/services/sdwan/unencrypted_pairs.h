@@ -10,10 +10,11 @@
 
 namespace patronus::sdwan {
 
-// True for such a pair, unless both agents have joined below `exempt_below` (core/state/rights/exemptions.h).
+// True if exactly one of the pair's agents uses WireGuard, unless both joined before the revision
+// `exempt_below` (core/state/rights/exemptions.h).
 [[nodiscard]] bool needs_private_uplink(const Tables& tables, const PolicyPair& pair, Index exempt_below);
 
-// The exempt pairs that have other uplinks too, such as "Bern and Oslo".
+// Lists the exempt pairs that have an uplink which isn't private, as texts such as "Bern and Oslo".
 [[nodiscard]] std::vector<std::string> unencrypted_pairs(const StateView& state, size_t count_max);
 
 }  // namespace patronus::sdwan

@@ -107,11 +107,11 @@ std::string authorities_for_agents(const Cluster& cluster, const SiteInviteOptio
   return read.content;
 }
 
-contract::SiteInvitationRequest site_invitation_wanted(const SiteInviteOptions& options) {
+contract::SiteInvitationRequest site_invitation_request(const SiteInviteOptions& options) {
   if (std::ranges::count(std::array{!options.sites.empty(), !options.tag.empty(), options.all}, true) != 1)
     throw Stop{kUsage, "specify exactly one of: site names, --tag TAG or --all"};
-  const std::optional<Duration> life = parse_duration(options.expires);
-  const int64_t seconds = life ? std::chrono::ceil<std::chrono::seconds>(*life).count() : 0;
+  const std::optional<Duration> ttl = parse_duration(options.expires);
+  const int64_t seconds = ttl ? std::chrono::ceil<std::chrono::seconds>(*ttl).count() : 0;
   if (seconds < limits::kSiteInvitationSecondsMin || seconds > limits::kSiteInvitationSecondsMax)
     throw Stop{kUsage, "invalid --expires '" + options.expires +
                            "': expected a duration between 1m and 90d, such as 12h or 30d"};
@@ -120,7 +120,7 @@ contract::SiteInvitationRequest site_invitation_wanted(const SiteInviteOptions& 
 }
 
 int invite_site_machines(Cluster& cluster, const SiteInviteOptions& options) {
-  const contract::SiteInvitationRequest request = site_invitation_wanted(options);
+  const contract::SiteInvitationRequest request = site_invitation_request(options);
   auth::SiteInvitationText text{
       {}, addresses_for_agents(cluster, options), authorities_for_agents(cluster, options)};
   const auto made = call(cluster, to(contract::kInviteSites).with(request));

@@ -1,4 +1,4 @@
-// What other verbs show of a site's agent.
+// Describes a site's agent for `patronusctl site show`.
 #pragma once
 
 #include <string>

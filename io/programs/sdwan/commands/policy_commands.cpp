@@ -37,8 +37,8 @@ struct PolicyOptions {
   std::optional<std::string> loss;
   bool enables = false;
   bool disables = false;
-  std::string status;      // of a list of paths
-  std::string compliance;  // of a list of pairs, like the next
+  std::string status;      // filter of `path list`
+  std::string compliance;  // filter of `policy pairs`, like `state`
   std::string state;
 };
 
@@ -111,7 +111,8 @@ contract::DesiredPolicy changed_policy(Cluster& cluster, contract::DesiredPolicy
   return policy;
 }
 
-// A tag that no site has is probably mistyped, although sites may get it later.
+// Warns if no site has the policy's source tag. The tag is probably mistyped, but it is no error: sites may
+// get it later.
 void warn_of_unused_tag(Cluster& cluster, const contract::DesiredPolicy& policy,
                         const PolicyOptions& options) {
   if (!options.source_tag) return;

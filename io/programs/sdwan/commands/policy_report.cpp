@@ -44,7 +44,8 @@ Rows policy_facts(Cluster& cluster, const contract::PolicyView& policy) {
           {"mod_revision", shown(policy.mod_revision)}};
 }
 
-// By their kinds, unless another path of the pair has the same.
+// Describes a path by the types of its two uplinks, such as "fiber > lte". Uses their addresses instead if
+// another path of the pair has the same types.
 std::string lines_of_choice(const contract::PairView& pair, const contract::PathChoice& choice) {
   const auto is_alike = [&](const contract::PathChoice& other) {
     return other.source_type == choice.source_type && other.destination_type == choice.destination_type;
@@ -54,7 +55,7 @@ std::string lines_of_choice(const contract::PairView& pair, const contract::Path
   return choice.source_type + " > " + choice.destination_type;
 }
 
-// The id, with the kinds of its lines if the pair still has it.
+// Returns the path's id, followed by its uplinks if the path still exists in the pair.
 std::string path_title(const contract::PairView& pair, const std::string& id) {
   const auto known = std::ranges::find_if(
       pair.paths, [&](const contract::PathChoice& choice) { return choice.path.id == id; });

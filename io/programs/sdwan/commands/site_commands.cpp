@@ -39,14 +39,14 @@ struct SiteListOptions {
 struct SiteArguments {
   std::string site;
   SiteOptions fields;
-  // Of `site set`.
+  // Only `site set` uses the remaining members.
   std::vector<std::string> sites;
   SitesChosen chosen;
   bool all = false;
   bool dry_run = false;
 };
 
-// Such as "a, b, c and 997 more".
+// Joins the first 20 names and counts the rest, as in "a, b, c and 997 more".
 std::string some_of(std::vector<std::string> names) {
   constexpr size_t kNamesShown = 20;
   const size_t more = names.size() - std::min(names.size(), kNamesShown);
@@ -54,7 +54,7 @@ std::string some_of(std::vector<std::string> names) {
   return shown(names) + (more > 0 ? " and " + shown(more) + " more" : "");
 }
 
-// Sorted by name.
+// Returns the sites that match the filters, sorted by name.
 std::vector<TableItem> chosen_sites(Cluster& cluster, const SitesChosen& chosen,
                                     const std::string& name = {}) {
   auto list =
@@ -69,7 +69,7 @@ int list_sites(Cluster& cluster, const SiteListOptions& options) {
     auto site = contract::from_json<contract::SiteView>(item.json);
     if (options.name != "") found.emplace_back(std::move(site), std::move(item));
   }
-  // What needs attention comes first; the names of the three statuses happen to sort that way backwards.
+  // Sites with problems come first: inactive, degraded, active is the reverse alphabetical order.
   if (options.sort == "status")
     std::ranges::stable_sort(found, std::greater{}, [](const auto& entry) { return entry.first.status; });
   if (options.sort == "last-seen")
@@ -131,6 +131,8 @@ int show_site(Cluster& cluster, const SiteArguments& args) {
   return kOk;
 }
 
+// Asks the user to confirm the removal of an uplink if policies use the site. Returns false if the user
+// declines.
 bool may_take_paths(Cluster& cluster, const contract::SiteView& site) {
   std::vector<std::string> names;
   for (const auto& policy :
@@ -142,7 +144,7 @@ bool may_take_paths(Cluster& cluster, const contract::SiteView& site) {
   return names.empty() || may_go_on(cluster, "remove paths from these policies: " + some_of(names));
 }
 
-// Asks if sites would lose a tag that is the source of a policy.
+// Asks the user to confirm if a policy selects its source sites by one of the removed tags.
 bool may_remove_tags(Cluster& cluster, const std::vector<std::string>& removed) {
   if (removed.empty()) return true;
   std::vector<std::string> names;
@@ -263,7 +265,7 @@ void add_site_commands(const Verb& top) {
       .add_diagnostic("list", "List alarms, most severe first, with one alarm per cause.", list_alarms);
 }
 
-// Each is in the file of its verbs.
+// Each of these functions is defined in the file that implements its commands.
 void add_probe_commands(const Verb& top);
 void add_agent_admin_commands(const Verb& top);
 void add_site_machine_commands(const Verb& top);

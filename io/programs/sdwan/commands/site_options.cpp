@@ -134,7 +134,7 @@ std::optional<contract::DesiredMaintenance> single_window(const SiteOptions& opt
   return window;
 }
 
-// `zone` is the one that the site has; it may be empty.
+// `zone` is the site's current time zone, or empty. It applies unless --time-zone is given.
 std::optional<contract::RecurringMaintenance> recurring_window(const SiteOptions& options,
                                                                const std::string& zone) {
   if (*options.recurrence == "off") return std::nullopt;

@@ -1,4 +1,4 @@
-// The options of `site add` and `site set`, and the requests that they stand for.
+// The options of `site add` and `site set`, and their conversion to API requests.
 #pragma once
 
 #include <optional>
@@ -20,7 +20,7 @@ struct SiteOptions {
   std::optional<std::string> networks;
   std::optional<std::string> latitude;
   std::optional<std::string> longitude;
-  // These can be set for many sites.
+  // The remaining options can be applied to many sites at once.
   std::string added_tags;
   std::string removed_tags;
   std::optional<std::string> maintenance;
@@ -37,13 +37,14 @@ struct SiteOptions {
   }
 };
 
-// Those that both verbs have.
+// Adds the options that `site add` and `site set` share.
 void add_site_options(const Verb& verb, SiteOptions& options);
 
-// Both throw Stop for an option that can't be read.
+// Returns `before` with the options applied. Throws Stop if an option is invalid.
 [[nodiscard]] contract::DesiredSite changed_site(const contract::SiteView& before,
                                                  const SiteOptions& options);
-// Without its sites.
+// Builds the request that changes many sites; the caller fills in the sites. Throws Stop if an option is
+// invalid.
 [[nodiscard]] contract::SitesChange change_of_many(const SiteOptions& options);
 
 [[nodiscard]] std::string line_addresses(const auto& lines) {

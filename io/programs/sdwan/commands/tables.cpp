@@ -95,7 +95,8 @@ void print_import_details(const contract::TableImport& done) {
   if (done.dry_run && !rows.empty()) print_table({"ACTION", "NAME", "FIELDS", "VALUES"}, rows);
 }
 
-// The changes of a preview that remove a line or a limit.
+// Describes the changes of a dry run that remove something, such as an uplink or a limit. The node lists
+// those changes first.
 Steps removals_in(const TableKind& kind, const contract::TableImport& preview) {
   Steps steps;
   for (const contract::ImportChange& change : preview.changes) {
@@ -118,8 +119,8 @@ int import_table(Cluster& cluster, const TableFileOptions& options) {
   request.body = or_stop(read_input(options.file, limits::kHttpFileBytesMax));
   request.content_type = "application/octet-stream";
   if (!options.dry_run && !cluster.yes()) {
-    auto trial = request;
-    const auto preview = attempt(cluster, trial.query("dry_run", "1").repeatable());
+    auto dry_run_request = request;
+    const auto preview = attempt(cluster, dry_run_request.query("dry_run", "1").repeatable());
     if (!is_success(preview)) return explain_file(cluster, preview, request);
     if (!may_take_steps(cluster, removals_in(options.kind, *preview))) return kUsage;
   }
@@ -173,13 +174,13 @@ std::vector<TableItem> items_by_name(Cluster& cluster, Question list) {
 }
 
 TableItem find_entity(Cluster& cluster, const TableKind& kind, const std::string& text) {
-  // Other texts would lead to other routes.
+  // Try the text as an id, unless it would turn the URL into that of another API operation.
   if (!text.empty() && is_alphanumeric(text, "-_") && text != "import" && text != "export" &&
       text != "change") {
     const HttpReply reply = cluster.ask(to(kind.get, text));
     if (reply.status != 404) return TableItem(json_of(successful(reply)).serialize());
   }
-  // The name as it was typed, then without stray spaces and in another form of Unicode.
+  // Try the name as it was typed, then normalized and without stray spaces.
   for (const std::string& name : {text, sheets::cleaned(text)}) {
     const auto named = to(kind.list).query("consistency", "linearizable").query("name", name);
     for (TableItem& item : items_by_name(cluster, named)) {
@@ -196,7 +197,7 @@ std::map<std::string, std::string> names_of_sites(Cluster& cluster) {
     for (const auto& site : items_of(cluster, to(contract::kListSites).query("limit", "1000")))
       names.emplace(site.id, site.name);
   } catch (const Stop&) {
-    return {};  // the reason is printed, and ids will do
+    return {};  // the error is already printed, and the caller falls back to ids
   }
   return names;
 }

@@ -1,4 +1,4 @@
-// What the verbs for sites, policies and paths share.
+// Helpers that the site, policy and path commands share. An entity is a site or a policy.
 #pragma once
 
 #include <map>
@@ -19,6 +19,7 @@
 
 namespace patronus::ctl {
 
+// The nouns and API routes of one kind of entity.
 struct TableKind {
   std::string noun;
   std::string plural;
@@ -53,27 +54,28 @@ struct TableItem : contract::NamedEntity {
   std::string order;
 };
 
-// By its id, or else by its name.
+// Looks up an entity by id, or else by name. Throws Stop if it doesn't exist.
 [[nodiscard]] TableItem find_entity(Cluster& cluster, const TableKind& kind, const std::string& text);
 // All items of a paged list, sorted by name if they have one.
 [[nodiscard]] std::vector<TableItem> items_by_name(Cluster& cluster, Question list);
-// By id. Empty for JSON output, which keeps the ids.
+// Maps site ids to names. The map is empty for JSON output, which keeps the ids.
 [[nodiscard]] std::map<std::string, std::string> names_of_sites(Cluster& cluster);
 [[nodiscard]] std::string name_in(const std::map<std::string, std::string>& names, const std::string& id);
 
-// A table, or as JSON the items. Returns kOk.
+// Prints `rows` under the column headings `names`, or `items` for JSON output. Returns kOk.
 int print_items(const Cluster& cluster, const std::vector<TableItem>& items,
                 const std::vector<std::string>& names, const Table& rows);
-// A measured value or a price, without the digits that binary fractions add.
+// Formats a measurement or a price without floating-point noise. Returns "-" for nullopt.
 [[nodiscard]] std::string decimal_of(std::optional<double> value);
-// A number with a decimal point or comma, which `unit` may follow; nullopt for the word `none`.
+// Parses a number with a decimal point or comma, optionally followed by `unit`. Returns nullopt if the text
+// equals `none`. Throws Stop if it is invalid.
 [[nodiscard]] std::optional<double> number_argument(const std::string& option, const std::string& text,
                                                     std::string_view unit, bool has_thousands,
                                                     std::string_view none = "none");
 
-// Creates the site or policy, or replaces that revision of it. Returns kOk.
+// Creates the entity, or with `replaced` updates it if it still has that revision. Returns kOk.
 int put_entity(Cluster& cluster, const TableKind& kind, Question write, std::optional<Index> replaced = {});
-// Adds the verbs remove, import and export.
+// Adds the commands remove, import and export to the group.
 void add_shared_table_verbs(const Verb& group, const TableKind& kind);
 
 }  // namespace patronus::ctl

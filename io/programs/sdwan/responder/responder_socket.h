@@ -1,5 +1,5 @@
-// A responder with its socket, its timer and its look-ups of names. probe-responder has one, and a site's
-// agent has one for each line.
+// Connects a probe responder to a UDP socket, a timer and DNS lookups. `patronusctl probe-responder` has one
+// ResponderSocket, and a site's agent has one for each uplink.
 #pragma once
 
 #include <uv.h>
@@ -37,12 +37,13 @@ class ResponderSocket final : private sdwan::ResponderWorld {
   Result<> open(const std::string& device) { return socket_.open(where_, device); }
   [[nodiscard]] Address bound() const { return socket_.bound(); }
 
-  // `detour` gets what the responder sends, and passes it to send_directly() when it likes.
+  // Passes each outgoing datagram to `detour` instead of the socket. `detour` may delay or drop it, and sends
+  // it with send_directly().
   void send_through(Detour detour) { detour_ = std::move(detour); }
   [[nodiscard]] sdwan::Sent send_directly(const sdwan::UdpAddress& to, std::string_view datagram) {
     return socket_.send(to, datagram);
   }
-  // `take` gets the answers to peer probes, unchecked.
+  // Sets the callback for responses to this site's peer probes. The callback must authenticate them.
   void on_peer_answer(OnPeerAnswer take) { on_peer_answer_ = std::move(take); }
 
   sdwan::Responder& responder() { return responder_; }

@@ -1,5 +1,5 @@
-// The IP addresses of the cluster's hosts. A thread looks names up, so that a silent name server doesn't
-// keep the site on a dead line.
+// Resolves the host names of the cluster's nodes. The lookups run on a separate thread, so that an
+// unreachable name server doesn't delay a failover.
 #pragma once
 
 #include <map>
@@ -15,10 +15,10 @@ class ClusterAddresses {
  public:
   struct Found {
     std::vector<Network> addresses;
-    bool has_unresolved = false;  // a name has had no address yet
+    bool has_unresolved = false;  // at least one name has never been resolved
   };
-  // Waits for at most a second, and only for a new name. A name keeps its latest addresses also when it no
-  // longer has them: connections to them may be open.
+  // Returns the IP addresses of the hosts. Blocks for at most a second, and only if a name is new. The result
+  // includes recent addresses that DNS no longer returns, because connections to them may still be open.
   [[nodiscard]] Found of(const std::vector<std::string>& hosts);
 
  private:

@@ -35,7 +35,8 @@ std::string route_arguments(const Network& network, const NextHop& hop) {
   return hop.is_onlink ? text + " onlink" : text;
 }
 
-// Lines such as "10.2.0.0/24 via 192.0.2.1 dev eth1 metric 157" or "throw 192.0.2.7 table 9 metric 157".
+// Parses lines such as "10.2.0.0/24 via 192.0.2.1 dev eth1 metric 157" or "throw 192.0.2.7 table 9 metric
+// 157".
 std::vector<ListedRoute> routes_in(const std::string& listing, bool is_v6) {
   std::vector<ListedRoute> routes;
   ListedRoute above;
@@ -67,8 +68,8 @@ std::vector<ListedRoute> routes_in(const std::string& listing, bool is_v6) {
   return routes;
 }
 
-// Lines such as "29999: from all fwmark 0x1b0211 lookup 1770001 proto 2". Until the machine restarts, it also
-// has the rules of release 0.4.0, whose protocol was 157.
+// Parses lines such as "29999: from all fwmark 0x1b0211 lookup 1770001 proto 2". Protocol 157 is accepted
+// too: release 0.4.0 used it, and its rules stay until the machine reboots.
 std::vector<ListedRule> rules_in(const std::string& listing) {
   std::vector<ListedRule> rules;
   std::istringstream lines(listing);

@@ -1,4 +1,4 @@
-// Runs ip of iproute2, and reads and writes its texts for routes.
+// Runs the `ip` command of iproute2, parses its route and rule listings, and formats its arguments.
 #pragma once
 
 #include <cstddef>
@@ -14,28 +14,29 @@
 
 namespace patronus::ctl::routing {
 
-// systemd-networkd deletes all routes and rules that it hasn't made itself, except those with the kernel's
-// protocol. So the agent's have that one, and are known by their table and metric.
+// systemd-networkd deletes all routes and rules that it hasn't created, except those with the protocol
+// "kernel". So the agent uses that protocol, and recognizes its own routes by their table and metric.
 inline constexpr std::string_view kOwnProtocol = "kernel";
 inline constexpr int64_t kOwnMetric = 157;
 
-// A route without its network. One without gateway and device is an exception, which Linux calls throw.
+// Where a route sends packets. A hop without gateway, device and block is an exception (a "throw" route):
+// Linux continues the lookup with the next rule.
 struct NextHop {
   std::string gateway = {};
   std::string device = {};
   bool is_onlink = false;   // the gateway needn't be in a network of the device
   bool is_block = false;    // Linux refuses the packets as unreachable
-  bool is_exposed = false;  // it is listed with another protocol than kOwnProtocol
+  bool is_exposed = false;  // its protocol isn't kOwnProtocol, so systemd-networkd may delete it
 };
 
 struct ListedRoute {
   Network network = {};
   NextHop hop = {};
-  int64_t table = 0;  // 0: the list has no number for it
+  int64_t table = 0;  // 0 if the listing shows no table number
   int64_t metric = 0;
 };
 
-// One that the agent may have made.
+// A rule from `ip rule show` whose protocol suggests that the agent created it.
 struct ListedRule {
   int64_t priority = 0;
   int64_t table = 0;
@@ -47,12 +48,13 @@ struct ListedRule {
 };
 
 [[nodiscard]] bool is_plain_device_name(std::string_view name);
-// Linux finds the device of a gateway itself.
+// True if the installed hop satisfies the desired hop. If the desired hop has only a gateway, any device
+// matches, because Linux chooses the device.
 [[nodiscard]] bool is_same_hop(const NextHop& present, const NextHop& desired);
 [[nodiscard]] std::string route_arguments(const Network& network, const NextHop& hop);
-// A route with several next hops is there once for each.
+// Parses the output of `ip route show`. A multipath route yields one entry for each next hop.
 [[nodiscard]] std::vector<ListedRoute> routes_in(const std::string& listing, bool is_v6);
-// The arguments for a listing that this reads.
+// The arguments of `ip` that produce the listing that rules_in() parses.
 inline constexpr std::string_view kListRules = "-Numeric -details rule show";
 [[nodiscard]] std::vector<ListedRule> rules_in(const std::string& listing);
 
@@ -60,9 +62,11 @@ class IpProgram {
  public:
   IpProgram(std::string path, RunProgram run) : path_(std::move(path)), run_(std::move(run)) {}
 
-  // For arguments such as "route show". A missing table, or a kernel without IPv6, has an empty list.
+  // Runs `ip` with arguments such as "route show". A missing table, or a kernel without IPv6, gives empty
+  // output and no error.
   [[nodiscard]] ProgramResult list(const std::string& arguments, bool is_v6) const;
-  // Returns the errors by the index of their command. If ip itself fails, `error` says why.
+  // Runs the commands with `ip -batch`. Returns the error of each failed command, by its index. If `ip`
+  // itself fails, `error` says why.
   [[nodiscard]] std::map<size_t, std::string> run_batch(const std::vector<std::string>& commands, bool is_v6,
                                                         std::string& error) const;
 

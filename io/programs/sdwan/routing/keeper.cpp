@@ -6,9 +6,9 @@
 
 namespace patronus::ctl::routing {
 
-// Cuts between characters of UTF-8.
 std::string as_agent_message(std::string text) {
-  // The cluster records spaces instead, and the agent repeats a report until the record is equal.
+  // The cluster stores control characters as spaces. Do the same here, or the stored message would never
+  // match and the agent would repeat its report forever.
   std::ranges::replace_if(
       text, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }, ' ');
   if (text.size() <= limits::kAgentMessageBytesMax) return text;
@@ -31,19 +31,19 @@ void RouteKeeper::follow(Wanted desired, MachineNetworks machine) {
     index.emplace(pair.key, i);
     const auto known = index_.find(pair.key);
     if (known == index_.end()) continue;
-    const DesiredPair& before = wanted_.pairs[known->second];
+    const DesiredPair& before = desired_.pairs[known->second];
     if (!pair.path) pair.path = before.path;
     if (pair.path != before.path || switched_.contains(known->second)) switched.insert(i);
   }
   machine_ = std::move(machine);
   take_layout(lay_out(desired, machine_), desired);
-  wanted_ = std::move(desired);
+  desired_ = std::move(desired);
   index_ = std::move(index);
   switched_ = std::move(switched);
-  std::erase_if(told_, [&](const auto& told) { return !index_.contains(told.first); });
+  std::erase_if(reported_, [&](const auto& previous) { return !index_.contains(previous.first); });
 }
 
-// `layout` is that of `wanted`, while index_ still belongs to layout_.
+// `layout` was computed from `desired`, while index_ still refers to the old layout_.
 void RouteKeeper::take_layout(RouteLayout layout, const Wanted& desired) {
   size_t routes = 0;
   for (size_t i = 0; i < desired.pairs.size(); ++i) {
@@ -62,8 +62,8 @@ void RouteKeeper::take_layout(RouteLayout layout, const Wanted& desired) {
 
 bool RouteKeeper::switch_path(const PairKey& pair, PathInUse path) {
   const auto known = index_.find(pair);
-  if (known == index_.end() || wanted_.pairs[known->second].path == path) return false;
-  DesiredPair& switching = wanted_.pairs[known->second];
+  if (known == index_.end() || desired_.pairs[known->second].path == path) return false;
+  DesiredPair& switching = desired_.pairs[known->second];
   const bool is_first = !std::exchange(switching.path, std::move(path));
   switched_.insert(known->second);
   return is_first && switching.uses_tunnels;
@@ -72,7 +72,7 @@ bool RouteKeeper::switch_path(const PairKey& pair, PathInUse path) {
 void RouteKeeper::set_machine(MachineNetworks machine) {
   if (machine == machine_) return;
   machine_ = std::move(machine);
-  take_layout(lay_out(wanted_, machine_), wanted_);
+  take_layout(lay_out(desired_, machine_), desired_);
 }
 
 void RouteKeeper::check() {
@@ -80,18 +80,18 @@ void RouteKeeper::check() {
 }
 
 bool RouteKeeper::has_unresolved_name() const {
-  return machine_.has_unresolved_cluster || wanted_.has_unresolved_peer;
+  return machine_.has_unresolved_cluster || desired_.has_unresolved_peer;
 }
 
 RouteBatch RouteKeeper::next_batch() const {
-  RouteBatch batch{wanted_.site, wanted_.site_name,
+  RouteBatch batch{desired_.site, desired_.site_name,
                    needs_complete_ || (!error_.empty() && !switched_.empty())};
   const auto add = [&](size_t i) {
     for (const Network& network : layout_.shares[i].networks)
-      batch.routes.push_back({network, &wanted_.pairs[i]});
+      batch.routes.push_back({network, &desired_.pairs[i]});
   };
   if (batch.is_complete) {
-    for (size_t i = 0; i < wanted_.pairs.size(); ++i) add(i);
+    for (size_t i = 0; i < desired_.pairs.size(); ++i) add(i);
     batch.exceptions.assign(layout_.exceptions.begin(), layout_.exceptions.end());
     batch.keeps_address_exceptions = has_unresolved_name() && !batch.routes.empty();
   } else {
@@ -103,7 +103,7 @@ RouteBatch RouteKeeper::next_batch() const {
 Outcome RouteKeeper::outcome_of(size_t pair) const {
   if (mode_ == RoutingMode::kOff) return {RouteState::kRoutingOff};
   const PairShare& share = layout_.shares[pair];
-  const auto& path = wanted_.pairs[pair].path;
+  const auto& path = desired_.pairs[pair].path;
   if (share.networks.empty())
     return {share.is_restricted ? RouteState::kNotAllowed : RouteState::kNothingToRoute, "", share.note};
   if (!path) return {RouteState::kNothingToRoute, "", "no usable path; keeping the current routes"};
@@ -131,24 +131,24 @@ RouterProgress RouteKeeper::apply() {
     for (const PairRoute& route : batch.routes) route_errors_.erase(route.network);
     route_errors_.merge(result.route_errors);
   }
-  const auto tell = [&](size_t i) {
-    const DesiredPair& pair = wanted_.pairs[i];
+  const auto report = [&](size_t i) {
+    const DesiredPair& pair = desired_.pairs[i];
     Outcome outcome = outcome_of(i);
     outcome.message = as_agent_message(std::move(outcome.message));
-    const auto [told, is_new] = told_.try_emplace(pair.key, outcome);
-    if (!is_new && told->second == outcome) return;
+    const auto [previous, is_new] = reported_.try_emplace(pair.key, outcome);
+    if (!is_new && previous->second == outcome) return;
     const bool is_trouble = outcome.state == RouteState::kFailed
                                 ? error_.empty()
                                 : layout_.shares[i].is_restricted || layout_.shares[i].hides_route;
-    if (is_trouble && mode_ != RoutingMode::kOff && (is_new || told->second.message != outcome.message))
+    if (is_trouble && mode_ != RoutingMode::kOff && (is_new || previous->second.message != outcome.message))
       progress.log.push_back("policy " + pair.policy_name + " to " + pair.peer_name + ": " + outcome.message);
-    told->second = outcome;
+    previous->second = outcome;
     progress.outcomes.push_back({pair.key, std::move(outcome)});
   };
   if (needs_all_outcomes_) {
-    for (size_t i = 0; i < wanted_.pairs.size(); ++i) tell(i);
+    for (size_t i = 0; i < desired_.pairs.size(); ++i) report(i);
   } else {
-    for (const size_t i : switched_) tell(i);
+    for (const size_t i : switched_) report(i);
   }
   needs_complete_ = needs_all_outcomes_ = false;
   switched_.clear();

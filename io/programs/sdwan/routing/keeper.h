@@ -1,5 +1,5 @@
-// Turns the wanted state into batches for a target, and their results into an outcome for each pair. It has
-// no thread and no clock.
+// Turns the desired routes into batches for a RouteTarget, and the results of the batches into an outcome for
+// each pair (wanted.h). It has no thread and no clock.
 #pragma once
 
 #include <array>
@@ -16,8 +16,8 @@
 
 namespace patronus::ctl::routing {
 
-// Spaces the checks, so that they take a small share of the time. Only the quickest of the recent ones
-// counts: a machine that stalls once must not leave a deleted route missing for a minute.
+// Chooses the interval between route checks, so that checking takes about 2% of the time. Only the fastest
+// recent check counts, so that a single stall doesn't delay the repair of a deleted route by a minute.
 class CheckPace {
  public:
   using Duration = std::chrono::steady_clock::duration;
@@ -36,20 +36,20 @@ class RouteKeeper {
  public:
   RouteKeeper(RoutingMode mode, RouteTarget& target) : mode_(mode), target_(target) {}
 
-  // These four only note what the next apply() has to do.
+  // follow(), switch_path(), set_machine() and check() only record work for the next apply().
   void follow(Wanted desired, MachineNetworks machine);
   // Returns true if the pair needs its block in the guard table from now on.
   bool switch_path(const PairKey& pair, PathInUse path);
   void set_machine(MachineNetworks machine);
-  // Repeats what has failed, and lets the target repair.
+  // Schedules a retry of failed routes, and a repair of routes that other programs have changed.
   void check();
 
-  // Before a follow(): the next apply() reports all pairs as new.
-  void forget_outcomes() { told_.clear(); }
+  // Call this before follow() to make the next apply() report the outcomes of all pairs.
+  void forget_outcomes() { reported_.clear(); }
 
-  // Gives the target at most one batch.
+  // Sends the pending changes to the target in at most one batch. Returns the outcomes that have changed.
   [[nodiscard]] RouterProgress apply();
-  [[nodiscard]] const Wanted& wanted() const { return wanted_; }
+  [[nodiscard]] const Wanted& wanted() const { return desired_; }
   [[nodiscard]] const RouteLayout& layout() const { return layout_; }
   [[nodiscard]] bool has_unresolved_name() const;
 
@@ -60,17 +60,17 @@ class RouteKeeper {
 
   const RoutingMode mode_;
   RouteTarget& target_;
-  Wanted wanted_;
+  Wanted desired_;
   MachineNetworks machine_;
   RouteLayout layout_;
-  std::map<PairKey, size_t> index_;  // into wanted_.pairs
-  std::set<size_t> switched_;        // since the last apply()
+  std::map<PairKey, size_t> index_;  // positions in desired_.pairs
+  std::set<size_t> switched_;        // the pairs whose path has changed since the last apply()
   bool needs_complete_ = true;
   bool needs_all_outcomes_ = false;
-  bool has_kept_exceptions_ = false;  // in the last complete batch
-  std::string error_;                 // as in BatchResult
+  bool has_kept_exceptions_ = false;  // the last complete batch had keeps_address_exceptions set
+  std::string error_;                 // BatchResult::error of the last batch
   std::map<Network, std::string> route_errors_;
-  std::map<PairKey, Outcome> told_;
+  std::map<PairKey, Outcome> reported_;
 };
 
 }  // namespace patronus::ctl::routing

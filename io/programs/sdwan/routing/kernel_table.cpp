@@ -93,7 +93,7 @@ void KernelTable::remove_others(const RouteBatch& batch, BatchResult& result) {
   std::set<Network> desired(batch.exceptions.begin(), batch.exceptions.end());
   for (const PairRoute& route : batch.routes) desired.insert(route.network);
   std::vector<std::string> commands;
-  // A wide route comes before the exceptions within it, so they are never uncovered.
+  // The map's order deletes a route before the exceptions inside it, so it never captures their traffic.
   std::erase_if(present_, [&](const auto& route) {
     const bool is_address_exception = !route.second.is_block && route.second.device.empty() &&
                                       route.second.gateway.empty() &&
@@ -111,20 +111,20 @@ void KernelTable::remove_others(const RouteBatch& batch, BatchResult& result) {
 }
 
 Result<> KernelTable::set_rule(bool is_v6, BatchResult& result) {
-  // IPv4 networks come first.
+  // The rule is needed if the table has a route of this family. IPv4 networks sort before IPv6 networks.
   const bool is_needed =
       !present_.empty() && (is_v6 ? present_.rbegin()->first.is_v6 : !present_.begin()->first.is_v6);
   const ListedRule desired{options_.rule_priority, options_.table_number, std::string(kOwnProtocol)};
-  const auto is_wanted = [&](const ListedRule& rule) {
+  const auto is_desired = [&](const ListedRule& rule) {
     return is_needed && rule.priority == desired.priority && !rule.is_exposed();
   };
   std::vector<ListedRule>& rules = rules_[is_v6];
   std::vector<std::string> commands;
-  if (is_needed && std::ranges::none_of(rules, is_wanted))
+  if (is_needed && std::ranges::none_of(rules, is_desired))
     commands.push_back("rule add priority " + std::to_string(desired.priority) + in_own_table() +
                        " protocol " + desired.protocol);
   for (const ListedRule& other : rules) {
-    if (!is_wanted(other)) commands.push_back(other.deletion());
+    if (!is_desired(other)) commands.push_back(other.deletion());
   }
   const auto errors = run_commands(commands, is_v6, result);
   if (!errors.empty()) return Error::failed("can't change the routing rule: " + errors.begin()->second);
@@ -140,7 +140,7 @@ BatchResult KernelTable::apply(const RouteBatch& batch) {
     }
     has_read_ = true;
   }
-  // The exceptions come first, so that the route to the cluster is not changed for a moment either.
+  // Add the exceptions first, so that traffic to the cluster is never rerouted, not even briefly.
   Hops exceptions;
   for (const Network& network : batch.exceptions) exceptions[network] = {};
   replace_routes(exceptions, result);

@@ -1,5 +1,5 @@
-// Keeps the routes in a routing table of the agent's own, with one rule for each address family. It runs ip
-// of iproute2. Routes and rules are marked with a protocol number, and no others are touched.
+// Installs the routes in the agent's own kernel routing table, with one `ip rule` for each address family.
+// The agent recognizes its routes by their table and metric, and touches no others.
 #pragma once
 
 #include <map>
@@ -17,14 +17,15 @@
 
 namespace patronus::ctl::routing {
 
-// A line's gateway is the next hop. A line with only an interface has the peer's endpoint as the next hop, so
-// that a tunnel with many remote ends sends to the selected one. The text says why there is no next hop.
+// Returns the next hop for traffic to `network` over the path, or an error that says why there is none. The
+// next hop is the uplink's gateway. If the uplink has only an interface, it is the peer's address, so that a
+// multipoint tunnel sends to the selected peer.
 Result<NextHop> next_hop_of(const Network& network, const PathInUse& path,
                             const std::vector<Interface>& interfaces);
 
 class KernelTable final : public RouteTarget {
  public:
-  // `ip` is the path of that program.
+  // `ip` is the path of the `ip` executable.
   KernelTable(RoutingOptions options, std::string ip, RunProgram run)
       : options_(std::move(options)), ip_(std::move(ip), std::move(run)) {}
 
@@ -36,7 +37,7 @@ class KernelTable final : public RouteTarget {
 
   Result<> read_family(bool is_v6);
   Result<> set_rule(bool is_v6, BatchResult& result);
-  // These add to the result.
+  // Both append their log lines and errors to `result`.
   void replace_routes(const Hops& routes, BatchResult& result);
   void remove_others(const RouteBatch& batch, BatchResult& result);
   // Returns the errors by the index of their command.
@@ -46,7 +47,7 @@ class KernelTable final : public RouteTarget {
 
   const RoutingOptions options_;
   const IpProgram ip_;
-  // What the kernel has; in a dry run, what it would have.
+  // The routes that are installed; in a dry run, the routes that would be installed.
   Hops present_;
   std::map<bool, std::vector<ListedRule>> rules_;  // by is_v6
   bool has_read_ = false;

@@ -73,8 +73,8 @@ void restrict_share(PairShare& share, std::string note) {
   if (!std::exchange(share.is_restricted, true)) share.note = std::move(note);
 }
 
-// Pairs take their networks in the order of priority. Sites of one policy may lie within each other, as in
-// any routing table.
+// Assigns the network to the pair, unless a pair with a higher priority already covers it. Within one policy,
+// networks may be nested, as in any routing table.
 void take_network(const Network& network, const DesiredPair& pair, PrefixMap<const DesiredPair*>& taken,
                   PairShare& share) {
   const auto* earlier = taken.around(network);

@@ -1,5 +1,7 @@
-// Decides which pair gets which network. It does no I/O, and doesn't depend on paths, so a switch of path
-// needs no new layout.
+// Decides which pair (wanted.h) routes which network. A pair's share is the set of networks that it gets. An
+// exception is a network inside a share whose traffic must not be rerouted, such as a cluster address.
+//
+// The code does no I/O. The layout doesn't depend on paths, so a failover needs no new layout.
 #pragma once
 
 #include <set>
@@ -11,36 +13,38 @@
 
 namespace patronus::ctl::routing {
 
-// What only the site's machine knows.
+// The inputs of the layout that come from the site's machine and not from the cluster.
 struct MachineNetworks {
   std::vector<Network> allowed = {};
-  std::vector<Network> connected = {};  // of its interfaces
+  std::vector<Network> connected = {};  // the networks of the machine's interfaces
   std::vector<Network> cluster = {};    // the addresses of Wanted::cluster_hosts
   bool has_unresolved_cluster = false;
-  std::vector<Network> statics = {};  // of the main table's static routes, except the default route
+  // The destinations of the main table's static routes, without the default route.
+  std::vector<Network> statics = {};
 
   friend bool operator==(const MachineNetworks&, const MachineNetworks&) = default;
 };
 
 struct PairShare {
-  std::vector<Network> networks = {};  // to route; no other pair has the same
-  bool is_restricted = false;          // something is left out for another reason than a policy's priority
-  std::string note = {};  // about the first network that is left out, or else about a hidden route
+  std::vector<Network> networks = {};  // the networks to route; no other pair has the same ones
+  bool is_restricted = false;          // --route or an exception has excluded one of the pair's networks
+  std::string note = {};  // explains the first excluded network, or else the shadowed static route
   bool hides_route = false;
 };
 
 struct RouteLayout {
   std::vector<PairShare> shares;            // in the order of Wanted::pairs
-  std::set<Network> exceptions;             // within routed networks, but their routes must stay as they are
-  std::vector<Network> private_parts = {};  // of the allowed networks
-  std::vector<Network> private_exceptions = {};  // within those
+  std::set<Network> exceptions;             // networks inside a share that keep their existing routes
+  std::vector<Network> private_parts = {};  // the private (RFC 1918, RFC 4193) parts of the allowed networks
+  // The addresses inside private_parts that keep their existing routes.
+  std::vector<Network> private_exceptions = {};
 };
 
 // False for the addresses that the Internet doesn't route, such as those behind carrier NAT.
 [[nodiscard]] bool is_public(const Network& address);
 
-// The shares are meant for a router that prefers the longest prefix. Of a network that is wider than the
-// allowed ones, the allowed parts are routed.
+// Computes the layout, assuming longest-prefix matching. If a pair's network is wider than the allowed
+// networks, only the allowed parts are routed.
 [[nodiscard]] RouteLayout lay_out(const Wanted& desired, const MachineNetworks& machine);
 
 }  // namespace patronus::ctl::routing

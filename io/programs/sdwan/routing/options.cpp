@@ -18,7 +18,7 @@ namespace {
 
 constexpr size_t kAllowedNetworksMax = 256;
 constexpr int64_t kTableNumberMax = 0x7FFF'FFFF;
-constexpr int64_t kRulePriorityMax = 32'765;  // the rule of the main table has the next
+constexpr int64_t kRulePriorityMax = 32'765;  // the rule of the main table has priority 32766
 
 std::vector<std::string> checked_allowed_networks(const std::vector<std::string>& lists) {
   std::vector<Network> networks;

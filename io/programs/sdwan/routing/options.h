@@ -1,4 +1,5 @@
-// What the operator of a site's machine allows the agent to route. Nothing of it comes from the cluster.
+// The routing options of `site join`. Only the operator of the site's machine sets them; the cluster can't
+// change them.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +18,11 @@ namespace patronus::ctl::routing {
 inline constexpr int64_t kDefaultTable = 7700;
 inline constexpr int64_t kDefaultRulePriority = 30000;
 
-// Stored as a member of the agent's configuration, by its table.
+// Stored as JSON in the agent's configuration file.
 struct RoutingOptions {
   BODY();
-  std::vector<std::string> FIELD(networks);  // those that may be routed; empty: routing is off
-  std::string FIELD(program);                // an absolute path; empty: the kernel's table
+  std::vector<std::string> FIELD(networks);  // the networks that may be routed; empty: routing is off
+  std::string FIELD(program);  // the absolute path of the route program; empty: use the kernel's table
   bool FIELD(dry_run);
   int64_t table_number = kDefaultTable;
   ROW("table", table_number);
@@ -39,8 +40,8 @@ struct RoutingOptions {
 // Adds --route, --wireguard, --route-program, --dry-run, --route-table and --rule-priority.
 void add_routing_options(const Verb& verb, RoutingOptions& options);
 
-// Returns the options as they are stored: networks in their usual spelling, and the program's absolute path.
-// Throws Stop if one is invalid, or if this machine lacks the program that sets the routes.
+// Validates and normalizes the options: networks get their canonical form, and the program an absolute path.
+// Throws Stop if an option is invalid or a required program is not installed.
 [[nodiscard]] RoutingOptions checked(RoutingOptions options);
 
 // One line for a person, such as "routes within 10.0.0.0/8, in table 7700".

@@ -1,4 +1,4 @@
-// What the site's machine has done for a pair.
+// The results that the router reports to the agent. An outcome is the result of routing one pair (wanted.h).
 #pragma once
 
 #include <cstdint>
@@ -18,8 +18,8 @@ namespace patronus::ctl::routing {
 // had no path since the agent started is kNothingToRoute.
 struct Outcome {
   RouteState state = RouteState::kRoutingOff;
-  std::string path = {};     // the id of the path of kApplied and kDryRun
-  std::string message = {};  // why, or which networks are left out; at most limits::kAgentMessageBytesMax
+  std::string path = {};     // the id of the path in use; set only with kApplied and kDryRun
+  std::string message = {};  // the reason for the state, or which networks were left out
 
   friend bool operator==(const Outcome&, const Outcome&) = default;
 };
@@ -29,35 +29,35 @@ struct PairOutcome {
   Outcome outcome;
 };
 
-// Within limits::kAgentMessageBytesMax, and as the cluster would record it.
+// Replaces control characters with spaces, as the cluster does, and truncates the text to
+// limits::kAgentMessageBytesMax.
 [[nodiscard]] std::string as_agent_message(std::string text);
 
 struct TunnelState {
   BODY();
   std::string FIELD(device);
-  std::string FIELD(peer);  // its name
+  std::string FIELD(peer);  // the name of the peer site
   std::string FIELD(endpoint);
   bool FIELD(has_handshake);
   friend bool operator==(const TunnelState&, const TunnelState&) = default;
 };
 
-// What lies below the routes.
+// The state of the underlay: the gateways, probe tables and tunnels that the routes depend on.
 struct UnderlayState {
-  std::map<std::string, std::string> gateways =
-      {};                                 // of the uplinks' devices that have a default route with one
-  std::set<uint32_t> probe_marks = {};    // whose rules and tables are in place
-  std::vector<TunnelState> tunnels = {};  // the first ones
+  std::map<std::string, std::string> gateways = {};  // the default gateway of each uplink device that has one
+  std::set<uint32_t> probe_marks = {};    // the firewall marks whose rules and probe tables are installed
+  std::vector<TunnelState> tunnels = {};  // truncated if there are many
   std::string problem = {};
 
   friend bool operator==(const UnderlayState&, const UnderlayState&) = default;
 };
 
 struct RouterProgress {
-  // Of each pair that is new or whose outcome has changed, oldest first. It may name a pair that a later
-  // follow() has dropped.
+  // The outcomes that are new or have changed, oldest first. They may include a pair that a later follow()
+  // has dropped.
   std::vector<PairOutcome> outcomes;
   std::vector<std::string> log;  // lines to print, such as those of a dry run; they contain users' text
-  std::optional<UnderlayState> underlay = {};  // if it has changed
+  std::optional<UnderlayState> underlay = {};  // set only if the state has changed
 };
 
 }  // namespace patronus::ctl::routing

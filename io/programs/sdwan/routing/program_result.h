@@ -1,4 +1,4 @@
-// The outcome of a program that sets routes, as the agent reports it.
+// Runs the programs that set routes (ip, wg or the operator's route program) and describes their failures.
 #pragma once
 
 #include <atomic>
@@ -11,7 +11,7 @@
 namespace patronus::ctl::routing {
 
 struct ProgramResult {
-  std::string error = {};   // empty for exit code 0; otherwise such as "/usr/sbin/ip ended with code 2"
+  std::string error = {};   // empty for exit code 0; otherwise such as "ip exited with code 2"
   std::string output = {};  // standard output and standard error together
 };
 
@@ -24,7 +24,8 @@ using RunProgram =
                                            std::chrono::seconds time_limit,
                                            const std::atomic<bool>& is_stopping);
 
-// The error with the last line of the output, which usually has the cause, as valid UTF-8.
+// Returns the error followed by the last line of the output, which usually names the cause. The result is
+// valid UTF-8.
 [[nodiscard]] std::string failure_of(const ProgramResult& result);
 
 }  // namespace patronus::ctl::routing

@@ -24,7 +24,7 @@ using CheckClock = std::chrono::steady_clock;
 
 constexpr auto kRouteProgramTimeLimit = std::chrono::seconds(30);
 constexpr CheckClock::duration kStaticRoutesKept = std::chrono::seconds(15);
-constexpr size_t kLogLinesPerBatchMax = 40;  // but a dry run prints all
+constexpr size_t kLogLinesPerBatchMax = 40;  // a dry run has no limit
 
 RunProgram runner_until(const std::atomic<bool>& is_stopping) {
   return [&is_stopping](const std::vector<std::string>& command, std::string_view input) {
@@ -58,8 +58,8 @@ class Router::Threads {
  public:
   struct Shared {
     std::optional<Wanted> wanted;
-    bool has_skipped = false;  // `wanted` replaces another, which may have dropped pairs that are back
-    std::map<PairKey, PathInUse> switches;  // after `wanted`
+    bool has_skipped = false;  // the thread missed an earlier `wanted`, which may have dropped pairs
+    std::map<PairKey, PathInUse> switches;  // path changes to apply after `wanted`
     RouterProgress progress;
   };
 
@@ -103,7 +103,7 @@ class Router::Threads {
     }
   }
 
-  // Before the routes, which need the tunnels' devices and their blocks in the guard table.
+  // Call this before applying routes: they need the tunnel devices and their blocks in the guard table.
   void keep_underlay(const RouteKeeper& keeper) {
     if (!underlay_) return;
     UnderlayState state = underlay_->apply(keeper.wanted(), keeper.layout(), keeper.has_unresolved_name());

@@ -24,7 +24,8 @@ class Router {
   Router(const Router&) = delete;
   Router& operator=(const Router&) = delete;
 
-  // Replaces all that is wanted, at a cost proportional to its size. Only routes that differ are changed.
+  // Replaces the whole desired state, at a cost proportional to its size. Only routes that differ are
+  // changed.
   void follow(Wanted desired);
   // Changes the path of one pair of the latest follow(), at a cost proportional to that pair's networks.
   void switch_path(const PairKey& pair, PathInUse path);
@@ -36,8 +37,8 @@ class Router {
   std::unique_ptr<Threads> threads_;
 };
 
-// Removes the routes, rules and tunnels that a Router with these options has made, and waits for that. For a
-// site that leaves, and for options that are replaced by others.
+// Removes the routes, rules and tunnels that a Router with these options has created. Blocks until it is
+// done. Used when the machine leaves its site or the options change.
 Result<> remove_routes(const RoutingOptions& options);
 
 }  // namespace patronus::ctl::routing

@@ -21,7 +21,8 @@ std::string in_table(uint32_t table) {
 
 bool is_exception(const NextHop& hop) { return !hop.is_block && hop.device.empty() && hop.gateway.empty(); }
 
-// A tunnel's packets leave through their own uplink or not at all.
+// Fills an uplink's table. It ends in a block, so a tunnel's packets leave through their own uplink or not at
+// all.
 void add_uplink(uint32_t table, const DesiredUplink& uplink, const MachineRoutes& machine,
                 SideRoutes& routes) {
   for (const bool is_v6 : {false, true}) {
@@ -44,7 +45,8 @@ void add_uplink(uint32_t table, const DesiredUplink& uplink, const MachineRoutes
   }
 }
 
-// Behind a private address, as in a cloud, the default route may lead to the site's other networks.
+// True if the device of the default route has a public address. With a private address, as in a cloud, the
+// default route may lead to the site's other networks.
 bool defaults_to_internet(const MachineRoutes& machine, bool is_v6) {
   const auto route = std::ranges::find(machine.defaults, Network{.is_v6 = is_v6}, &ListedRoute::network);
   return route != machine.defaults.end() &&
@@ -82,7 +84,7 @@ void add_guard(const RoutingOptions& options, const Wanted& desired, const Route
 
 }  // namespace
 
-// Far from Linux's own tables, and from those that people number by hand.
+// The numbers are far above Linux's reserved tables and the numbers that operators usually choose.
 uint32_t guard_table(const RoutingOptions& options) {
   return 1'000'000 + static_cast<uint32_t>(options.table_number % 10'000) * kSideTables;
 }
@@ -170,8 +172,8 @@ Result<> SideTables::set_routes(const SideRoutes& desired, bool is_v6, bool keep
   return error.empty() ? Result<>() : Error::failed(error);
 }
 
-// Marked packets have their rules before that of the agent's table. After it come Linux's main table without
-// its default route, and then the guard.
+// The order of the rules is: the tables for marked packets, the agent's main table, Linux's main table
+// without its default route, and the guard table.
 Result<> SideTables::set_rules(const std::set<uint32_t>& tables, bool is_v6) {
   const ProgramResult listed = ip_.list(std::string(kListRules), is_v6);
   if (!listed.error.empty()) return Error::failed(failure_of(listed));
@@ -198,7 +200,7 @@ Result<> SideTables::set_rules(const std::set<uint32_t>& tables, bool is_v6) {
     if (is_own(table) && table != guard_table(options_)) command += " fwmark " + std::to_string(table);
     commands.push_back(std::move(command));
   }
-  // Last, so that nothing leaks while a rule is replaced.
+  // Delete old rules last, so that no traffic leaks while a rule is replaced.
   commands.insert(commands.end(), deletions.begin(), deletions.end());
   std::string error;
   const std::map<size_t, std::string> errors = ip_.run_batch(commands, is_v6, error);

@@ -1,5 +1,7 @@
-// The routing tables beside the agent's main one (README.md): which routes they should have, and a class that
-// makes it so.
+// Computes and installs the side tables: the agent's routing tables other than its main table (README.md).
+// - The guard table blocks networks whose route is missing, so their traffic can't take the default route.
+// - An uplink table sends the packets of WireGuard tunnels through one uplink.
+// - A probe table sends probes over one path.
 #pragma once
 
 #include <compare>
@@ -20,8 +22,8 @@
 
 namespace patronus::ctl::routing {
 
-// The number of a table is also the mark of the packets that use it. Every packet passes the guard
-// before it takes the default route.
+// These return table numbers. The number of an uplink table or probe table is also the firewall mark that
+// selects it. `line` and `peer_line` are positions in the two sites' lists of uplinks.
 [[nodiscard]] uint32_t guard_table(const RoutingOptions& options);
 [[nodiscard]] uint32_t uplink_table(const RoutingOptions& options, size_t line);
 [[nodiscard]] uint32_t probe_table(const RoutingOptions& options, size_t line, size_t peer_line);
@@ -37,7 +39,8 @@ using SideRoutes = std::map<SideRoute, NextHop>;
 
 struct MachineRoutes {
   std::vector<Interface> interfaces = {};
-  std::vector<ListedRoute> defaults = {};  // of other programs, the best first
+  // The default routes that other programs have installed, best first.
+  std::vector<ListedRoute> defaults = {};
   std::vector<Network> name_servers = {};
 };
 
@@ -48,7 +51,8 @@ class SideTables {
  public:
   SideTables(const RoutingOptions& options, const IpProgram& ip) : options_(options), ip_(ip) {}
 
-  // A route over a device that is down is no error.
+  // Makes the kernel's side tables and their rules match `desired`. A route over a device that is down is not
+  // an error. With `keeps_exceptions`, exceptions that are no longer desired stay.
   Result<> apply(const SideRoutes& desired, bool keeps_exceptions);
 
  private:
@@ -58,7 +62,8 @@ class SideTables {
 
   const RoutingOptions& options_;
   const IpProgram& ip_;
-  std::set<bool> empty_families_;  // by is_v6; these aren't read again until they get routes
+  // The address families (is_v6) without side routes; they are skipped until they get some.
+  std::set<bool> empty_families_;
 };
 
 }  // namespace patronus::ctl::routing

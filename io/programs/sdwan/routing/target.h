@@ -1,4 +1,5 @@
-// Where routes go: the kernel's table, or the operator's program.
+// A RouteTarget installs routes: it is the kernel's table or the operator's route program. An exception is a
+// network whose traffic must not be rerouted (layout.h).
 #pragma once
 
 #include <map>
@@ -12,7 +13,7 @@ namespace patronus::ctl::routing {
 
 struct PairRoute {
   Network network;
-  const DesiredPair* pair = nullptr;  // without a path, a route of an earlier run stays as it is
+  const DesiredPair* pair = nullptr;  // if the pair has no path, its existing route stays
 };
 
 struct RouteBatch {
@@ -23,13 +24,13 @@ struct RouteBatch {
   bool is_complete = false;
   std::vector<PairRoute> routes = {};
   std::vector<Network> exceptions = {};
-  // A name of the cluster or of a peer's line is not resolved, so an earlier exception for one address may
-  // belong to that name.
+  // If true, existing exceptions for single addresses stay. It is set while a host name of the cluster or of
+  // a peer is unresolved, because such an exception may belong to that name.
   bool keeps_address_exceptions = false;
 };
 
 struct BatchResult {
-  std::string error = {};  // of the whole batch; then the next one is complete
+  std::string error = {};  // set if the whole batch failed; the next batch is then complete
   std::map<Network, std::string> route_errors = {};
   std::vector<std::string> log = {};
 };
@@ -42,7 +43,7 @@ class RouteTarget {
   RouteTarget& operator=(const RouteTarget&) = delete;
 
   virtual BatchResult apply(const RouteBatch& batch) = 0;
-  // True if a complete batch finds and repairs what others have changed.
+  // True if a complete batch also repairs routes that other programs have changed or deleted.
   [[nodiscard]] virtual bool repairs() const = 0;
 };
 

@@ -21,7 +21,7 @@
 namespace patronus::ctl::routing {
 namespace {
 
-// The least that IPv6 allows. With WireGuard's headers it fits PPPoE, LTE and most tunnels of providers.
+// The minimum MTU of IPv6. Together with WireGuard's headers, it fits PPPoE, LTE and most provider tunnels.
 constexpr int kTunnelMtu = 1'280;
 constexpr int64_t kSessionSeconds = 180;  // WireGuard's Reject-After-Time
 constexpr size_t kTunnelStatesMax = 256;
@@ -59,7 +59,7 @@ std::string tunnel_device(size_t line, size_t peer_line, size_t slot) {
          std::string(slot == 0 ? 0 : 1, static_cast<char>('a' + slot));
 }
 
-// The list has private keys, so no part of it may reach a message.
+// The output of `wg show all dump` contains private keys, so it must never appear in a message.
 Result<std::map<std::string, Tunnels::Device>> Tunnels::read() const {
   const ProgramResult listed = run_({find_program("wg"), "show", "all", "dump"}, "");
   if (!listed.error.empty()) return Error::failed(listed.error);
@@ -121,8 +121,9 @@ Result<> Tunnels::set_links(const Wanted& desired, const std::map<std::string, D
   return Error::failed("ip " + commands[errors.begin()->first] + ": " + errors.begin()->second);
 }
 
-// WireGuard follows a peer to the address from which it calls. That address is replaced only by a new one
-// from the cluster, or when the session has expired.
+// Returns the `wg set` arguments that update the peer. WireGuard roams: it adopts the source address of the
+// peer's packets. That address is overwritten only if the cluster supplies a new one or the session has
+// expired.
 std::vector<std::string> Tunnels::change_of(const std::string& name, const TunnelPeer& peer,
                                             const Device& present) {
   const auto found = present.peers.find(peer.key);

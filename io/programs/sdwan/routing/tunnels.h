@@ -1,5 +1,5 @@
-// Keeps the agent's WireGuard devices as they are wanted. It runs wg and ip, and wireguard-go if the kernel
-// has no WireGuard.
+// Creates, configures and removes the agent's WireGuard devices. It runs wg and ip, and wireguard-go if the
+// kernel has no WireGuard.
 #pragma once
 
 #include <cstddef>
@@ -19,7 +19,8 @@
 
 namespace patronus::ctl::routing {
 
-// Such as patronus21, from a site's second line to the first lines of its peers. Later slots add a letter.
+// Returns a device name such as patronus21, which connects this site's second uplink to the first uplinks of
+// its peers. A slot above 0 (site/tunnel_plan.h) adds a letter.
 [[nodiscard]] std::string tunnel_device(size_t line, size_t peer_line, size_t slot);
 
 class Tunnels {
@@ -27,7 +28,8 @@ class Tunnels {
   Tunnels(const RoutingOptions& options, const IpProgram& ip, RunProgram run)
       : options_(options), ip_(ip), run_(std::move(run)) {}
 
-  // Removes the devices that aren't wanted. Returns the first error.
+  // Makes the devices match `desired`, and appends the state of each peer to `states`. Continues after an
+  // error, and returns the first error.
   Result<> apply(const Wanted& desired, std::vector<TunnelState>& states);
 
  private:
@@ -38,7 +40,7 @@ class Tunnels {
     bool keeps_alive = false;
   };
   struct Device {
-    std::string settings;  // its port and mark
+    std::string settings;  // the listen port and the firewall mark, as wg prints them
     std::map<std::string, Peer> peers;
     bool has_key = false;
   };
@@ -54,7 +56,7 @@ class Tunnels {
   const IpProgram& ip_;
   const RunProgram run_;
   std::map<std::pair<std::string, std::string>, std::string> configured_endpoints_;  // by device and key
-  bool has_set_key_ = false;  // the file may have another key than the devices of an earlier process
+  bool has_set_key_ = false;  // false at startup, because existing devices may have an outdated key
 };
 
 }  // namespace patronus::ctl::routing

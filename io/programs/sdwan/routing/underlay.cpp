@@ -39,7 +39,7 @@ std::vector<ListedRoute> Underlay::default_routes() const {
   return routes;
 }
 
-// Linux filters by protocol, so a router with the Internet's whole table lists little.
+// The kernel filters by protocol, so the listing stays small even on a router with a full BGP table.
 std::vector<Network> Underlay::static_routes() const {
   std::vector<Network> networks;
   for (const bool is_v6 : {false, true}) {

@@ -1,4 +1,4 @@
-// What the agent's routes rest on: the uplinks' gateways, the tunnels and the side tables.
+// The underlay is what the agent's routes depend on: the uplinks' gateways, the tunnels and the side tables.
 #pragma once
 
 #include <string>
@@ -18,16 +18,17 @@ namespace patronus::ctl::routing {
 
 class Underlay {
  public:
-  // `ip` is the path of that program.
+  // `ip` is the path of the `ip` executable.
   Underlay(RoutingOptions options, std::string ip, const RunProgram& run)
       : options_(std::move(options)),
         ip_(std::move(ip), run),
         tables_(options_, ip_),
         tunnels_(options_, ip_, run) {}
 
-  // Compares the machine with what is wanted, and changes what differs. With nothing wanted it removes all.
+  // Changes the side tables and tunnels where they differ from `desired`. An empty `desired` removes them
+  // all.
   [[nodiscard]] UnderlayState apply(const Wanted& desired, const RouteLayout& layout, bool keeps_exceptions);
-  // For MachineNetworks::statics.
+  // Returns the destinations of the main table's static routes, for MachineNetworks::statics.
   [[nodiscard]] std::vector<Network> static_routes() const;
 
  private:

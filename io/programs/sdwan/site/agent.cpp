@@ -33,7 +33,8 @@ namespace {
 
 constexpr Duration kReviewEvery = std::chrono::seconds(1);
 constexpr Duration kReportEvery = std::chrono::milliseconds(200);
-// The plan is written whole, so a large one is written less often: that of 16,000 pairs once a minute.
+// The whole plan is written each time, so the pause between writes grows with its size: about a minute for
+// 16,000 pairs.
 constexpr Duration kSavePauseForEachPair = std::chrono::milliseconds(4);
 
 void forget_digests(contract::PlanChanges& plan) {
@@ -75,7 +76,7 @@ class SiteAgent {
 
   int run() {
     if (contract::PlanChanges stored = directory_.plan(); stored.site && stored.site->id == self_.site) {
-      // Another release has stored only the fields that it knows.
+      // Another release may have dropped fields that it didn't know, so fetch the whole plan again.
       if (state_.version != kProgramVersion) forget_digests(stored);
       follow(std::move(stored));
     }
@@ -158,7 +159,7 @@ class SiteAgent {
         nodes.push_back({*node, port_of_url(endpoint)});
     }
     checks_.review(plan_.site(), lines_, nodes, monotonic_now());
-    reach.unmetered = checks_.free_ways(lines_, monotonic_now());
+    reach.unmetered = checks_.unmetered_ways(lines_, monotonic_now());
     link_.set_reach(std::move(reach));
     if (monotonic_now() >= save_plan_at_) save_plan();
     save_state();
@@ -178,7 +179,7 @@ class SiteAgent {
   void report() {
     if (!link_.can_report()) return;
     contract::RouteReport report = pairs_.next_report(monotonic_now());
-    report.lines = checks_.news(plan_.site(), monotonic_now());
+    report.lines = checks_.changes_to_report(plan_.site(), monotonic_now());
     if (!report.is_empty()) link_.report(std::move(report));
   }
 
@@ -206,11 +207,11 @@ class SiteAgent {
 
   const Directory directory_;
   const Enrolment self_;
-  const std::string tunnel_key_;  // the public one
+  const std::string tunnel_key_;  // the public WireGuard key; empty without tunnels
   RunState state_;
   RunState saved_state_;
   contract::PlanCopy plan_;
-  Index authority_step_;  // that the file of authorities has
+  Index authority_step_;  // the revision of the last CA change that was applied to the CA file
   bool is_plan_saved_ = true;
   Instant save_plan_at_;
   FileWriter writer_;
@@ -228,8 +229,8 @@ class SiteAgent {
   ClusterLink link_;
 };
 
-// Removes the routes of earlier options that the router wouldn't find. Returns the options of the routes that
-// may be in place from here on.
+// Removes the routes of the previous run's options, unless the new router manages the same table. Returns the
+// options that describe the installed routes from now on.
 routing::RoutingOptions take_over_routes(const routing::RoutingOptions& earlier,
                                          const routing::RoutingOptions& present) {
   if (present.mode() == RoutingMode::kDryRun) return earlier;

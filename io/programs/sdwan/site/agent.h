@@ -1,4 +1,4 @@
-// The process on a site's machine (README.md).
+// The site agent: the process on a site's machine that responds to probes and sets routes (README.md).
 #pragma once
 
 #include "io/programs/sdwan/site/directory.h"

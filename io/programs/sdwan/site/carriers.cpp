@@ -32,7 +32,7 @@ void Carriers::follow_plan() {
   if (options_.wireguard) tunnels_ = plan_tunnels(plan_);
 }
 
-bool Carriers::look_around() {
+bool Carriers::refresh() {
   std::vector<std::optional<Way>> ways;
   std::vector<std::string> devices;
   for (const contract::PlannedLine& line : plan_.site().lines) {
@@ -44,7 +44,7 @@ bool Carriers::look_around() {
     if (std::ranges::count(devices, tunnel.device) == 0) devices.push_back(tunnel.device);
   }
   const std::vector<Network> inside = machine_.inside;
-  if (options_.uses_kernel()) machine_ = look_at_machine(planned_networks(plan_.site().networks), devices);
+  if (options_.uses_kernel()) machine_ = read_machine_state(planned_networks(plan_.site().networks), devices);
   const bool has_moved = std::exchange(ways_, std::move(ways)) != ways_;
   return (has_moved && measures()) || inside != machine_.inside;
 }
@@ -139,7 +139,8 @@ void Carriers::add_tunnels(const contract::PlannedPair& pair, routing::Wanted& d
     added.allowed.insert(std::ranges::upper_bound(added.allowed, inside), inside);
     if (const std::optional<Network> ip = Network::parse_address(peer_ip(path)))
       added.endpoint = sdwan::UdpAddress{*ip, tunnel_port(far_line, line, pair.peer_agent->slot)}.text();
-    // Behind NAT, something must keep the way open for the probes of the end that measures.
+    // Behind NAT, keep-alives hold the mapping open for the peer's probes, unless this site sends the probes
+    // itself.
     const bool is_behind_nat = ways_[line] && ways_[line]->ip != resolver_.ip_of(path.line);
     added.keeps_alive = is_behind_nat && !(pair.verdicts && pair.verdicts->is_own);
   }
@@ -156,7 +157,8 @@ void Carriers::describe(routing::Wanted& desired) {
     const bool has_tunnel = tunnel_of(pair) != nullptr;
     if (has_tunnel && peers.insert(pair.peer).second) add_tunnels(pair, desired);
     for (const contract::PlannedPath& path : pair.paths) {
-      // The agent's tunnels have routes of their own, so what a peer says of itself needs no exception.
+      // Tunnel packets use their own routing tables, so an address that a tunnel peer reports needs no
+      // exception.
       if (!is_automatic(path.peer_line) || (!has_tunnel && !peer_ip(path).empty())) ips.insert(peer_ip(path));
       if (line_number(path) >= site.lines.size() || path.peer_line_number >= limits::kSiteEndpointsMax)
         continue;

@@ -28,12 +28,13 @@ namespace {
 
 constexpr size_t kInvitationFileBytesMax = 256 * limits::kKiB;
 constexpr size_t kSiteCredentialBytes = 32;
-// Enough time for an election.
+// These retries last long enough for a leader election.
 constexpr int kClaimRounds = 5;
 constexpr std::chrono::seconds kClaimPause{1};
 
-// It is stored before the request, since a used invitation works only for the same credential. Another
-// invitation may be of another cluster, and gets another one.
+// Returns the credential for the claim, and stores it before the request is sent: a retry with a used
+// invitation succeeds only with the same credential. A different invitation may belong to another cluster, so
+// it gets a new credential.
 Enrolment pending_claim(const Directory& directory, const auth::SiteInvitationText& invitation) {
   Enrolment self{.invitation = hash_of(invitation), .endpoints = invitation.endpoints};
   const std::optional<Enrolment> earlier = read_enrolment(directory.claim_file());
@@ -85,7 +86,7 @@ auth::SiteInvitationText read_invitation(const std::string& typed) {
   const bool is_file = typed == "-" || is_there(typed);
   const std::string text = is_file ? plain_text(or_stop(read_input(typed, kInvitationFileBytesMax))) : typed;
   auto whole = auth::parse_site_invitation(without_stray_spaces(text));
-  // The text may be all that site invite has printed.
+  // The user may have pasted the whole output of `site invite`.
   for (const std::string& word : list_items(text)) {
     if (auto parsed = auth::parse_site_invitation(word); parsed.ok()) return std::move(*parsed);
   }
@@ -99,7 +100,7 @@ Enrolment claim_site(const Directory& directory, const auth::SiteInvitationText&
   Enrolment self = pending_claim(directory, invitation);
   self.routing = routing;
   contract::SiteClaim claim{.site = site, .credential = self.credential, .status = status_of(self)};
-  // With the claim, so that no peer takes the site for one without tunnels meanwhile.
+  // Send the key with the claim, so that no peer ever sees this site as one without tunnels.
   if (routing.wireguard) claim.reach.emplace().tunnel_key = public_tunnel_key(directory.key_file());
   for (const Interface& interface : interfaces_here()) {
     if (site.empty() && claim.addresses.size() < limits::kAgentAddressesMax)

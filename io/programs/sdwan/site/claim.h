@@ -1,4 +1,5 @@
-// Claims a site with an invitation. The functions throw Stop.
+// Claims a site, that is, registers this machine as the site's agent by using an invitation. The functions
+// throw Stop.
 #pragma once
 
 #include <string>
@@ -11,11 +12,11 @@ namespace patronus::ctl::agent {
 
 // `typed` is the invitation, the name of a file with it, or "-" for standard input.
 [[nodiscard]] auth::SiteInvitationText read_invitation(const std::string& typed);
-// For Enrolment::invitation.
+// Returns the hash of the invitation's secret, for Enrolment::invitation.
 [[nodiscard]] std::string hash_of(const auth::SiteInvitationText& invitation);
 
-// Stores the cluster's authorities and the site's lines, and returns the enrolment, which the caller stores.
-// Without a `site`, the cluster chooses by the machine's addresses.
+// Sends the claim, and stores the cluster's CA certificates and the site's uplinks. Returns the enrolment,
+// which the caller must store. If `site` is empty, the cluster chooses the site by the machine's addresses.
 [[nodiscard]] Enrolment claim_site(const Directory& directory, const auth::SiteInvitationText& invitation,
                                    const std::string& site, const routing::RoutingOptions& routing,
                                    Duration timeout);

@@ -20,8 +20,8 @@ namespace {
 
 using LinkClock = std::chrono::steady_clock;
 
-// The kernel ends a connection that is silent for four seconds. The cluster needs seven to notice a cut line,
-// so the agent is back in time for the new selection.
+// The kernel closes a connection that is silent for four seconds. The cluster needs seven seconds to notice a
+// failed uplink, so the agent has reconnected when the new path is selected.
 constexpr int kKeepAliveIdleSeconds = 2;
 constexpr int kSilenceMaxMs = 4'000;
 constexpr Duration kConnectTimeoutMin = std::chrono::seconds(1);
@@ -30,11 +30,12 @@ constexpr Duration kLinkTimeout = std::chrono::seconds(limits::kPlanWaitSecondsM
 constexpr Duration kTransferTimeout = std::chrono::seconds(60);
 constexpr Duration kRoundPauseStep = std::chrono::milliseconds(200);
 constexpr Duration kRoundPauseMax = std::chrono::seconds(4);
-// A node that lags may not yet know an agent that has just joined.
+// A refusal counts only after this time, because a lagging node may not know a new agent yet.
 constexpr Duration kRefusedAfter = std::chrono::seconds(3);
-// A cluster that was restored from an old backup may refuse thousands of agents.
+// The pause after a refusal is long, because a cluster that was restored from an old backup may refuse
+// thousands of agents.
 constexpr Duration kRefusedPause = std::chrono::seconds(60);
-// An unmetered line may reach the peers but not the cluster.
+// The pause between attempts to move to an unmetered uplink, which may reach the peers but not the cluster.
 constexpr Duration kLeaveMeteredPause = std::chrono::minutes(2);
 
 bool set_socket_number(int socket, int level, int option, int value) {
@@ -50,7 +51,8 @@ bool set_up_link_socket(int socket, const Way& way) {
 
 }  // namespace
 
-// The address selects the operator's rules by source. One of another family than the socket's is left out.
+// Binding the source address makes the operator's source-based routing rules apply. The address is skipped if
+// its family differs from the socket's.
 bool bind_to_way(int socket, const Way& way) {
   if (way.device.empty()) return true;
   if (setsockopt(socket, SOL_SOCKET, SO_BINDTODEVICE, way.device.data(),
@@ -181,7 +183,8 @@ std::string ClusterLink::way_text() {
   return working_ ? text_of(working_->attempt) : "";
 }
 
-// The long poll and its keep-alives would take hundreds of megabytes a month.
+// Moves the connection to an unmetered uplink if one works. The long poll and its keep-alives use hundreds of
+// megabytes a month.
 void ClusterLink::leave_metered_way() {
   if (!working_ || reach_.unmetered.empty()) return;
   if (std::ranges::count(reach_.unmetered, working_->attempt.way) > 0) leave_at_ = {};
@@ -204,7 +207,7 @@ void ClusterLink::note_success(const Target& target, Duration took) {
 
 bool ClusterLink::note_failure(const Target& target, const HttpReply& reply) {
   client_.reset();
-  // A large response may be why the time has run out.
+  // The request may have timed out during a large response, so allow more time for the next one.
   is_in_transfer_ = is_in_transfer_ || reply.head_status == 200;
   const contract::Problem problem = problem_of(reply);
   const bool is_refused = reply.status == 401 && !problem.code.empty();
@@ -235,14 +238,15 @@ bool ClusterLink::note_failure(const Target& target, const HttpReply& reply) {
     log_line("can't reach the cluster, using the last known plan; " +
              failure_at(self_.endpoints[target.attempt.endpoint], reply));
   connect_timeout_ = std::min(2 * connect_timeout_, kConnectTimeoutMax);
-  // At random, so that the agents of all sites don't come back at once.
+  // Add jitter, so that the agents of all sites don't reconnect at once.
   const Duration longest =
       stays_refused ? kRefusedPause
                     : std::min(kRoundPauseStep * static_cast<int64_t>(failed_rounds_), kRoundPauseMax);
   return pause(longest / 2 + Duration(random_word() % static_cast<uint64_t>(longest.count() / 2)));
 }
 
-// Reports are rare, so each has a connection of its own, and the nodes keep one for each agent.
+// Reports are rare, so each uses a short-lived connection. A node then keeps only one open connection for
+// each agent.
 void ClusterLink::run_reports() {
   std::string logged;
   std::unique_lock lock(mutex_);

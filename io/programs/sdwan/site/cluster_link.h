@@ -1,4 +1,5 @@
-// The requests of a site's agent to the cluster. Threads of its own make them, so no call waits.
+// The agent's connection to the cluster: it long-polls for changes of the plan, and sends reports. Background
+// threads make the requests, so no call blocks. A Way (ways.h) is the local address and device of an uplink.
 #pragma once
 
 #include <chrono>
@@ -22,26 +23,26 @@
 
 namespace patronus::ctl::agent {
 
-// Verifies nodes with the file's authorities and the ca.crl beside it. Without such a file it uses the
-// system's.
+// Returns a client that verifies nodes with the CA certificates in the file and the ca.crl beside it. If the
+// file doesn't exist, the client uses the system's CAs.
 [[nodiscard]] std::unique_ptr<HttpClient> client_of_cluster(const std::string& authorities_file,
                                                             Duration timeout);
 // What has gone wrong with a request, in one line.
 [[nodiscard]] std::string failure_at(const std::string& endpoint, const HttpReply& reply);
 
-// Makes a socket leave the machine this way. False on an error.
+// Binds the socket to the device and source address of `way`. Returns false on an error.
 [[nodiscard]] bool bind_to_way(int socket, const Way& way);
 
 class ClusterLink {
  public:
   struct Reach {
     std::vector<Way> lines;                  // the most promising first
-    std::map<std::string, std::string> ips;  // by endpoint; the name server may be behind a dead line
-    std::vector<Way> unmetered = {};         // that work; the link returns to one of them
+    std::map<std::string, std::string> ips;  // cached IP addresses by endpoint, since DNS may be unreachable
+    std::vector<Way> unmetered = {};         // the working unmetered uplinks, which the link prefers
   };
   struct Received {
     std::optional<contract::PlanChanges> changes;
-    std::optional<std::string> revoked;  // the cluster's words
+    std::optional<std::string> revoked;  // the cluster's message, if it has revoked the agent
   };
 
   // Another thread calls `notify` when take_received() has something.
@@ -55,11 +56,11 @@ class ClusterLink {
   void poll(contract::PlanRequest request);
   [[nodiscard]] Received take_received();
 
-  // Such as "https://192.0.2.1:8443 through eth1"; empty while no node responds.
+  // Describes the connection, such as "https://192.0.2.1:8443 via eth1". Empty while no node responds.
   [[nodiscard]] std::string way_text();
-  // True while the cluster responds and no report is under way.
+  // True while the cluster responds and no report is in flight.
   [[nodiscard]] bool can_report();
-  // Sends it once. The plan shows whether it has arrived.
+  // Sends the report once, without retries. Later plans show whether the cluster has recorded it.
   void report(contract::RouteReport report);
 
  private:
@@ -73,7 +74,7 @@ class ClusterLink {
   // Returns nullopt when the link ends.
   std::optional<contract::PlanChanges> poll_until_answered(contract::PlanRequest request);
   [[nodiscard]] std::string text_of(const Attempt& attempt) const;
-  // It needs the mutex.
+  // The caller must hold mutex_.
   void leave_metered_way();
   void note_success(const Target& target, Duration took);
   // Returns false if the agent is revoked.
@@ -87,7 +88,7 @@ class ClusterLink {
   const std::string authorities_file_;
   const std::function<void()> notify_;
 
-  // Only for the thread that polls.
+  // Only the polling thread uses this group of members.
   WayChooser chooser_;
   std::unique_ptr<HttpClient> client_;  // with the connection of chooser_.current()
   Duration connect_timeout_;

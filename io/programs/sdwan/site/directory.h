@@ -1,4 +1,5 @@
-// The files of a site's agent. The functions throw Stop.
+// The files in the state directory of a site's agent. A line is an uplink, and a pair is a policy with the
+// site at its other end. The functions throw Stop.
 #pragma once
 
 #include <cstdint>
@@ -16,24 +17,24 @@ namespace patronus::ctl::agent {
 
 inline constexpr const char* kSiteDirectory = "/var/lib/patronus-site";
 
-// Written by site join.
+// The agent's identity and options. `site join` writes them.
 struct Enrolment {
   BODY();
-  std::string FIELD(site);  // its id
+  std::string FIELD(site);  // the site's id
   std::string FIELD(site_name);
   std::string FIELD(credential);
-  std::string FIELD(invitation);  // a hash, by which a repeated join is recognized
+  std::string FIELD(invitation);  // the invitation's hash, to recognize a repeated join
   std::vector<std::string> FIELD(endpoints);
   routing::RoutingOptions FIELD(routing);
-  std::string FIELD(join);  // random, and another one after each site join
+  std::string FIELD(join);  // a random id; each `site join` sets a new one
 };
 
 struct LineState {
   BODY();
-  std::string FIELD(address);  // the endpoint's
+  std::string FIELD(address);  // the uplink's address, as configured in the cluster
   bool FIELD(is_open);
-  std::string FIELD(text);                                // where it answers probes, or why it doesn't
-  std::optional<bool> FIELD(works, contract::kOptional);  // if the agent measures it, like the next
+  std::string FIELD(text);  // where the agent listens for probes, or why it doesn't
+  std::optional<bool> FIELD(works, contract::kOptional);  // set only if the agent checks the uplink itself
   std::string FIELD(gateway, contract::kOptional);
   friend bool operator==(const LineState&, const LineState&) = default;
 };
@@ -55,31 +56,31 @@ struct KnownName {
 
 struct PairState {
   BODY();
-  std::string FIELD(policy);  // names
+  std::string FIELD(policy);  // the policy's name; `peer` is a site name
   std::string FIELD(peer);
   std::vector<std::string> FIELD(networks);
-  std::string FIELD(path);  // its two lines; empty if it has none
+  std::string FIELD(path);  // the two uplinks of the path in use; empty if there is none
   std::string FIELD(state);
   std::string FIELD(reason);
   friend bool operator==(const PairState&, const PairState&) = default;
 };
 
-// Written by the agent, for site join, site status and its own next start.
+// The agent writes this state. `site join`, `site status` and the agent's next run read it.
 struct RunState {
   BODY();
-  std::string FIELD(join);  // of the enrolment that it runs with
+  std::string FIELD(join);  // Enrolment::join of the running agent
   bool FIELD(has_reported);
   bool FIELD(is_revoked);
   std::vector<LineState> FIELD(lines);
-  routing::RoutingOptions FIELD(routing);  // of the routes that are in place
+  routing::RoutingOptions FIELD(routing);  // the options with which the installed routes were set
   std::vector<Detour> FIELD(detours);
   std::vector<std::string> FIELD(silent_pairs);
   std::vector<KnownName> FIELD(names);
-  std::string FIELD(version);  // of the program that has stored the plan
-  std::string FIELD(cluster);  // how it reaches a node; empty if it doesn't
+  std::string FIELD(version);  // the version of the program that stored the plan
+  std::string FIELD(cluster);  // the node and device that the agent uses; empty if it is cut off
   std::vector<std::string> FIELD(problems);
   std::vector<routing::TunnelState> FIELD(tunnels);
-  std::vector<PairState> FIELD(pairs);  // some, those with a reason first
+  std::vector<PairState> FIELD(pairs);  // a limited number, with the failing pairs first
   uint64_t FIELD(pair_count);
   friend bool operator==(const RunState&, const RunState&) = default;
 };
@@ -88,19 +89,19 @@ struct Directory {
   std::string path = kSiteDirectory;
 
   [[nodiscard]] std::string enrolment_file() const { return path + "/agent.json"; }
-  // The credential of a claim whose response hasn't arrived.
+  // This file holds the credential of a claim until the cluster has responded.
   [[nodiscard]] std::string claim_file() const { return path + "/claim.json"; }
-  // Missing if the system's authorities verify the cluster.
+  // This file is missing if the cluster is verified with the system's CAs.
   [[nodiscard]] std::string authorities_file() const { return path + "/ca.crt"; }
   [[nodiscard]] std::string plan_file() const { return path + "/plan.json"; }
   [[nodiscard]] std::string state_file() const { return path + "/state.json"; }
   [[nodiscard]] std::string key_file() const { return path + "/wireguard.key"; }
 
-  // The verb with this directory's option, for messages.
+  // Returns a command line for messages, such as "patronusctl site leave --dir PATH".
   [[nodiscard]] std::string command(const std::string& verb) const;
-  // Held by the running agent. nullopt if another process has it.
+  // Takes the lock that a running agent holds. Returns nullopt if another process has it.
   [[nodiscard]] std::optional<File> try_lock() const;
-  // A missing or damaged file has the defaults.
+  // Both return default values if the file is missing or corrupt.
   [[nodiscard]] RunState state() const;
   [[nodiscard]] contract::PlanChanges plan() const;
 };
@@ -108,7 +109,7 @@ struct Directory {
 // nullopt if there is no such file.
 [[nodiscard]] std::optional<Enrolment> read_enrolment(const std::string& file);
 
-// What the agent tells the cluster about itself, without a problem.
+// Returns the host name, version and routing mode that the agent reports. The `problem` field is left empty.
 [[nodiscard]] contract::AgentStatusView status_of(const Enrolment& self);
 
 }  // namespace patronus::ctl::agent

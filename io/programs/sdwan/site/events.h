@@ -16,7 +16,7 @@
 
 namespace patronus::ctl::agent {
 
-// Always one line, whatever names the text contains. Any thread may call it.
+// Logs the text as one line, with control characters escaped. Thread-safe.
 inline void log_line(std::string_view text) { print_error(for_terminal(text)); }
 
 class Timer {

@@ -14,10 +14,11 @@
 
 namespace patronus::ctl::agent {
 
-// Its destructor writes what is left.
+// The destructor finishes all pending writes.
 class FileWriter {
  public:
-  // The other thread calls `content`, unless a later call for this path replaces it. Errors are logged.
+  // Queues a write. The background thread calls `content`, unless a later write to the same path replaces it
+  // first. Errors are logged.
   void write(const std::string& path, std::function<std::string()> content) {
     worker_.submit([&](Files& waiting) { waiting[path] = std::move(content); });
   }

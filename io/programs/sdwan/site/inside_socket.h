@@ -1,5 +1,6 @@
-// Sends and answers the probes that travel where the traffic does: within the agent's tunnels between
-// link-local addresses, or by the routes of a marked table between addresses of the sites' own networks.
+// The UDP sockets for inside probes, which take the same route as the traffic. In the agent's tunnels they
+// use link-local addresses. Otherwise they use addresses in the sites' own networks, and a firewall mark
+// selects the route.
 #pragma once
 
 #include <uv.h>
@@ -23,14 +24,14 @@ class InsideSocket {
   struct Route {
     Network own;
     Network peer;
-    unsigned device = 0;  // its index, for link-local addresses
+    unsigned device = 0;  // the interface index, for link-local addresses
     uint32_t mark = 0;
   };
   using OnDatagram = std::function<void(const Network& from, unsigned device, std::string_view datagram)>;
 
   InsideSocket(uv_loop_t* loop, OnDatagram take) : loop_(loop), take_(std::move(take)) {}
 
-  // It succeeds on a machine without IPv6 too.
+  // Opens the IPv4 and IPv6 sockets. A machine without IPv6 is not an error.
   Result<> open();
   // A datagram that can't be sent is lost.
   void send(const Route& route, std::string_view datagram);

@@ -20,7 +20,7 @@ constexpr Duration kConnectionTrusted = std::chrono::seconds(15);
 constexpr Duration kMeteredTrusted = std::chrono::seconds(200);
 constexpr Duration kCheckTimeout = std::chrono::milliseconds(1'900);
 constexpr Duration kDeadMeteredPause = std::chrono::seconds(30);
-constexpr Duration kLineToldAgainAfter = std::chrono::seconds(5);
+constexpr Duration kLineReportedAgainAfter = std::chrono::seconds(5);
 constexpr size_t kFailuresOfDeadLine = 3;
 
 File connection_over(const Way& way, const sdwan::UdpAddress& node) {
@@ -37,7 +37,7 @@ File connection_over(const Way& way, const sdwan::UdpAddress& node) {
 }  // namespace
 
 // A node that refuses the connection has been reached too.
-void LineChecks::take_connection(Check& check, Instant now) {
+void LineChecks::poll_connection(Check& check, Instant now) {
   pollfd ready{check.socket.fd(), POLLOUT, 0};
   int error = ETIMEDOUT;
   socklen_t size = sizeof(error);
@@ -67,7 +67,7 @@ void LineChecks::review(const contract::PlannedSite& site, const Lines& lines,
     if (const std::optional<Instant> heard = lines.heard(line.address))
       check.trusted_until =
           std::max(check.trusted_until, *heard + (check.is_metered ? kMeteredTrusted : kProbeTrusted));
-    if (check.socket.fd() >= 0) take_connection(check, now);
+    if (check.socket.fd() >= 0) poll_connection(check, now);
     if (now < check.trusted_until) {
       check.works = true;
       check.failures = 0;
@@ -85,23 +85,24 @@ std::optional<bool> LineChecks::works(const std::string& address) const {
   return at == checks_.end() ? std::nullopt : at->second.works;
 }
 
-std::vector<contract::ReportedLine> LineChecks::news(const contract::PlannedSite& site, Instant now) {
+std::vector<contract::ReportedLine> LineChecks::changes_to_report(const contract::PlannedSite& site,
+                                                                  Instant now) {
   std::vector<contract::ReportedLine> lines;
   for (const contract::PlannedLine& line : site.lines) {
     const auto at = checks_.find(line.address);
     if (at == checks_.end() || !at->second.works) continue;
     Check& check = at->second;
-    if (check.told == check.works &&
-        (line.reachable == check.works || now - check.told_at < kLineToldAgainAfter))
+    if (check.reported == check.works &&
+        (line.reachable == check.works || now - check.reported_at < kLineReportedAgainAfter))
       continue;
-    check.told = check.works;
-    check.told_at = now;
+    check.reported = check.works;
+    check.reported_at = now;
     lines.push_back({line.address, *check.works});
   }
   return lines;
 }
 
-std::vector<Way> LineChecks::free_ways(const Lines& lines, Instant now) const {
+std::vector<Way> LineChecks::unmetered_ways(const Lines& lines, Instant now) const {
   std::vector<Way> ways;
   for (const auto& [address, check] : checks_) {
     const std::optional<Way> way = lines.way_of(address);

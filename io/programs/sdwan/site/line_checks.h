@@ -1,5 +1,6 @@
-// Decides whether each line of a site works, where the nodes don't probe it. A line works while probes come
-// back over it. When none does, a TCP connection to the cluster tells a dead line from dead peers.
+// Decides whether each line (uplink) of a site works, for sites that the nodes don't probe. A line works
+// while probe responses arrive over it. If none arrive, a TCP connection to the cluster distinguishes a dead
+// line from dead peers.
 #pragma once
 
 #include <cstddef>
@@ -19,31 +20,32 @@ namespace patronus::ctl::agent {
 
 class LineChecks {
  public:
-  // Call it every second. Without `nodes` it forgets all lines.
+  // Call it every second. If `nodes` is empty, all checks stop and their results are dropped.
   void review(const contract::PlannedSite& site, const Lines& lines,
               const std::vector<sdwan::UdpAddress>& nodes, Instant now);
 
-  // nullopt: it isn't known yet.
+  // Returns nullopt until the line's state is known.
   [[nodiscard]] std::optional<bool> works(const std::string& address) const;
-  // The lines of which the cluster believes something else.
-  [[nodiscard]] std::vector<contract::ReportedLine> news(const contract::PlannedSite& site, Instant now);
-  // The unmetered lines that have just worked.
-  [[nodiscard]] std::vector<Way> free_ways(const Lines& lines, Instant now) const;
+  // Returns the lines whose state must be reported: it has changed, or the cluster still has another state.
+  [[nodiscard]] std::vector<contract::ReportedLine> changes_to_report(const contract::PlannedSite& site,
+                                                                      Instant now);
+  // Returns the unmetered lines that have worked recently.
+  [[nodiscard]] std::vector<Way> unmetered_ways(const Lines& lines, Instant now) const;
 
  private:
   struct Check {
     bool is_metered = false;
     std::optional<bool> works;
-    Instant trusted_until;  // by the last sign of life
+    Instant trusted_until;  // the line counts as working until then, without a new check
     Instant next;
     size_t failures = 0;
     size_t attempts = 0;
-    File socket;  // while a connection is under way, until `next`
-    std::optional<bool> told;
-    Instant told_at;
+    File socket;  // open during a connection attempt, which times out at `next`
+    std::optional<bool> reported;
+    Instant reported_at;
   };
 
-  static void take_connection(Check& check, Instant now);
+  static void poll_connection(Check& check, Instant now);
 
   std::map<std::string, Check> checks_;
 };

@@ -19,7 +19,8 @@ void Lines::follow(const contract::PlannedSite& site) {
     log_line("uplink " + line.first + " was removed from the site");
     return true;
   });
-  // All sockets that move are closed first, since one line may take the place of another.
+  // Close all sockets that must move before opening any, since one uplink may take over the address of
+  // another.
   const std::vector<Interface> here = interfaces_here();
   for (const contract::PlannedLine& planned : site.lines) {
     Line& line = lines_[planned.address];

@@ -1,4 +1,5 @@
-// Keeps a responder open on each line of the site, while lines, keys and the machine's addresses change.
+// Keeps a probe responder listening on each line (uplink) of the site, while the lines, the probe key and the
+// machine's addresses change. Lines are identified by their configured address.
 #pragma once
 
 #include <uv.h>
@@ -25,24 +26,25 @@ class Lines {
   Lines(uv_loop_t* loop, Resolver& resolver, ResponderSocket::OnPeerAnswer on_peer_answer)
       : loop_(loop), resolver_(resolver), on_peer_answer_(std::move(on_peer_answer)) {}
 
-  // Call it also when nothing has changed in the cluster, since the machine may have.
+  // Opens, moves and closes the sockets. Call it periodically even if the site is unchanged, because the
+  // machine's addresses may have changed.
   void follow(const contract::PlannedSite& site);
 
   // Null unless the line with this endpoint is open.
   [[nodiscard]] ResponderSocket* socket_of(const std::string& address) const;
   [[nodiscard]] std::optional<Way> way_of(const std::string& address) const;
-  // When something has last arrived over the line; nullopt: never.
+  // Returns when the last datagram arrived over the line, or nullopt if none has.
   [[nodiscard]] std::optional<Instant> heard(const std::string& address) const;
-  // For what arrives through a tunnel.
+  // Records that a datagram has arrived over the line on another socket, as happens in a tunnel.
   void note_heard(const std::string& address, Instant now);
   [[nodiscard]] std::vector<LineState> states() const;
-  // Of the open lines, beginning with the one on which something has arrived last.
+  // Returns the local address and device of each open line, the most recently heard line first.
   [[nodiscard]] std::vector<Way> ways() const;
 
  private:
   struct Line {
     std::optional<Placement> placement;
-    unsigned device_number = 0;  // another one after a link such as ppp0 was made again
+    unsigned device_number = 0;  // the interface index, which changes if a link such as ppp0 is recreated
     std::unique_ptr<ResponderSocket> socket;
     LineState state;
     Instant heard_inside;

@@ -9,11 +9,12 @@ namespace patronus::ctl::agent {
 namespace {
 
 constexpr Duration kDeadAfter = std::chrono::seconds(2);
-// Without an answer from any peer to so many probes, a line is dead, and its paths need not each prove it.
+// An uplink is dead after this many unanswered probes in a row to any peers. Its paths then fail over without
+// waiting for their own timeouts.
 constexpr size_t kMissesOfDeadLine = 64;
 // Quick rounds last until the path counts as dead, and then long enough to try each other path.
 constexpr size_t kQuickRounds = (kDeadAfter - kPeerProbeInterval) / limits::kQuickProbeSpacing + 2;
-// A selected path that dies again so soon must answer twice as long before the next return.
+// If the selected path fails again within this time, it must respond twice as long before the next failback.
 constexpr Duration kRelapseWithin = std::chrono::minutes(10);
 constexpr size_t kAnswersToReturnMax = 8 * limits::kProbesHeardToRise;
 static_assert(kQuickRounds > limits::kProbesMissedToFall);
@@ -30,7 +31,7 @@ void Liveness::follow(const std::vector<WatchedPair>& pairs, Instant now) {
   const std::vector<Pair> before = std::exchange(pairs_, {});
   std::unordered_map<std::string_view, const Pair*> by_key;
   for (const Pair& pair : before) by_key.emplace(pair.key, &pair);
-  places_.clear();
+  positions_.clear();
   rounds_.clear();
   const auto count = static_cast<int64_t>(pairs.size());
   interval_ = std::max<Duration>(kPeerProbeInterval, Duration(std::chrono::seconds(2)) * count /
@@ -47,7 +48,7 @@ void Liveness::follow(const std::vector<WatchedPair>& pairs, Instant now) {
 
 void Liveness::update(size_t pair, const WatchedPair& watched, Instant now) {
   rounds_.erase({pairs_[pair].round, pair});
-  for (const Path& path : pairs_[pair].paths) places_.erase(path.token);
+  for (const Path& path : pairs_[pair].paths) positions_.erase(path.token);
   pairs_[pair] = carried_over(watched, &pairs_[pair], now);
   enter(pair);
 }
@@ -55,7 +56,7 @@ void Liveness::update(size_t pair, const WatchedPair& watched, Instant now) {
 void Liveness::enter(size_t index) {
   const Pair& pair = pairs_[index];
   for (size_t path = 0; path < pair.paths.size(); ++path)
-    places_.emplace(pair.paths[path].token, Place{index, path});
+    positions_.emplace(pair.paths[path].token, Place{index, path});
   if (pair.in_use) rounds_.emplace(pair.round, index);
 }
 
@@ -83,8 +84,8 @@ Liveness::Pair Liveness::carried_over(const WatchedPair& watched, const Pair* ol
   return pair;
 }
 
-// The cluster may not yet know what this site has just found. So a path that has missed its last probe must
-// answer one before it replaces a path that works.
+// Adopts the cluster's newly selected path. The cluster may not yet know of a failure that this site has just
+// seen, so a path that missed its last probe must answer one probe before it replaces a working path.
 void Liveness::take_selection(Pair& pair, Instant now) const {
   pair.returned.reset();
   pair.round = pair.next_probe = now;
@@ -98,7 +99,8 @@ void Liveness::take_selection(Pair& pair, Instant now) const {
   pair.in_use = pair.selected;
 }
 
-// A site has few lines. Those that it no longer has are forgotten when the process ends.
+// Returns the uplink's position in lines_, and adds it if it is new. Entries are never removed, since a site
+// has few uplinks.
 size_t Liveness::line_of(const std::string& name) {
   const auto at =
       std::find_if(lines_.begin(), lines_.end(), [&](const auto& line) { return line.first == name; });
@@ -198,8 +200,8 @@ void Liveness::leave_if_dead(size_t index, Instant now) {
 }
 
 std::optional<Liveness::Place> Liveness::find(uint64_t token) const {
-  const auto at = places_.find(token);
-  return at == places_.end() ? std::nullopt : std::optional(at->second);
+  const auto at = positions_.find(token);
+  return at == positions_.end() ? std::nullopt : std::optional(at->second);
 }
 
 void Liveness::answered(uint64_t token, Instant sent, Instant now) {

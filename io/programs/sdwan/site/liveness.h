@@ -1,5 +1,6 @@
-// Decides which path each pair of a site uses: the one that the cluster has selected, unless that doesn't
-// answer this site's own probes (README.md). It has no socket and no clock.
+// Local failover: decides which path each pair of a site uses (README.md; routing/wanted.h defines pair and
+// path). The selected path is the cluster's choice. The path in use is the same, unless it doesn't answer
+// this site's own probes. A round sends the probes of one pair. The class has no socket and no clock.
 #pragma once
 
 #include <chrono>
@@ -17,69 +18,71 @@
 
 namespace patronus::ctl::agent {
 
-inline constexpr size_t kPeerProbesPerSecond = 4'000;  // half of them are kept for paths that fall silent
+inline constexpr size_t kPeerProbesPerSecond = 4'000;  // half of the rate is reserved for failing paths
 inline constexpr Duration kPeerProbeInterval = std::chrono::seconds(1);
 
 struct WatchedPath {
   std::string id;
-  std::string line;  // this site's end
+  std::string line;  // the address of this site's uplink
 };
 
 struct WatchedPair {
-  std::string key;                 // the same in each plan
+  std::string key;                 // identifies the pair across plans
   std::vector<WatchedPath> paths;  // in the cluster's order
   std::string selected;            // a path's id; may be empty
-  std::string used_before = {};    // by an earlier process; counts only for a pair that is new
+  std::string used_before = {};    // the path that the previous process used; applies only to a new pair
 };
 
 class Liveness {
  public:
-  // Positions in the lists of the latest follow().
+  // The position of a pair, and of one of its paths, in the argument of the latest follow().
   struct Place {
     size_t pair = 0;
     size_t path = 0;
   };
   struct Probe {
     Place place;
-    uint64_t token = 0;  // names the path, also after another follow()
+    uint64_t token = 0;  // identifies the path, and stays valid after another follow()
   };
   struct Switch {
     size_t pair = 0;
     size_t from = 0;
     size_t to = 0;
-    bool is_return = false;  // the selected path answers; otherwise `from` is silent
+    bool is_return = false;  // true for a failback to the selected path, false for a failover
   };
 
-  // What is known about the pairs and paths that stay is kept. It may change in_use() of any pair.
+  // Replaces the list of pairs. Pairs and paths that remain keep their probe results. May change in_use() of
+  // any pair.
   void follow(const std::vector<WatchedPair>& pairs, Instant now);
-  // The same for one pair of the latest follow(), at a cost that doesn't depend on the others.
+  // Like follow(), but updates only one existing pair, at a cost that doesn't depend on the number of pairs.
   void update(size_t pair, const WatchedPair& watched, Instant now);
-  // nullopt until the cluster selects a path.
+  // Returns the position of the path in use, or nullopt until the cluster has selected a path.
   [[nodiscard]] std::optional<size_t> in_use(size_t pair) const { return pairs_[pair].in_use; }
 
-  // No path of the pair answers, although each was tried.
+  // True if all paths of the pair were probed and none has answered.
   [[nodiscard]] bool is_silent(size_t pair, Instant now) const;
-  // The path in use has answered as often in a row as a return needs.
+  // True if the path in use has answered enough probes in a row to count as recovered.
   [[nodiscard]] bool is_steady(size_t pair) const;
   [[nodiscard]] Duration interval() const { return interval_; }
 
   [[nodiscard]] uint64_t token_of(Place position) const {
     return pairs_[position.pair].paths[position.path].token;
   }
-  // For a probe that the caller sends besides those that are due.
+  // Records a probe that the caller sends in addition to those from due().
   void note_probe(Place position, Instant now);
-  // The probes to send. One that can't be sent counts as lost.
+  // Returns the probes to send now. A probe that can't be sent counts as lost.
   [[nodiscard]] std::vector<Probe> due(Instant now);
-  // When to call due() again. It lies in the past while the rate holds probes back.
+  // Returns when to call due() again. The time is in the past while the rate limit holds probes back.
   [[nodiscard]] Instant deadline() const {
     return rounds_.empty() ? Instant::never() : rounds_.begin()->first;
   }
 
   [[nodiscard]] std::optional<Place> find(uint64_t token) const;
-  // For an authentic answer to the probe that was due at `sent`.
+  // Records an authenticated response to the probe that was sent at `sent`.
   void answered(uint64_t token, Instant sent, Instant now);
 
-  // What due() and answered() have changed since the last call. Take them before follow() or update().
+  // Returns the path changes that due() and answered() have made since the last call. Call it before follow()
+  // or update(), which invalidate the positions.
   [[nodiscard]] std::vector<Switch> take_switches() { return std::exchange(switches_, {}); }
 
  private:
@@ -107,8 +110,8 @@ class Liveness {
     size_t answers_to_return = 0;
     std::optional<Instant> returned;  // when it last came back to the selected path
     size_t next_candidate = 0;
-    Silence silence;     // of all its paths together
-    Instant next_probe;  // of a path that answers
+    Silence silence;     // counts the probes of all its paths together
+    Instant next_probe;  // when to probe next while the path in use answers
     Instant round;
   };
 
@@ -123,7 +126,7 @@ class Liveness {
   void leave_if_dead(size_t index, Instant now);
 
   std::vector<Pair> pairs_;
-  std::unordered_map<uint64_t, Place> places_;
+  std::unordered_map<uint64_t, Place> positions_;
   std::set<std::pair<Instant, size_t>> rounds_;  // the next round of each pair with a path in use
   std::vector<std::pair<std::string, Silence>> lines_;
   std::vector<Switch> switches_;

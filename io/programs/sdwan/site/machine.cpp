@@ -37,8 +37,8 @@ std::vector<std::string> MachineState::problems() const {
   return all;
 }
 
-MachineState look_at_machine(const std::vector<Network>& own_networks,
-                             const std::vector<std::string>& devices) {
+MachineState read_machine_state(const std::vector<Network>& own_networks,
+                                const std::vector<std::string>& devices) {
   MachineState machine;
   for (const Interface& interface : interfaces_here()) {
     Network address = interface.address;

@@ -1,5 +1,5 @@
-// What an agent concludes about its pairs: how often their paths need probes, whether traffic passes, and
-// what the cluster and site status are told.
+// The part of Pairs that evaluates probe results: how often each path is probed, whether traffic passes, and
+// what is reported to the cluster and to `site status`.
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
@@ -18,7 +18,8 @@ constexpr size_t kScanProbesPerSecond = 1'000;
 constexpr Duration kDiscoveryInterval = std::chrono::seconds(3);
 constexpr Duration kRecoveryTime = std::chrono::seconds(3);
 constexpr Duration kProofTimeout = std::chrono::seconds(8);
-// The results of two hubs' paths don't reach the cluster in the same moment.
+// A pair counts as beyond its limits only after this time, because the results for two hubs reach the cluster
+// at different moments.
 constexpr Duration kBeyondLimitsAfter = std::chrono::seconds(10);
 constexpr size_t kPairStatesMax = 256;
 
@@ -38,8 +39,8 @@ std::optional<Scan::Watch> Pairs::watch_of(size_t index, const contract::Planned
       kPeerProbeInterval,
       Duration(std::chrono::seconds(1)) * static_cast<int64_t>(path_count_) / int64_t{kScanProbesPerSecond});
   if (!pair.verdicts || !pair.verdicts->is_own) {
-    // Another path than the selected one may have the only tunnel.
-    if (entry.ways_inside == 0 || entry.has_answered_inside || carriers_.tunnel_of(pair) != nullptr)
+    // Probe all paths until one answers inside: the operator may have a tunnel on only one of them.
+    if (entry.inside_targets == 0 || entry.has_answered_inside || carriers_.tunnel_of(pair) != nullptr)
       return std::nullopt;
     return Scan::Watch{std::max(quick, kDiscoveryInterval), std::max(quick, kDiscoveryInterval)};
   }
@@ -57,7 +58,7 @@ std::optional<Scan::Watch> Pairs::watch_of(size_t index, const contract::Planned
   return Scan::Watch{std::max(usual, quick), quick, believed_state(pair, path.id), true};
 }
 
-void Pairs::survey(size_t index, Instant now) {
+void Pairs::schedule_probes(size_t index, Instant now) {
   Entry& entry = entries_[index];
   const size_t paths_up = entry.planned.verdicts ? entry.planned.verdicts->up.size() : 0;
   if (std::exchange(entry.paths_up, paths_up) < paths_up) entry.recovering_until = now + kRecoveryTime;
@@ -66,10 +67,11 @@ void Pairs::survey(size_t index, Instant now) {
     scan_.watch(liveness_.token_of({index, path}), watch_of(index, paths[path], now), now);
 }
 
-bool Pairs::judge(size_t index, Instant now) {
+bool Pairs::update_health(size_t index, Instant now) {
   Entry& entry = entries_[index];
   const contract::PlannedPair& pair = entry.planned;
-  if (const size_t ways = probes_.ways_inside(pair); std::exchange(entry.ways_inside, ways) != ways) {
+  if (const size_t targets = probes_.inside_targets(pair);
+      std::exchange(entry.inside_targets, targets) != targets) {
     entry.has_answered_inside = false;
     entry.taken_at = now;
   }
@@ -98,18 +100,18 @@ Proof Pairs::proof_by_probes(size_t index, Instant now) const {
   const contract::PlannedPair& pair = entry.planned;
   const TunnelPlan::Peer* tunnel = carriers_.tunnel_of(pair);
   if (tunnel != nullptr && !tunnel->obstacle.empty()) return {kMissing, "no tunnel: " + tunnel->obstacle};
-  const size_t ways = probes_.ways_inside(pair);
+  const size_t targets = probes_.inside_targets(pair);
   if (entry.is_silent && liveness_.is_silent(index, now)) return {kMissing, "no probe responses on any path"};
-  if (ways == 0)
+  if (targets == 0)
     return {kGiven,
             "only the uplinks are probed; route probing requires an up-to-date agent at both ends, each with "
             "an address in its site's networks"};
   const Duration timeout = kProofTimeout + 2 * liveness_.interval();
-  for (size_t way = 0; way < ways; ++way) {
-    if (entry.confirmed[way] && now - *entry.confirmed[way] < timeout) continue;
+  for (size_t i = 0; i < targets; ++i) {
+    if (entry.confirmed[i] && now - *entry.confirmed[i] < timeout) continue;
     if (now - entry.taken_at < timeout) return {kPending};
     if (tunnel != nullptr) return {kMissing, "no probe responses through the tunnel"};
-    return {kMissing, "no probe responses from " + carriers_.inside_of(pair)[way].address_text() +
+    return {kMissing, "no probe responses from " + carriers_.inside_of(pair)[i].address_text() +
                           ", UDP port " + std::to_string(kInsidePort) + ", over this route"};
   }
   return {};
@@ -159,7 +161,8 @@ contract::RouteReport Pairs::next_report(Instant now) {
     report.paths.push_back({pair.policy, pair.peer, pair.paths[position.path].id, found.is_up,
                             found.figures.latency_us, found.figures.jitter_us, found.figures.loss_ppm});
   }
-  // The end that measures can't report its own death.
+  // Report all paths to a silent peer as down. Normally that peer measures them, but it can't report its own
+  // failure.
   while (!fallen_silent_.empty() &&
          report.paths.size() + limits::kSiteEndpointsMax * limits::kSiteEndpointsMax <=
              limits::kRoutesPerReportMax) {

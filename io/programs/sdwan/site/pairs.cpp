@@ -67,14 +67,14 @@ bool Pairs::follow_one(const contract::PlannedPair& planned) {
   if (take_path(index, kAsSelected))
     router_.switch_path({planned.policy, planned.peer},
                         carriers_.in_use(planned, planned.paths[*path_in_use(index)]));
-  survey(index, monotonic_now());
+  schedule_probes(index, monotonic_now());
   return true;
 }
 
 void Pairs::follow_all() {
   const Instant now = monotonic_now();
   carriers_.follow_plan();
-  (void)carriers_.look_around();
+  (void)carriers_.refresh();
   std::vector<Entry> before = std::exchange(entries_, {});
   const std::map<PairId, size_t> positions_before = std::exchange(positions_, {});
   std::vector<WatchedPair> all;
@@ -104,8 +104,8 @@ void Pairs::follow_all() {
     const std::optional<size_t> path = path_in_use(index);
     const bool is_selected = path && all[index].paths[*path].id == all[index].selected;
     take_path(index, is_quiet ? "" : is_selected ? kAsSelected : "as before the restart");
-    (void)judge(index, now);
-    survey(index, now);
+    (void)update_health(index, now);
+    schedule_probes(index, now);
   }
   route_all();
 }
@@ -144,13 +144,13 @@ void Pairs::route_all() {
 
 void Pairs::review() {
   socket_problem_ = probes_.open();
-  bool has_changed = carriers_.look_around();
+  bool has_changed = carriers_.refresh();
   if (!has_begun_) return;
   has_changed = carriers_.has_new_address() || has_changed;
   const Instant now = monotonic_now();
   for (size_t index = 0; index < entries_.size(); ++index) {
-    if (judge(index, now) && has_priorities_) has_changed = true;
-    survey(index, now);
+    if (update_health(index, now) && has_priorities_) has_changed = true;
+    schedule_probes(index, now);
   }
   if (has_changed) route_all();
   next_probes_.start({});
@@ -216,13 +216,13 @@ void Pairs::send_probe(Liveness::Place position, Instant now) {
   const PeerProbes::Target target{entry.planned, entry.planned.paths[position.path], entry.key,
                                   liveness_.token_of(position)};
   scan_.sent(target.token, now);
-  // So the path counts as down, and a private one is used.
+  // Send nothing over a blocked path. It then counts as down, and a private path is used instead.
   if (carriers_.is_blocked(target.pair, target.path)) return;
-  if (entry.ways_inside > 0) probes_.send(target, ProbeWay::kInside, now);
-  if (entry.ways_inside > 1 && target.path.id == entry.path)
-    probes_.send(target, ProbeWay::kInsideSecond, now);
+  if (entry.inside_targets > 0) probes_.send(target, ProbeMode::kInside, now);
+  if (entry.inside_targets > 1 && target.path.id == entry.path)
+    probes_.send(target, ProbeMode::kInsideSecond, now);
   if (!entry.has_answered_inside && carriers_.tunnel_of(entry.planned) == nullptr)
-    probes_.send(target, ProbeWay::kOutside, now);
+    probes_.send(target, ProbeMode::kOutside, now);
 }
 
 void Pairs::send_probes() {
@@ -242,22 +242,23 @@ void Pairs::on_peer_answer(const probe::Head& head, std::string_view datagram) {
   const std::optional<Liveness::Place> position = liveness_.find(head.sequence);
   if (!position) return;
   Entry& entry = entries_[position->pair];
-  const std::optional<ProbeWay> way = probes_.way_of_answer(head, datagram, entry.key);
+  const std::optional<ProbeMode> mode = probes_.mode_of_answer(head, datagram, entry.key);
   const Instant sent{static_cast<int64_t>(head.stamp)};
   const Instant now = monotonic_now();
-  if (!way || now - sent > limits::kProbeTimeout || (way == ProbeWay::kOutside && entry.has_answered_inside))
+  if (!mode || now - sent > limits::kProbeTimeout ||
+      (mode == ProbeMode::kOutside && entry.has_answered_inside))
     return;
   const contract::PlannedPath& path = entry.planned.paths[position->path];
   lines_.note_heard(path.line, now);
-  if (way != ProbeWay::kInsideSecond) {
+  if (mode != ProbeMode::kInsideSecond) {
     entry.has_answered = true;
-    entry.has_answered_inside = entry.has_answered_inside || way == ProbeWay::kInside;
+    entry.has_answered_inside = entry.has_answered_inside || mode == ProbeMode::kInside;
     scan_.answered(head.sequence, sent, now);
     liveness_.answered(head.sequence, sent, now);
     take_switches();
   }
-  if (way == ProbeWay::kOutside || path.id != entry.path) return;
-  if (!std::exchange(entry.confirmed[way == ProbeWay::kInside ? 0 : 1], now))
+  if (mode == ProbeMode::kOutside || path.id != entry.path) return;
+  if (!std::exchange(entry.confirmed[mode == ProbeMode::kInside ? 0 : 1], now))
     reports_.take(entry.id(), proof_of(position->pair, now));
 }
 

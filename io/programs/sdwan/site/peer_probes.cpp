@@ -18,10 +18,11 @@
 namespace patronus::ctl::agent {
 namespace {
 
-// After its random part, a nonce names the path, so that the answer can take the same one.
+// Byte offsets in a nonce. After 8 random bytes, it identifies the path, so that the response can take the
+// same path.
 constexpr size_t kAskingLineAt = 8;
 constexpr size_t kAnsweringLineAt = 9;
-constexpr size_t kProbeWayAt = 10;
+constexpr size_t kProbeModeAt = 10;
 
 }  // namespace
 
@@ -45,11 +46,11 @@ std::string PeerProbes::open() {
   return is_open_ ? "" : opened.message();
 }
 
-size_t PeerProbes::ways_inside(const contract::PlannedPair& pair) const {
+size_t PeerProbes::inside_targets(const contract::PlannedPair& pair) const {
   return carriers_.tunnel_of(pair) != nullptr ? 1 : carriers_.inside_of(pair).size();
 }
 
-void PeerProbes::send(const Target& target, ProbeWay way, Instant now) {
+void PeerProbes::send(const Target& target, ProbeMode mode, Instant now) {
   if (target.key.empty()) return;
   const size_t line = carriers_.line_number(target.path);
   const size_t peer_line = target.path.peer_line_number;
@@ -59,9 +60,9 @@ void PeerProbes::send(const Target& target, ProbeWay way, Instant now) {
                    .stamp = static_cast<uint64_t>(now.ns)};
   head.nonce[kAskingLineAt] = static_cast<char>(line);
   head.nonce[kAnsweringLineAt] = static_cast<char>(peer_line);
-  head.nonce[kProbeWayAt] = static_cast<char>(way);
+  head.nonce[kProbeModeAt] = static_cast<char>(mode);
   const std::string datagram = probe::make_peer_probe(head, target.key, hmac_);
-  if (way == ProbeWay::kOutside) return send_outside(target.path, datagram);
+  if (mode == ProbeMode::kOutside) return send_outside(target.path, datagram);
   if (const TunnelPlan::Peer* tunnel = carriers_.tunnel_of(target.pair)) {
     const unsigned device = if_nametoindex(routing::tunnel_device(line, peer_line, tunnel->slot).c_str());
     if (device != 0)
@@ -69,7 +70,7 @@ void PeerProbes::send(const Target& target, ProbeWay way, Instant now) {
     return;
   }
   const std::vector<Network> addresses = carriers_.inside_of(target.pair);
-  const size_t number = way == ProbeWay::kInside ? 0 : 1;
+  const size_t number = mode == ProbeMode::kInside ? 0 : 1;
   if (number < addresses.size()) send_routed(addresses[number], line, peer_line, datagram);
 }
 
@@ -85,7 +86,7 @@ void PeerProbes::send_outside(const contract::PlannedPath& path, std::string_vie
   if (to) (void)socket->send_directly(*to, datagram);
 }
 
-// Without its table, a probe would take the default route.
+// The probe is dropped until its routing table is installed, since it would take the default route.
 void PeerProbes::send_routed(const Network& peer, size_t line, size_t peer_line, std::string_view datagram) {
   const uint32_t mark = routing::probe_table(carriers_.options(), line, peer_line);
   const Network* own = carriers_.machine().inside_of(peer.is_v6);
@@ -110,13 +111,13 @@ void PeerProbes::received(const Network& from, unsigned device, std::string_view
   inside_.send({tunnel_address(site.id), from, device}, answer);
 }
 
-std::optional<ProbeWay> PeerProbes::way_of_answer(const probe::Head& head, std::string_view datagram,
-                                                  const std::string& key) {
-  const auto way = static_cast<uint8_t>(head.nonce[kProbeWayAt]);
+std::optional<ProbeMode> PeerProbes::mode_of_answer(const probe::Head& head, std::string_view datagram,
+                                                    const std::string& key) {
+  const auto mode = static_cast<uint8_t>(head.nonce[kProbeModeAt]);
   if (key.empty() || !std::equal(nonce_.begin(), nonce_.begin() + kAskingLineAt, head.nonce.begin()) ||
-      way > static_cast<uint8_t>(ProbeWay::kInsideSecond) || !probe::is_authentic(datagram, key, hmac_))
+      mode > static_cast<uint8_t>(ProbeMode::kInsideSecond) || !probe::is_authentic(datagram, key, hmac_))
     return std::nullopt;
-  return static_cast<ProbeWay>(way);
+  return static_cast<ProbeMode>(mode);
 }
 
 }  // namespace patronus::ctl::agent

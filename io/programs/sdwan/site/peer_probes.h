@@ -1,5 +1,5 @@
-// Sends a site's probes to its peers, outside or inside, answers those that arrive inside, and checks
-// answers.
+// Sends probes to a site's peers, answers their inside probes, and authenticates responses. An outside probe
+// goes between the addresses of two uplinks. An inside probe takes the same route or tunnel as the traffic.
 #pragma once
 
 #include <uv.h>
@@ -22,8 +22,8 @@
 
 namespace patronus::ctl::agent {
 
-// kOutside is between the lines' endpoints. A pair with both families has a second address inside.
-enum class ProbeWay : uint8_t { kOutside, kInside, kInsideSecond };
+// kInsideSecond probes the peer's second inside address, which a pair has if it routes both IPv4 and IPv6.
+enum class ProbeMode : uint8_t { kOutside, kInside, kInsideSecond };
 
 class PeerProbes {
  public:
@@ -33,24 +33,26 @@ class PeerProbes {
     const std::string& key;
     uint64_t token = 0;
   };
-  // `take` gets the answers that arrive inside, unchecked.
+  // `take` receives the responses to inside probes, and must authenticate them with mode_of_answer().
   PeerProbes(uv_loop_t* loop, const contract::PlanCopy& plan, Lines& lines, Carriers& carriers,
              ResponderSocket::OnPeerAnswer take);
 
-  // Opens the socket for probes inside, if the agent routes and it isn't open. Returns the error.
+  // Opens the socket for inside probes if the agent sets kernel routes and it isn't open yet. Returns an
+  // error message, or an empty string.
   [[nodiscard]] std::string open();
   [[nodiscard]] bool answers_inside() const { return is_open_; }
 
-  // How many ways inside the pair has.
-  [[nodiscard]] size_t ways_inside(const contract::PlannedPair& pair) const;
-  void send(const Target& target, ProbeWay way, Instant now);
-  // nullopt unless it answers a probe that this process has made with this key.
-  [[nodiscard]] std::optional<ProbeWay> way_of_answer(const probe::Head& head, std::string_view datagram,
-                                                      const std::string& key);
+  // Returns the number of the peer's addresses that can be probed inside: 0, 1 or 2.
+  [[nodiscard]] size_t inside_targets(const contract::PlannedPair& pair) const;
+  void send(const Target& target, ProbeMode mode, Instant now);
+  // Returns the mode of the probe that the datagram answers, or nullopt unless this process sent that probe
+  // with this key.
+  [[nodiscard]] std::optional<ProbeMode> mode_of_answer(const probe::Head& head, std::string_view datagram,
+                                                        const std::string& key);
 
  private:
   void send_outside(const contract::PlannedPath& path, std::string_view datagram);
-  // The routes of the marked table, or none.
+  // Sends with the firewall mark that selects the probe table of these two uplinks.
   void send_routed(const Network& peer, size_t line, size_t peer_line, std::string_view datagram);
   void received(const Network& from, unsigned device, std::string_view datagram);
 
@@ -61,7 +63,7 @@ class PeerProbes {
   InsideSocket inside_;
   bool is_open_ = false;
   auth::HmacSha256 hmac_;
-  probe::Nonce nonce_{};  // its random part is that of all probes of this process
+  probe::Nonce nonce_{};  // all probes of this process share its random part
 };
 
 }  // namespace patronus::ctl::agent

@@ -9,8 +9,8 @@
 namespace patronus::ctl::agent {
 namespace {
 
-// With the device's address, the operator's rules by source apply. If it has several, the router may forward
-// to any of them.
+// Binds to the device's address, so that the operator's source-based rules apply. If the device has several
+// addresses, binds to the wildcard, because the NAT router may forward to any of them.
 Placement behind_nat(const Address& any, const std::string& device, const std::vector<Interface>& here) {
   std::vector<std::string> ips;
   for (const Interface& interface : here) {
@@ -21,7 +21,7 @@ Placement behind_nat(const Address& any, const std::string& device, const std::v
   return {ips.size() == 1 ? Address{ips.front(), any.port} : any, device};
 }
 
-// IPv4 comes first.
+// Binds to the device's first address that isn't link-local, preferring IPv4.
 Result<Placement> at_own_address(const std::string& device, const std::vector<Interface>& here) {
   for (const bool is_v6 : {false, true}) {
     for (const Interface& interface : here) {
@@ -43,11 +43,11 @@ Result<Placement> place_line(const contract::PlannedLine& line, const std::strin
   if (!endpoint) return Error::invalid("invalid address: expected HOST:PORT");
   const Address own{ip, endpoint->port};
   if (own.is_loopback()) return Placement{own};
-  // Routers keep addresses on the loopback device, through which nothing arrives.
-  if (const Interface* holder = interface_with(here, ip))
-    return Placement{own, holder->name == "lo" ? "" : holder->name};
+  // Routers often keep addresses on the loopback device, but packets never arrive there, so don't bind to it.
+  if (const Interface* owner = interface_with(here, ip))
+    return Placement{own, owner->name == "lo" ? "" : owner->name};
 
-  // The address is that of a router with NAT, or the line is down.
+  // No interface has the address: it belongs to a NAT router, or the uplink is down.
   const Address any{ip.contains(':') ? "::" : "0.0.0.0", own.port};
   const std::optional<Network> gateway = Network::parse(line.gateway);
   if (!line.interface.empty()) {

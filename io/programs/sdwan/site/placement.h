@@ -1,4 +1,4 @@
-// Where on this machine the socket of a site's line belongs.
+// Chooses the placement of a line (uplink): the local address and device to which its probe socket is bound.
 #pragma once
 
 #include <string>
@@ -19,8 +19,8 @@ struct Placement {
   friend bool operator==(const Placement&, const Placement&) = default;
 };
 
-// `ip` is that of the line's host, or empty if its name isn't resolved. Otherwise returns why the line has no
-// place at the moment.
+// Returns the placement, or an error that says why there is none at the moment. `ip` is the resolved address
+// of the line's host, or empty. `here` lists the machine's interfaces.
 Result<Placement> place_line(const contract::PlannedLine& line, const std::string& ip, bool is_only_line,
                              const std::vector<Interface>& here);
 

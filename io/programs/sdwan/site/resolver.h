@@ -1,5 +1,4 @@
-// The IP addresses of the site's lines, of its peers' lines and of the cluster, without waiting for a name
-// server.
+// A non-blocking DNS cache for the host names of the site's uplinks, its peers' uplinks and the cluster.
 #pragma once
 
 #include <uv.h>
@@ -25,8 +24,8 @@ namespace patronus::ctl::agent {
 
 class Resolver {
  public:
-  // `known` are the names of the last process, which count until they are found again. So a failover needs no
-  // name server, which may be behind the dead line.
+  // `known` has the results of the previous process, which are used until a lookup succeeds. So a failover
+  // doesn't need the name server, which may be behind the failed uplink.
   Resolver(uv_loop_t* loop, const std::vector<KnownName>& known) {
     for (const KnownName& name : known) remembered_.emplace(name.address, name.ip);
     for (size_t slot = 0; slot < look_ups_.size(); ++slot) {
@@ -35,7 +34,8 @@ class Resolver {
     }
   }
 
-  // For host:port. Empty until the name is found, so the caller asks again later.
+  // Returns the IP address for host:port. The result is empty until the name is resolved; the caller asks
+  // again later.
   [[nodiscard]] std::string ip_of(const std::string& address) {
     if (is_automatic(address)) return "";
     const sdwan::Names::Found found = names_.find(address, monotonic_now());
@@ -46,7 +46,7 @@ class Resolver {
     return last;
   }
 
-  // Those that this process has needed.
+  // Returns the resolved names that this process has used.
   [[nodiscard]] std::vector<KnownName> known() const {
     std::vector<KnownName> names;
     for (const auto& [address, ip] : asked_) {

@@ -1,5 +1,5 @@
-// Finds the pairs for which the cluster's record differs from what the router has applied. It has no socket
-// and no clock.
+// Decides which routes the agent reports: those of the pairs (routing/wanted.h) for which the cluster's
+// record differs from what the router has applied. It has no socket and no clock.
 #pragma once
 
 #include <cstdint>
@@ -14,11 +14,12 @@
 
 namespace patronus::ctl::agent {
 
-// What the agent's own probes and checks say about a route that is set.
+// Whether the agent's own probes confirm that traffic passes over an installed route: confirmed (kGiven), not
+// known yet (kPending), or failed (kMissing).
 struct Proof {
   enum class State : uint8_t { kGiven, kPending, kMissing };
   State state = State::kGiven;
-  std::string text = {};  // why it is missing, or else a remark
+  std::string text = {};  // the reason for kMissing; otherwise an optional remark
 
   friend bool operator==(const Proof&, const Proof&) = default;
 };
@@ -29,14 +30,16 @@ class RouteReports {
   explicit RouteReports(const contract::PlanCopy& plan) : plan_(plan) {}
 
   void follow(const contract::PlanCopy::Difference& difference);
-  // The router was asked for this path. Until it has it, an outcome with another path isn't reported.
+  // Records the path that the router was asked to use. Outcomes for other paths are outdated and aren't
+  // reported.
   void expect(const PairId& id, const std::string& path) { routes_[id].expected = path; }
   void take(const PairId& id, routing::Outcome outcome);
   void take(const PairId& id, Proof proof);
-  // nullopt while a route is being set or confirmed.
+  // Returns the route's state as it is reported, or nullopt while the route is being set or confirmed.
   [[nodiscard]] std::optional<contract::RouteView> view_of(const PairId& id) const;
 
-  // May be empty. A route that the plan doesn't show after some seconds is reported again.
+  // Returns the next report, which may be empty. A route is reported again if the plan doesn't show it after
+  // five seconds.
   [[nodiscard]] contract::RouteReport next(Instant now);
 
  private:

@@ -46,7 +46,7 @@ void install_service(bool has_tunnels) {
       read_text(program.parent_path().parent_path() / "lib/systemd/system/patronus-site.service")
           .value_or("");
   const size_t from = unit.find("\nExecStart=");
-  // The service has a /tmp of its own.
+  // The service has a private /tmp, so it couldn't run a program from there.
   const bool is_lasting =
       !program.string().starts_with("/tmp/") && !program.string().starts_with("/var/tmp/");
   if (from == std::string::npos || !is_lasting || shell_quoted(program) != program.string()) {
@@ -68,7 +68,7 @@ void restart_service() {
 void remove_service() {
   if (!systemctl_agrees({"cat", kSiteService})) return;
   systemctl({"disable", "--now", kSiteService}, "can't stop the service: ");
-  // That of a revoked agent has failed.
+  // The unit of a revoked agent is in the failed state.
   (void)systemctl_agrees({"reset-failed", kSiteService});
   or_stop(remove_file(kTunnelDropIn));
   if (is_unit_copied()) or_stop(remove_file(kCopiedUnit));

@@ -7,9 +7,10 @@ namespace patronus::ctl::agent {
 
 inline constexpr const char* kSiteService = "patronus-site";
 
-// The service runs only the agent of the usual directory.
+// True if systemd runs the agent of this directory, which it does only for the default directory.
 [[nodiscard]] bool has_service(const Directory& directory);
-// Makes sure that systemd knows the unit, also that of a tarball which was unpacked anywhere.
+// Makes sure that systemd knows the unit. If no package has installed it, copies it from the unpacked
+// tarball.
 void install_service(bool has_tunnels);
 void restart_service();
 void remove_service();

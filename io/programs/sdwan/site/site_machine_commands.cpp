@@ -1,4 +1,4 @@
-// patronusctl site join, agent, status and leave: the verbs that work on a site's machine.
+// patronusctl site join, agent, status and leave: the commands that run on a site's machine.
 #include "io/programs/patronusctl/client/commands.h"
 
 #include <unistd.h>
@@ -39,7 +39,8 @@ struct JoinOptions {
   routing::RoutingOptions routing;
 };
 
-// Only what was typed counts: the variables of an operator's shell aren't meant for a service.
+// True if the option is on the command line. Environment variables are ignored, since those of an operator's
+// shell aren't meant for the service.
 bool was_typed(const Connection& connection, const std::string& option) {
   return (" " + connection.flags).contains(" " + option);
 }
@@ -95,8 +96,8 @@ RunState await_first_report(const Directory& directory, const Enrolment& self) {
   return state;
 }
 
-void tell_joined(Printer printer, const Directory& directory, const Enrolment& self,
-                 const std::optional<RunState>& state) {
+void print_join_result(Printer printer, const Directory& directory, const Enrolment& self,
+                       const std::optional<RunState>& state) {
   const std::vector<LineState> lines = state ? state->lines : std::vector<LineState>();
   if (printer.is_json()) {
     std::string text;
@@ -137,7 +138,7 @@ int join_as_site(const Connection& connection, const JoinOptions& options) {
   if (!options.invitation.empty()) invitation = read_invitation(options.invitation);
   if (directory.path == kSiteDirectory && ::geteuid() != 0)
     throw Stop{kError, "run this as root, or pass --dir DIRECTORY to run an agent without the service"};
-  // What can fail on this machine comes before the claim, which uses up the invitation.
+  // Do the local steps that can fail before the claim, which uses up the invitation.
   if (has_service(directory)) install_service(routing.wireguard);
   or_stop(make_directory(directory.path));
   if (routing.wireguard && !is_there(directory.key_file())) create_tunnel_key(directory.key_file());
@@ -150,7 +151,7 @@ int join_as_site(const Connection& connection, const JoinOptions& options) {
     restart_service();
     state = await_first_report(directory, self);
   }
-  tell_joined(connection.printer, directory, self, state);
+  print_join_result(connection.printer, directory, self, state);
   return kOk;
 }
 

@@ -12,14 +12,15 @@ namespace patronus::ctl::agent {
 namespace {
 
 constexpr Duration kFindAgainAfter = std::chrono::seconds(5);
-// A node may lose a report, and the plan doesn't show the figures.
+// Unchanged measurements are reported again at this interval: a node may lose a report, and the plan doesn't
+// echo them.
 constexpr Duration kFiguresRepeated = std::chrono::minutes(10);
 // Each probe of a dead tunnel makes WireGuard try handshakes for 90 seconds.
 constexpr int64_t kIdleDeadPathFactor = 4;
 
 uint32_t distance_of(uint32_t a, uint32_t b) { return std::max(a, b) - std::min(a, b); }
-bool is_noticeable(uint32_t told_us, uint32_t now_us) {
-  return distance_of(told_us, now_us) >= std::max(limits::kLatencyFollowedUs, told_us / 10);
+bool is_noticeable(uint32_t reported_us, uint32_t now_us) {
+  return distance_of(reported_us, now_us) >= std::max(limits::kLatencyFollowedUs, reported_us / 10);
 }
 
 }  // namespace
@@ -62,7 +63,7 @@ std::vector<uint64_t> Scan::due(Instant now) {
   for (; !sent_.empty() && sent_.front().first + limits::kProbeTimeout <= now; sent_.pop_front()) {
     const auto [at, token] = sent_.front();
     const auto known = tracks_.find(token);
-    if (known == tracks_.end() || std::erase(known->second.under_way, at) == 0) continue;
+    if (known == tracks_.end() || std::erase(known->second.in_flight, at) == 0) continue;
     known->second.window.lost();
     take_result(token, known->second, false, now);
   }
@@ -81,7 +82,7 @@ Instant Scan::deadline() const {
 void Scan::sent(uint64_t token, Instant now) {
   const auto known = tracks_.find(token);
   if (known == tracks_.end()) return;
-  known->second.under_way.push_back(now);
+  known->second.in_flight.push_back(now);
   known->second.last_sent = now;
   if (known->second.quick_probes_left > 0) --known->second.quick_probes_left;
   sent_.emplace_back(now, token);
@@ -90,11 +91,12 @@ void Scan::sent(uint64_t token, Instant now) {
 
 void Scan::answered(uint64_t token, Instant sent, Instant now) {
   const auto known = tracks_.find(token);
-  if (known == tracks_.end() || std::erase(known->second.under_way, sent) == 0) return;
-  // What was lost before a path came up, or before its peer had the tunnel, isn't its loss.
+  if (known == tracks_.end() || std::erase(known->second.in_flight, sent) == 0) return;
+  // On the first response, discard earlier losses. They happened before the path came up or the peer had the
+  // tunnel.
   if (known->second.window.answers() == 0) {
     known->second.window.forget();
-    std::erase_if(known->second.under_way, [&](Instant earlier) { return earlier < sent; });
+    std::erase_if(known->second.in_flight, [&](Instant earlier) { return earlier < sent; });
   }
   known->second.window.answered(static_cast<uint64_t>((now - sent).count() / 1'000));
   take_result(token, known->second, true, now);
@@ -111,19 +113,20 @@ void Scan::take_result(uint64_t token, Track& track, bool is_answered, Instant n
   schedule(token, track, now);
 }
 
-bool Scan::is_news(const Track& track, const Finding& found, Instant now) {
-  if (!track.told || track.told->is_up != found.is_up) return true;
-  const Duration age = now - track.told_at;
+bool Scan::needs_report(const Track& track, const Finding& found, Instant now) {
+  if (!track.reported || track.reported->is_up != found.is_up) return true;
+  const Duration age = now - track.reported_at;
   if (track.how.is_up != found.is_up) return age >= kFindAgainAfter;
   if (!found.is_up || age < limits::kProbeTimeout) return false;
-  const sdwan::PathFigures& told = track.told->figures;
-  const uint32_t loss = distance_of(told.loss_ppm, found.figures.loss_ppm);
+  const sdwan::PathFigures& reported = track.reported->figures;
+  const uint32_t loss = distance_of(reported.loss_ppm, found.figures.loss_ppm);
   if (loss >= limits::kLossChangeFollowed ||
       sdwan::is_large_change(
-          {{}, PathStatus::kUp, told.latency_us, told.jitter_us, told.loss_ppm, told.score}, found.figures))
+          {{}, PathStatus::kUp, reported.latency_us, reported.jitter_us, reported.loss_ppm, reported.score},
+          found.figures))
     return true;
-  const bool is_change = loss > 0 || is_noticeable(told.latency_us, found.figures.latency_us) ||
-                         is_noticeable(told.jitter_us, found.figures.jitter_us);
+  const bool is_change = loss > 0 || is_noticeable(reported.latency_us, found.figures.latency_us) ||
+                         is_noticeable(reported.jitter_us, found.figures.jitter_us);
   return age >= (is_change ? limits::kFiguresFollowed : kFiguresRepeated);
 }
 
@@ -141,9 +144,9 @@ std::vector<Scan::Finding> Scan::findings(Instant now, size_t most) {
                         *track.is_up,
                         {window.smoothed_us(), window.jitter_us(), window.loss_ppm(),
                          sdwan::line_score(window.smoothed_us(), window.jitter_us(), window.loss_ppm())}};
-    if (is_news(track, found, now)) {
-      track.told = all.emplace_back(found);
-      track.told_at = now;
+    if (needs_report(track, found, now)) {
+      track.reported = all.emplace_back(found);
+      track.reported_at = now;
     }
     at = track.how.is_up == track.is_up ? to_compare_.erase(at) : std::next(at);
   }

@@ -1,5 +1,6 @@
-// Measures the paths of a site whose agent does that in place of the nodes, and decides which results the
-// cluster needs. Paths are known by Liveness's tokens. It has no socket and no clock.
+// Scan measures the latency, jitter and loss of paths, for a site whose agent does that instead of the nodes.
+// A Watch says how often a path is probed, and a Finding is a result to report to the cluster. Paths are
+// identified by Liveness's tokens. The class has no socket and no clock.
 #pragma once
 
 #include <cstddef>
@@ -21,12 +22,12 @@ namespace patronus::ctl::agent {
 class Scan {
  public:
   struct Watch {
-    Duration usual{};                // between probes while the path behaves as expected
-    Duration quick{};                // while its state or its loss is in doubt
-    std::optional<bool> is_up = {};  // as the cluster believes
+    Duration usual{};                // the probe interval while the path behaves as expected
+    Duration quick{};                // the interval while its state or its loss is in doubt
+    std::optional<bool> is_up = {};  // the path's state according to the cluster
     bool is_reported = false;
 
-    // The path in use has twice the quick interval.
+    // True if the path is probed less often than the path in use, whose interval is 2 * quick.
     [[nodiscard]] bool is_idle() const { return usual > 2 * quick; }
     friend bool operator==(const Watch&, const Watch&) = default;
   };
@@ -40,13 +41,15 @@ class Scan {
   void watch(uint64_t token, const std::optional<Watch>& how, Instant now);
   void keep_only(const std::function<bool(uint64_t)>& exists);
 
-  // The paths to probe. Call sent() for each probe, whoever has asked for it.
+  // Returns the tokens of the paths to probe now. Call sent() for every probe, including those that Liveness
+  // requested.
   [[nodiscard]] std::vector<uint64_t> due(Instant now);
   void sent(uint64_t token, Instant now);
   void answered(uint64_t token, Instant sent, Instant now);
   [[nodiscard]] Instant deadline() const;
 
-  // A state that the cluster doesn't show after some seconds is found again.
+  // Returns at most `most` results to report. A state is returned again if the cluster doesn't show it after
+  // five seconds.
   [[nodiscard]] std::vector<Finding> findings(Instant now, size_t most);
   // nullopt until there are enough results.
   [[nodiscard]] std::optional<bool> is_up(uint64_t token) const;
@@ -59,16 +62,16 @@ class Scan {
     std::optional<bool> is_up;
     bool was_answered = false;     // the latest result
     size_t quick_probes_left = 0;  // to measure its loss once more
-    std::vector<Instant> under_way;
+    std::vector<Instant> in_flight;
     std::optional<Instant> last_sent;
     Instant next = Instant::never();
-    std::optional<Finding> told;
-    Instant told_at;
+    std::optional<Finding> reported;
+    Instant reported_at;
   };
 
   void take_result(uint64_t token, Track& track, bool is_answered, Instant now);
   void schedule(uint64_t token, Track& track, Instant now);
-  static bool is_news(const Track& track, const Finding& found, Instant now);
+  static bool needs_report(const Track& track, const Finding& found, Instant now);
 
   std::unordered_map<uint64_t, Track> tracks_;
   std::set<std::pair<Instant, uint64_t>> schedule_;

@@ -26,9 +26,11 @@ void set_apart(const std::string& id, TunnelPlan& tunnels) {
   peer.slot = tunnels.apart.size();
 }
 
-// Sites of one policy may lie within each other: both WireGuard and the routes prefer the longest prefix.
+// Moves peers with overlapping networks to slots of their own. Nested networks within one policy need no
+// slot, because both WireGuard and the routes prefer the longest prefix.
 void separate_overlaps(std::vector<PeerNetwork>& all, TunnelPlan& tunnels) {
-  // Of equal networks, the first policy's peer keeps its devices when another comes or goes.
+  // For equal networks, the peer with the better priority sorts first, so it keeps its devices when another
+  // peer is added or removed.
   std::ranges::sort(all, {}, [](const PeerNetwork& entry) {
     return std::tuple(entry.network, entry.pair->priority == 0, entry.pair->priority,
                       std::string_view(entry.pair->peer));

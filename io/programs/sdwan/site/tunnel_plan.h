@@ -1,5 +1,6 @@
-// Which WireGuard device carries which path. Both ends derive the same ports and addresses from their plans.
-// It does no I/O.
+// Decides which WireGuard device carries which path. There is a device for each combination of a local uplink
+// (`line`), a peer uplink (`peer_line`) and a slot. Peers share slot 0 unless their networks overlap. Both
+// ends derive the same ports and addresses from their plans. The code does no I/O.
 #pragma once
 
 #include <cstddef>
@@ -18,27 +19,28 @@ inline constexpr uint16_t kAutomaticLinePort = 7700;
 inline constexpr uint16_t kInsidePort = 7701;  // for probes that take the route of the traffic
 inline constexpr uint16_t kFirstTunnelPort = 7710;
 
-// Of the device that leaves through `line` for the peers' line `peer_line`.
+// Returns the UDP listen port of the device.
 [[nodiscard]] uint16_t tunnel_port(size_t line, size_t peer_line, size_t slot);
 // A site's link-local address in all its tunnels.
 [[nodiscard]] Network tunnel_address(std::string_view site);
 [[nodiscard]] std::vector<Network> planned_networks(const std::vector<std::string>& texts);
 
-// A peer that has no agent has a tunnel without a far end, so that its networks stay blocked.
+// True unless the peer's agent has joined without WireGuard. A peer without any agent gets a tunnel with no
+// far end, so that its networks stay blocked.
 [[nodiscard]] bool takes_tunnels(const contract::PlannedPair& pair);
 
 struct TunnelPlan {
   struct Peer {
     size_t slot = 0;
-    std::vector<Network> networks = {};  // ascending; of all its pairs
-    std::string obstacle = {};           // why it gets no tunnel
+    std::vector<Network> networks = {};  // the networks of all its pairs, sorted
+    std::string obstacle = {};           // why the peer gets no tunnel; empty if it gets one
   };
   std::map<std::string, Peer> peers;  // by id
-  std::vector<std::string> apart;     // the peers in the slots from 1 on
+  std::vector<std::string> apart;     // the ids of the peers in slots 1, 2, ...
 };
 
-// A device gives each address to one peer. So a peer whose networks overlap those of another policy's peer,
-// as a second hub's do, gets devices of its own: a slot.
+// A WireGuard device can route an address to only one peer. So a peer gets its own slot if its networks
+// overlap those of another policy's peer, as a second hub's networks do.
 [[nodiscard]] TunnelPlan plan_tunnels(const contract::PlanCopy& plan);
 
 }  // namespace patronus::ctl::agent

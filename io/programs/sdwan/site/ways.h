@@ -1,4 +1,6 @@
-// Chooses the line and the node through which a site's agent asks the cluster. It has no socket and no clock.
+// Chooses how a site's agent connects to the cluster. A way is a local address and device, that is, an
+// uplink. An endpoint is the index of a cluster URL. An attempt combines both. The class has no socket and no
+// clock.
 #pragma once
 
 #include <compare>
@@ -35,9 +37,9 @@ class WayChooser {
   [[nodiscard]] const Attempt& current() const { return current_; }
   void succeeded();
   void take(const Way& way) { current_.way = way; }
-  // Moves on to the way and the endpoint that have failed least. `lines` are the ways besides the machine's
-  // routes, the most promising first. `was_reached`: the endpoint has refused, so the way works. Returns
-  // false if all have been tried, and a new round begins.
+  // Records a failed attempt, and moves on to the way and endpoint that have failed least. `lines` are the
+  // uplinks, most promising first; the machine's default route is tried too. `was_reached` means that the
+  // endpoint refused, so the way works. Returns false if all attempts have been tried and a new round begins.
   [[nodiscard]] bool failed(bool was_reached, std::vector<Way> lines);
 
  private:

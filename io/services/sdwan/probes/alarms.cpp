@@ -26,7 +26,7 @@ std::string policies_text(const Alarm& alarm) {
   return policies + (alarm.policies.size() == 1 ? " has" : " have");
 }
 
-// The pairs of a policy come one after the other.
+// Counts a failing pair for the alarm. The pairs of one policy must be added consecutively.
 void add_pair(Alarm& alarm, const Policy* policy) {
   if (alarm.policies.empty() || alarm.policies.back() != policy) alarm.policies.push_back(policy);
   ++alarm.pairs;
@@ -34,7 +34,7 @@ void add_pair(Alarm& alarm, const Policy* policy) {
 
 struct FailingPair {
   PolicyPair pair;
-  bool is_any_up;  // of its paths
+  bool is_any_up;  // at least one of the pair's paths is up
   std::array<const Site*, 2> ends;
 };
 
@@ -43,7 +43,7 @@ class AlarmSearch {
   AlarmSearch(const Tables& tables, int64_t now_wall_ms) : tables_(tables), now_wall_ms_(now_wall_ms) {}
 
   Alarms run(const AlarmChoice& is_wanted, std::vector<Alarm> others) && {
-    for (const auto& [id, site] : tables_.sites()) look_at(site);
+    for (const auto& [id, site] : tables_.sites()) check_site(site);
     std::vector<FailingPair> unexplained;
     for (const PolicyPair& pair : tables_.pairs()) {
       const std::optional<FailingPair> failing = failure_of(pair);
@@ -81,7 +81,7 @@ class AlarmSearch {
     found_.all.push_back(std::move(alarm));
   }
 
-  void look_at(const Site& site) {
+  void check_site(const Site& site) {
     if (is_in_maintenance(site.fields.details, now_wall_ms_)) {
       silenced_.insert(&site);
       ++found_.sites_in_maintenance;
@@ -102,7 +102,7 @@ class AlarmSearch {
     } else if (was_seen) {
       add_cause({"site_down", true, &site, nullptr, {}, since_ms});
     } else if (never_seen_++ == 0) {
-      // These have one cause: their responders aren't set up yet.
+      // All sites that have never responded share one alarm: their responders aren't set up yet.
       never_seen_at_ = found_.all.size();
       add_cause({"sites_never_seen", false, &site, nullptr, {}, since_ms});
     } else {
@@ -132,20 +132,21 @@ class AlarmSearch {
     return blamed != nullptr;
   }
 
-  // Policies that fail alike and share a site probably share a bad line there.
+  // Creates alarms for the pairs that no site or uplink alarm explains. Pairs that fail in the same way and
+  // share a site get one alarm, since that site probably has a bad uplink.
   void group(const std::vector<FailingPair>& policies) {
     using Key = std::pair<bool, const Site*>;
     std::map<Key, size_t> counts;
     for (const FailingPair& failing : policies) {
       for (const Site* site : failing.ends) ++counts[{failing.is_any_up, site}];
     }
-    std::map<Key, size_t> places;
+    std::map<Key, size_t> positions;
     const size_t first = found_.all.size();
     for (const FailingPair& failing : policies) {
       const Key from{failing.is_any_up, failing.ends[0]};
       const Key to{failing.is_any_up, failing.ends[1]};
       const Key key = counts[to] > counts[from] ? to : from;
-      const auto [slot, is_new] = places.try_emplace(key, found_.all.size());
+      const auto [slot, is_new] = positions.try_emplace(key, found_.all.size());
       if (is_new)
         found_.all.push_back(
             {failing.is_any_up ? "policy_outside_limits" : "policy_no_path", !failing.is_any_up, key.second});
@@ -196,7 +197,7 @@ class AlarmSearch {
   int64_t now_wall_ms_;
   Alarms found_;
   std::set<const Site*> silenced_;
-  std::multimap<const Site*, size_t> causes_;  // places in found_.all
+  std::multimap<const Site*, size_t> causes_;  // the positions of each site's alarms in found_.all
   size_t never_seen_ = 0;
   size_t never_seen_at_ = 0;
 };

@@ -1,4 +1,5 @@
-// What is wrong with the network, grouped by cause: a dead line is one alarm, whatever depends on it.
+// Finds the network's alarms, grouped by cause: a dead line (uplink) is one alarm, however many policies
+// depend on it. A pair is a policy with one of its source sites.
 #pragma once
 
 #include <cstddef>
@@ -18,14 +19,14 @@ struct Alarm {
   bool is_critical = false;  // a site or a policy's traffic has no usable path
   const Site* site = nullptr;
   const SiteEndpoint* line = nullptr;
-  std::vector<const Policy*> policies = {};  // that have no usable path for this cause
+  std::vector<const Policy*> policies = {};  // the policies that this cause leaves without a path
   int64_t since_wall_ms = 0;                 // 0: unknown
   std::string text = {};
   std::string remedy = {};
-  size_t pairs = 0;  // of those policies; with route_differs, those that differ
+  size_t pairs = 0;  // the number of affected pairs
 
   [[nodiscard]] std::string_view severity() const { return is_critical ? "critical" : "warning"; }
-  // The policy that it is about, if it isn't about a site.
+  // Returns the policy that the alarm is about, or null if it is about a site or the whole network.
   [[nodiscard]] const Policy* policy() const {
     return site == nullptr && code.starts_with("policy") && !policies.empty() ? policies.front() : nullptr;
   }
@@ -39,9 +40,9 @@ struct Alarms {
 
 using AlarmChoice = std::function<bool(const Alarm&)>;
 
-// A site in maintenance raises no alarm, nor does a policy that begins or ends there. `cut_off_leader` names
-// the leader if it hears no site. `is_wanted` is asked for the critical alarms first, before they have texts.
-// `others` are added as they are.
+// A site in maintenance raises no alarm, nor does a policy that begins or ends there. `cut_off_leader` is the
+// leader's id if it can't reach any site, or else empty. `is_wanted` filters the alarms; it sees the critical
+// ones first, possibly before they have texts. `others` are complete alarms to include.
 [[nodiscard]] Alarms find_alarms(const Tables& tables, int64_t now_wall_ms, std::string_view cut_off_leader,
                                  const AlarmChoice& is_wanted = nullptr, std::vector<Alarm> others = {});
 

@@ -35,7 +35,8 @@ bool Engine::follow_agent(Target& target, Now now) {
   return true;
 }
 
-// No agent is heard while the cluster has no leader, so a new leader first gives them time.
+// True if the site's agent is missing or offline. Agents can't report while the cluster has no leader, so a
+// new leader first gives them time.
 bool Engine::has_lost(const Site& site, Now now) const {
   const SiteAgent* agent = world_.tables().agents().active(site.id);
   return agent == nullptr || std::min(now.wall.unix_ms - agent->heard_wall_ms,

@@ -1,5 +1,5 @@
-// A metered line is paid by volume. Its targets skip most of their turns unless a policy needs them or their
-// state is in doubt.
+// A metered line (uplink) is billed by volume. Its probe targets are idle, and skip most of their probes,
+// unless a policy needs them or their state is in doubt.
 #include <algorithm>
 #include <cstddef>
 #include <optional>
@@ -24,7 +24,7 @@ size_t reachable_lines_of(const Tables& tables, const std::string& site_id) {
   }));
 }
 
-// The paths between the same two sites that are up, without the metered paths.
+// Counts the unmetered paths that are up between the same two sites as `path`.
 size_t unmetered_paths_up(const Tables& tables, const Targets& targets, const PathKey& path) {
   const Site* source = tables.site(path.source_site);
   const Site* destination = tables.site(path.destination_site);
@@ -71,7 +71,8 @@ bool Engine::skips_idle(Target& target, Now now) {
   return true;
 }
 
-// A doubt ends once this node has its own result, even if the cluster's state goes on saying something else.
+// True if the target needs more probes to settle its state. The doubt ends once this node has its own result,
+// even if the cluster's stored state differs.
 bool Engine::is_in_doubt(Target& target) {
   if (!target.window.is_full()) return true;
   if (is_cut_off_) return false;

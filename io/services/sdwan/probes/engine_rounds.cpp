@@ -1,5 +1,6 @@
-// Decides which target is probed when. A round is stretched if the rate doesn't allow a probe of each target
-// in one interval. Then spare paths are left out of some rounds, and unexpected results are followed up.
+// Decides which target (an uplink or a path) is probed when. A round goes through all targets once. It is
+// stretched beyond the probe interval if the rate limit requires that. Spare paths, which no policy has
+// selected, are then left out of some rounds, and unexpected results get follow-up probes.
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -20,7 +21,7 @@ bool Engine::is_stretched() const {
   return options_.interval > Duration{0} && time_to_send(targets_.size()) > options_.interval;
 }
 
-// It assumes one selected path for each pair of sites.
+// Plans the next round, assuming one selected path for each pair of sites.
 Engine::Round Engine::round() const {
   const size_t spare = targets_.paths() - targets_.links();
   Round plan{targets_.size()};
@@ -30,7 +31,8 @@ Engine::Round Engine::round() const {
   return plan;
 }
 
-// If no policy between the two sites has a path, the one between their first lines stands in for it.
+// True for a path that no policy has selected. If no path between two sites is selected, the path between
+// their first uplinks doesn't count as spare.
 bool Engine::is_spare(const Target& target) const {
   if (!target.is_path) return false;
   const Tables& tables = world_.tables();
@@ -83,7 +85,7 @@ void Engine::send_quick(Instant now) {
   }
 }
 
-// A node that has heard nobody looks for somebody first.
+// Follow-ups are sent only once some target has responded and this node isn't cut off.
 bool Engine::sends_follow_ups() const { return is_stretched() && !witnesses_.empty() && !is_cut_off_; }
 
 void Engine::send_follow_ups(Instant now) {
@@ -96,8 +98,8 @@ void Engine::send_follow_ups(Instant now) {
   }
 }
 
-// A long round, or a round with idle targets, may probe only dead targets for a while. That must not look as
-// if this node were cut off.
+// Probes a few targets that have responded before (witnesses). A long round, or a round with idle targets,
+// may probe only dead targets for a while, and this node must not conclude that it is cut off.
 void Engine::ask_witnesses(Instant now) {
   const Duration pause = is_cut_off_ && !is_stretched()
                              ? node_idle_interval(0, options_.interval) / kDeadLineSpeedup
@@ -127,13 +129,13 @@ void Engine::follow_up(const std::shared_ptr<Target>& target, bool answered, boo
                                               : Urgency::kSelectedPath;
   follow_ups_.add(target, urgency, limits::kProbesJudged);
   if (answered || !target->is_path) return;
-  // One line may be the cause, and then its verdict settles all its paths.
+  // Probe both uplinks too: if one of them is down, that settles the status of all its paths.
   for (const std::shared_ptr<Target>& end : {target->source, target->destination}) {
     if (!end->is_dead_endpoint()) follow_ups_.add(end, Urgency::kEndpoint, limits::kProbesToSuspect);
   }
 }
 
-// The endpoint has gone down or come up.
+// Called when an uplink has gone down or come up.
 void Engine::reconsider_paths(const Target& endpoint) {
   const bool is_recovering = is_stretched() && !endpoint.is_dead_endpoint();
   for (const std::weak_ptr<Target>& known : endpoint.paths) {

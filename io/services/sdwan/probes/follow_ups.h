@@ -13,13 +13,14 @@
 
 namespace patronus::sdwan {
 
-// The most urgent first. The last two are for targets without a verdict, so that each pair of sites gets one
-// path before any gets its second.
+// The most urgent value comes first. The last two are for targets whose status is still unknown, so that each
+// pair of sites gets one measured path before any gets a second.
 enum class Urgency : uint8_t { kEndpoint, kSelectedPath, kSparePath, kFirstPathOfLink, kOtherNew };
 
 class FollowUps {
  public:
-  // The target gets at least so many more probes. It keeps its place if it has one.
+  // Schedules at least `probes` more probes of the target. A target that is already queued keeps its
+  // position.
   void add(const std::shared_ptr<Target>& target, Urgency urgency, size_t probes);
   // The next target to probe; null if none is due. Targets that have had a probe come before those of the
   // same urgency that wait for their first, so that some get a verdict soon when thousands wait.

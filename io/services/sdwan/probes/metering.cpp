@@ -14,7 +14,7 @@ namespace patronus::sdwan {
 namespace {
 
 constexpr double kMonthSeconds = 30 * 86'400;
-// Each is a probe with its answer.
+// Sizes on the wire. An exchange is a probe and its response; kUdpBytes covers the IPv4 and UDP headers.
 constexpr double kUdpBytes = 28;
 constexpr double kExchangeBytes = 2 * (probe::kProbeBytes + kUdpBytes);
 constexpr double kPathExchangeBytes = probe::kPathProbeBytes + probe::kPathAnswerBytes + 2 * kUdpBytes;

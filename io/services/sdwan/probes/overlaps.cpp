@@ -24,7 +24,8 @@ struct RoutedPair {
 struct RoutedNetwork {
   const Network* network = nullptr;
   RoutedPair pair;
-  // Of the networks that contain this one: the innermost of another policy, and the innermost that is new.
+  // Among the networks that contain this network: the innermost one of another policy, and the innermost one
+  // of a new or changed policy.
   const RoutedNetwork* of_other_policy = nullptr;
   const RoutedNetwork* of_new_policy = nullptr;
 };
@@ -43,8 +44,8 @@ struct SiteRoutes {
   }
 };
 
-// Calls found(network, innermost) for each network that another one of its priority contains, until that
-// returns true.
+// Calls found(network, innermost) for each network that lies within another network of the same priority.
+// Stops when `found` returns true.
 template <typename Found>
 void visit_nested(std::vector<RoutedNetwork>& networks, WorkMeter& meter, const Found& found) {
   meter.add(networks.size() * static_cast<size_t>(std::bit_width(networks.size())));
@@ -107,14 +108,14 @@ std::vector<Overlap> find_overlaps(const Tables& tables, WorkMeter& meter) {
     }
   }
   std::vector<Overlap> all;
-  std::set<std::pair<std::string_view, std::string_view>> told;
+  std::set<std::pair<std::string_view, std::string_view>> reported;
   for (auto& entry : sites) {
     SiteRoutes& routes = entry.second;
     visit_nested(routes.networks, meter, [&](const RoutedNetwork& inner, const RoutedNetwork& outer) {
       const RoutedNetwork& other = inner.of_other_policy != nullptr ? *inner.of_other_policy : outer;
       if (other.pair.policy == inner.pair.policy && other.pair.peer == inner.pair.peer) return false;
       const auto [first, second] = std::minmax(*inner.pair.id, *other.pair.id);
-      if (!told.emplace(first, second).second) return false;
+      if (!reported.emplace(first, second).second) return false;
       all.push_back(overlap_of(*routes.site, inner, other));
       return true;
     });

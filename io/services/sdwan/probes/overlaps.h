@@ -13,13 +13,13 @@
 namespace patronus::sdwan {
 
 struct Overlap {
-  std::string site;  // ids, like the next two
+  std::string site;  // the site's id; the policies are ids too
   std::string policy;
   std::string other_policy;  // may be the same: two sites with its tag have overlapping networks
   std::string text;
 };
 
-// At most one for each site, and one for any two policies.
+// Returns at most one overlap for each site, and at most one for each combination of two policies.
 [[nodiscard]] std::vector<Overlap> find_overlaps(const Tables& tables, WorkMeter& meter);
 
 // The first overlap with another policy that these changes would bring. A step that leaves its policy's

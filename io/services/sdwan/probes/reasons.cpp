@@ -14,28 +14,29 @@ namespace {
 // Two sites may have thousands of policies.
 constexpr size_t kPoliciesExplained = 64;
 
-std::string figure_text(double value) {
+std::string metric_value_text(double value) {
   std::array<char, 32> text{};
   (void)std::snprintf(text.data(), text.size(), "%.8g", value);
   return text.data();
 }
-std::string ms_text(uint32_t us) { return figure_text(us / 1e3) + " ms"; }
-std::string percent_text(uint32_t ppm) { return figure_text(ppm / 1e4) + " %"; }
+std::string ms_text(uint32_t us) { return metric_value_text(us / 1e3) + " ms"; }
+std::string percent_text(uint32_t ppm) { return metric_value_text(ppm / 1e4) + " %"; }
 
-struct LimitedFigure {
+struct LimitedMetric {
   const char* name = "";
   uint32_t value = 0;
   std::optional<uint32_t> limit;
   std::string (*text)(uint32_t) = nullptr;
 };
 
-// Empty if no value is above its limit, or with `is_recovering` above nine tenths of it.
+// Describes the limits that the path exceeds; empty if there are none. With `is_recovering`, the path is
+// compared with 90% of each limit.
 std::string limits_reason(const PolicyFields& policy, const PathVerdict& path, bool is_recovering) {
   std::string reason;
-  for (const LimitedFigure& metric :
-       {LimitedFigure{"latency", path.latency_us, policy.max_latency_us, ms_text},
-        LimitedFigure{"jitter", path.jitter_us, policy.max_jitter_us, ms_text},
-        LimitedFigure{"loss", path.loss_ppm, policy.max_loss_ppm, percent_text}}) {
+  for (const LimitedMetric& metric :
+       {LimitedMetric{"latency", path.latency_us, policy.max_latency_us, ms_text},
+        LimitedMetric{"jitter", path.jitter_us, policy.max_jitter_us, ms_text},
+        LimitedMetric{"loss", path.loss_ppm, policy.max_loss_ppm, percent_text}}) {
     if (!metric.limit || metric.value <= *metric.limit - (is_recovering ? *metric.limit / 10 : 0)) continue;
     reason += std::string(reason.empty() ? "" : ", and ") + "its " + metric.name + " of " +
               metric.text(metric.value) + (is_recovering ? " is not yet 10% below" : " exceeds") +
@@ -76,14 +77,14 @@ std::string policies_reason(const Tables& tables, const PathVerdict& path, bool 
 }
 
 // The value by which the policy compares paths; lower is better.
-std::pair<uint64_t, std::string> preferred_figure(const Tables& tables, PathPreference prefer,
+std::pair<uint64_t, std::string> preferred_metric(const Tables& tables, PathPreference prefer,
                                                   const PathVerdict& path) {
   if (prefer == PathPreference::kLatency) return {path.latency_us, ms_text(path.latency_us)};
   if (prefer == PathPreference::kLoss) return {path.loss_ppm, percent_text(path.loss_ppm)};
   if (prefer == PathPreference::kScore) return {100U - path.score, std::to_string(path.score)};
   const uint64_t cost = cost_of(tables, path.key);
-  return {cost,
-          cost >= SiteEndpoint::kUnknownCost ? "unknown" : figure_text(static_cast<double>(cost) / 1e6)};
+  return {cost, cost >= SiteEndpoint::kUnknownCost ? "unknown"
+                                                   : metric_value_text(static_cast<double>(cost) / 1e6)};
 }
 
 std::string record_text(const AppliedRoute& applied, bool is_selected) {
@@ -217,8 +218,8 @@ std::string PairReasons::standby_reason(const PathVerdict& path) const {
            (hold_left_ms_ > 0 ? "in about " + std::to_string((hold_left_ms_ + 999) / 1'000) + " s" : "soon") +
            " if it remains better";
   }
-  const auto [own, own_text] = preferred_figure(tables_, policy_.prefer, path);
-  const auto [used, used_text] = preferred_figure(tables_, policy_.prefer, *selected_);
+  const auto [own, own_text] = preferred_metric(tables_, policy_.prefer, path);
+  const auto [used, used_text] = preferred_metric(tables_, policy_.prefer, *selected_);
   const std::string its =
       "its " + std::string(kPreferenceNames.at(static_cast<size_t>(policy_.prefer))) + " (" + own_text + ")";
   if (own == used) return its + " is the same as the selected path's";

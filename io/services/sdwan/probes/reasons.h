@@ -1,5 +1,5 @@
-// Says why a path has its status, why a pair uses it or doesn't, and what the agents have made of that. The
-// pages and the command line show these texts as they are.
+// Explains why a path has its status, why a pair (a policy with one source site) uses it or not, and what the
+// agents have applied. The dashboard and the command line show these texts unchanged.
 #pragma once
 
 #include <cstdint>
@@ -13,28 +13,29 @@
 
 namespace patronus::sdwan {
 
-// Empty for a path that is up.
+// Says why the path is degraded or down. Empty for a path that is up.
 [[nodiscard]] std::string status_reason(const Tables& tables, const PathVerdict& path);
 
 [[nodiscard]] Compliance compliance_of(const Tables& tables, const PolicyPair& pair);
 [[nodiscard]] std::string_view compliance_text(Compliance compliance);
-// For a pair without a selected path.
+// Says why the pair has no selected path.
 [[nodiscard]] std::string no_path_reason(const Tables& tables, const PolicyPair& pair);
 
-// A line that a policy with `prefer cost` passes over because it has no cost, and a clause that says so.
+// Returns an uplink that a policy with `prefer cost` avoids only because it has no cost configured.
+// missing_cost_text() describes that uplink, or returns an empty string.
 [[nodiscard]] std::optional<EndpointKey> line_losing_without_cost(const Tables& tables,
                                                                   const PolicyPair& pair);
 [[nodiscard]] std::string missing_cost_text(const Tables& tables, const PolicyPair& pair);
 
 struct PathUse {
-  std::string_view use;  // contract::PathChoice
+  std::string_view use;  // a value of contract::PathChoice::use, such as "standby"
   std::string why;
 };
 // Explains the paths of one pair. Valid until the tables change.
 class PairReasons {
  public:
   PairReasons(const Tables& tables, const PolicyPair& pair, int64_t now_lease_ms);
-  // `path` is null if it has no result.
+  // `path` is null if it has not been measured yet.
   [[nodiscard]] PathUse use_of(const PathVerdict* path) const;
 
  private:
@@ -49,7 +50,8 @@ class PairReasons {
   std::string missing_cost_;
 };
 
-// `has_path`: the pair has a selected path.
+// Describes what the agent at one end of a pair has applied. `has_path` is true if the pair has a selected
+// path. `second_choice` is the number of the path that is used while none meets the limits, or 0.
 [[nodiscard]] std::string routing_text(const EndRouting& routing, bool has_path, uint64_t second_choice = 0);
 
 }  // namespace patronus::sdwan

@@ -16,7 +16,7 @@
 namespace patronus::sdwan {
 namespace {
 
-// It has the alarm site_down, or is among the sites_never_seen.
+// True if all uplinks of the site are down. Such a site already has the alarm site_down or sites_never_seen.
 bool is_unreachable(const Tables& tables, const Site& site) {
   return !site.fields.endpoints.empty() &&
          std::ranges::all_of(site.fields.endpoints, [&](const SiteEndpoint& line) {
@@ -25,7 +25,8 @@ bool is_unreachable(const Tables& tables, const Site& site) {
          });
 }
 
-// Many alarms of one code have one cause, such as a line of their hub or the way to the cluster.
+// Replaces a large number of alarms with one. They probably share a cause, such as the hub's uplink or the
+// connection to the cluster.
 void merge_if_many(std::vector<Alarm>& alarms, const char* what, const char* remedy) {
   if (alarms.size() <= limits::kAlarmFindingsMax) return;
   const Alarm& first = *std::ranges::min_element(alarms, {}, &Alarm::since_wall_ms);
@@ -82,7 +83,7 @@ std::optional<Alarm> differing_routes(const Tables& tables, const Site& site, co
   return alarm;
 }
 
-// One for each policy.
+// Adds at most one cost_missing alarm for each policy.
 void add_missing_costs(const Tables& tables, const Stamp& now, std::vector<Alarm>& all) {
   size_t found = 0;
   for (const auto& [id, policy] : tables.policies()) {

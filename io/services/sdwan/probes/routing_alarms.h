@@ -11,7 +11,7 @@
 
 namespace patronus::sdwan {
 
-// With their texts, for find_alarms(). Each site has at most one of each code.
+// Returns complete alarms, to be passed to find_alarms() as `others`.
 [[nodiscard]] std::vector<Alarm> routing_alarms(const Tables& tables, const Stamp& now,
                                                 std::span<const Overlap> overlaps);
 
