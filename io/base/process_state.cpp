@@ -77,7 +77,7 @@ void reset_process_state(const char* name) {
 void restore_inherited_state() {
   const Inherited& before = inherited();
   for (const int fd : open_descriptors()) {
-    if (std::ranges::find(before.descriptors, fd) == before.descriptors.end()) ::close(fd);
+    if (!std::ranges::contains(before.descriptors, fd)) ::close(fd);
   }
   ::umask(before.mask);
   ::setrlimit(RLIMIT_CORE, &before.core);

@@ -129,7 +129,6 @@ std::string normal_email(std::string_view address) {
 }
 
 std::string for_terminal(std::string_view text, std::string_view kept) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
   std::string safe;
   safe.reserve(text.size());
   for_each_code_point(text, [&](int32_t point, std::string_view bytes) {
@@ -138,8 +137,7 @@ std::string for_terminal(std::string_view text, std::string_view kept) {
       return;
     }
     const auto escaped = static_cast<uint32_t>(point == kInvalidByte ? kReplacementCharacter : point);
-    safe += "\\u";
-    for (const unsigned shift : {12U, 8U, 4U, 0U}) safe += kDigits[(escaped >> shift) & 15U];
+    safe += "\\u" + hex_encoded(std::string{static_cast<char>(escaped >> 8U), static_cast<char>(escaped)});
   });
   return safe;
 }

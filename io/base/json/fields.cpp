@@ -138,11 +138,7 @@ std::optional<int64_t> Fields::optional_int(std::string_view name, int64_t min, 
 }
 
 bool Fields::required_bool(std::string_view name) {
-  const picojson::value* const value = take(name, true);
-  if (value == nullptr) return false;
-  if (value->is<bool>()) return value->get<bool>();
-  wrong_type(name, "true or false");
-  return false;
+  return take(name, true) != nullptr && optional_bool(name).value_or(false);
 }
 
 std::optional<bool> Fields::optional_bool(std::string_view name) {

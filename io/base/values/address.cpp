@@ -2,13 +2,12 @@
 
 #include <arpa/inet.h>
 
-#include <algorithm>
-
 #include <charconv>
 
 #include "core/base/limits.h"
 #include "core/base/network.h"
 #include "core/base/text.h"
+#include "core/base/types.h"
 
 namespace patronus {
 
@@ -33,11 +32,7 @@ std::optional<Address> parse_address(std::string_view text) {
   } else if (host.find(':') != std::string_view::npos) {
     return std::nullopt;  // an IPv6 address needs brackets
   }
-  const bool clean = std::all_of(host.begin(), host.end(), [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
-           c == '-' || c == ':' || c == '_' || c == '%';
-  });
-  if (host.empty() || !clean) return std::nullopt;
+  if (host.empty() || !is_alphanumeric(host, ".-:_%")) return std::nullopt;
   uint32_t number = 0;
   const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), number);
   if (error != std::errc() || end != port.data() + port.size() || port.empty() || number == 0 ||

@@ -31,8 +31,7 @@ std::optional<uint64_t> value_of_digits(std::string_view digits) {
 
 std::optional<uint64_t> factor_of(const std::string& name, std::span<const Unit> units) {
   for (const Unit& unit : units) {
-    const std::vector<std::string> names = list_items(unit.names);
-    if (std::ranges::find(names, name) != names.end()) return unit.factor;
+    if (std::ranges::contains(list_items(unit.names), name)) return unit.factor;
   }
   return std::nullopt;
 }

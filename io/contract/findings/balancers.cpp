@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/base/values/address.h"
 #include "io/contract/cluster/balancer_limits.h"
 #include "io/contract/findings/help.h"
@@ -43,12 +44,6 @@ void merge_balancer(BalancerView& into, const BalancerView& other) {
 // True if the load balancer may be serving clients. HAProxy keeps working while its agent is down.
 bool may_serve(const BalancerView& balancer) {
   return balancer.state == BalancerState::kUnknown || balancer.haproxy_runs.value_or(balancer.checks);
-}
-
-std::string listed_balancers(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
-  return text;
 }
 
 bool lacks_host(const BalancerList& list) {
@@ -111,7 +106,7 @@ void look_at_virtual_address(const BalancerList& list, std::vector<Finding>& fin
                     "patronusctl balancer list"}));
   } else if (holders.size() > 1) {
     findings.push_back(finding_of(Severity::kWarning, "virtual_address_split", "",
-                                  "load balancers " + listed_balancers(holders) + " each hold " + address +
+                                  "load balancers " + join(holders) + " each hold " + address +
                                       ", so clients may lose their connections",
                                   {"allow VRRP (IP protocol 112) between their hosts. If the network doesn't "
                                    "support it, use multiple DNS records instead",
@@ -158,9 +153,9 @@ void look_at_shared_certificate(const BalancerList& list, std::vector<Finding>& 
         replace));
   }
   if (!list.uncovered_names.empty() && !list.acme) {
-    findings.push_back(finding_of(
-        lacks_host(list) ? Severity::kWarning : Severity::kOk, "shared_certificate_lacks_name", "",
-        "the load balancer certificate does not cover " + listed_balancers(list.uncovered_names), replace));
+    findings.push_back(
+        finding_of(lacks_host(list) ? Severity::kWarning : Severity::kOk, "shared_certificate_lacks_name", "",
+                   "the load balancer certificate does not cover " + join(list.uncovered_names), replace));
   }
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/protocol.h"
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/base/time_text.h"
 #include "io/contract/findings/failover.h"
@@ -19,12 +20,6 @@ constexpr size_t kProductionVoters = 3;
 constexpr size_t kProductionBalancers = 2;
 constexpr size_t kNamedUsersMax = 3;
 constexpr std::chrono::days kDrillInterval{90};
-
-std::string comma_list(const std::vector<std::string>& texts) {
-  std::string list;
-  for (const std::string& text : texts) list += (list.empty() ? "" : ", ") + text;
-  return list;
-}
 
 ChecklistItem done_item(std::string text) { return {"", true, std::move(text), ""}; }
 ChecklistItem open_item(std::string text, std::string command) {
@@ -144,7 +139,7 @@ ChecklistItem certificate_item(const Installation& cluster) {
   if (list.certificate->not_after.unix_ms <= cluster.now_ms)
     return open_item("the certificate has expired", acme);
   if (!list.uncovered_names.empty())
-    return open_item("the certificate does not cover " + comma_list(list.uncovered_names), acme);
+    return open_item("the certificate does not cover " + join(list.uncovered_names), acme);
   for (const contract::BalancerView& balancer : list.items) {
     if (balancer.enrolled && balancer.certificate_current != true)
       return open_item("load balancer " + balancer.name + " is not serving the certificate",
@@ -185,7 +180,7 @@ ChecklistItem backups_item(const Installation& cluster) {
       return open_item("the backup at " + url + " has not been verified", "patronusctl backup verify");
     urls.push_back(url);
   }
-  return done_item("verified at " + comma_list(urls));
+  return done_item("verified at " + join(urls));
 }
 
 ChecklistItem kit_item(const Installation& cluster) {
@@ -231,7 +226,7 @@ ChecklistItem notifications_item(const Installation& cluster) {
   }
   if (tested.empty())
     return open_item("no failure notifications are configured", "patronusctl notify add NAME URL --test");
-  return done_item("delivered to " + comma_list(tested));
+  return done_item("delivered to " + join(tested));
 }
 
 // Skips single sign-on users: their identity provider handles second factors.
@@ -249,7 +244,7 @@ ChecklistItem second_factor_item(const Installation& cluster) {
     lacking.resize(kNamedUsersMax);
     lacking.emplace_back("and others");
   }
-  return open_item("no second factor is set up for " + comma_list(lacking) +
+  return open_item("no second factor is set up for " + join(lacking) +
                        "; add one on the dashboard's Access page, then make it mandatory",
                    require);
 }

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/contract/findings/balancers.h"
 #include "io/contract/findings/help.h"
 #include "io/contract/findings/quotas.h"
@@ -144,8 +145,8 @@ class Diagnosis {
            "resolves to all of them"});
     }
     if (clusters.size() < 2) return;
-    std::string all;
-    for (const auto& [id, nodes] : clusters) all += (all.empty() ? "" : "; ") + nodes + " in cluster " + id;
+    const std::string all =
+        join(clusters, "; ", [](const auto& entry) { return entry.second + " in cluster " + entry.first; });
     add(Severity::kCritical, "several_clusters", "", "these nodes belong to different clusters: " + all,
         {"decide which cluster to keep. On each node of the other cluster, stop patronusd, move its data "
          "directory aside and restart it; it then joins the nodes listed in PATRONUS_PEERS"});

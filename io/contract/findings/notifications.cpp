@@ -1,5 +1,6 @@
 #include <string>
 
+#include "core/base/text.h"
 #include "io/contract/findings/help.h"
 
 namespace patronus::findings {
@@ -13,11 +14,10 @@ void look_at_notifications(const contract::ClusterStatus& status, std::vector<Fi
                                    "remove NAME`. If it replaces the original, run",
                                    "patronusctl notify resume"}));
   if (status.failing_notifications.empty()) return;
-  std::string names;
-  for (const std::string& name : status.failing_notifications) names += (names.empty() ? "" : ", ") + name;
-  findings.push_back(finding_of(
-      Severity::kWarning, "notification_failing", "", "notifications can't be delivered to " + names,
-      {"the cluster keeps retrying. To see the errors, run", "patronusctl notify list"}));
+  findings.push_back(
+      finding_of(Severity::kWarning, "notification_failing", "",
+                 "notifications can't be delivered to " + join(status.failing_notifications),
+                 {"the cluster keeps retrying. To see the errors, run", "patronusctl notify list"}));
 }
 
 }  // namespace patronus::findings

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "io/base/values/size.h"
 #include "io/contract/findings/help.h"
 
@@ -18,19 +19,13 @@ std::string set_command(const std::string& group, const std::string& names, cons
 
 void look_at_exposed(const std::vector<std::string>& exposed, std::vector<Finding>& findings) {
   if (exposed.empty()) return;
-  std::string listed;
-  std::string args;
-  for (const std::string& name : exposed) {
-    listed += (listed.empty() ? "" : ", ") + name;
-    args += (args.empty() ? "" : " ") + name;
-  }
   findings.push_back(finding_of(
       Severity::kOk, "keys_exposed", "",
       "viewers, operators or their unrestricted tokens can read Redis or etcd client keys in namespace" +
-          std::string(exposed.size() == 1 ? " " : "s ") + listed,
+          std::string(exposed.size() == 1 ? " " : "s ") + join(exposed),
       {"use `patronusctl token list` to check that each client has a token scoped to its "
        "namespace, because other tokens will lose access. Then restrict access",
-       set_command("namespace", args, "--private")}));
+       set_command("namespace", join(exposed, " "), "--private")}));
 }
 
 void look_at_near_quota(const contract::NearQuota& space, bool is_application,
@@ -113,8 +108,8 @@ void look_at_memory(const std::vector<Examined>& examined, const contract::Clust
     if (!shortage) continue;
     if (status.configured_quota_bytes && status.state_quota_bytes)
       shortage->text += "; the quota in effect is " + rounded_size(*status.state_quota_bytes);
-    const auto member = std::ranges::find(status.nodes, entry.node, &contract::NodeView::id);
-    if (member != status.nodes.end() && member->awaits_vote() && entry.report.memory &&
+    const contract::NodeView* member = status.node(entry.node);
+    if (member != nullptr && member->awaits_vote() && entry.report.memory &&
         entry.report.memory->needed_bytes > memory->bytes) {
       shortage->severity = Severity::kWarning;
       shortage->text += ". The node is too small to become a voter";

@@ -2,6 +2,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/contract/findings/balancers.h"
 #include "io/contract/findings/help.h"
 
@@ -15,9 +16,8 @@ using contract::ReachState;
 constexpr const char* kShowBalancers = "patronusctl balancer list";
 
 std::string ports_of(const contract::Reach& reach) {
-  std::string text;
-  for (const uint64_t port : reach.ports) text += (text.empty() ? "" : ", ") + std::to_string(port);
-  return (reach.ports.size() == 1 ? "port " : "ports ") + text;
+  return (reach.ports.size() == 1 ? "port " : "ports ") +
+         join(reach.ports, ", ", [](uint64_t port) { return std::to_string(port); });
 }
 
 void add_about(const BalancerView& balancer, Finding finding, std::vector<Finding>& findings) {
@@ -71,8 +71,7 @@ void look_at_vrrp(const BalancerList& list, std::vector<Finding>& findings) {
   const auto worst = std::ranges::max_element(
       list.items, {}, [](const BalancerView& balancer) { return balancer.without_vrrp.size(); });
   if (worst == list.items.end() || worst->without_vrrp.empty()) return;
-  std::string others;
-  for (const std::string& name : worst->without_vrrp) others += (others.empty() ? "" : ", ") + name;
+  const std::string others = join(worst->without_vrrp);
   add_about(*worst,
             finding_of(Severity::kWarning, "vrrp_blocked", "",
                        "VRRP traffic is blocked between load balancer " + worst->name + " and " + others +

@@ -1,5 +1,6 @@
 #include <string>
 
+#include "core/base/text.h"
 #include "io/contract/findings/help.h"
 #include "io/contract/settings/live_settings.h"
 
@@ -7,12 +8,6 @@ namespace patronus::findings {
 namespace {
 
 constexpr const char* kReloadNode = "reload the node (systemctl reload patronusd, or SIGHUP)";
-
-std::string with_commas(const std::vector<std::string>& items) {
-  std::string text;
-  for (const std::string& item : items) text += (text.empty() ? "" : ", ") + item;
-  return text;
-}
 
 }  // namespace
 
@@ -38,7 +33,7 @@ void look_at_settings(const Examined& member, std::vector<Finding>& findings) {
   if (const std::vector<std::string>& pending = member.report.needs_restart; !pending.empty()) {
     findings.push_back(finding_of(
         Severity::kOk, "restart_pending", member.node,
-        "the configuration file on " + node + " has changes that require a restart: " + with_commas(pending),
+        "the configuration file on " + node + " has changes that require a restart: " + join(pending),
         {"restart the node while the other nodes are healthy"}));
   }
   if (!member.report.reload_error.empty()) {

@@ -2,11 +2,12 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/base/text.h"
+#include "core/base/types.h"
 #include "io/base/text.h"
 #include "io/base/values/address.h"
 #include "io/base/values/limits.h"
 #include "io/contract/settings/live_settings.h"
-#include "io/protocols/http/syntax.h"
 
 namespace patronus {
 namespace {
@@ -21,10 +22,7 @@ std::optional<std::string> checked_url(std::string_view text) {
   const std::optional<std::string> host = host_in_url(text.substr(0, slash));
   std::string_view path = text.substr(slash);
   while (path.ends_with('/')) path.remove_suffix(1);
-  const bool is_plain = std::all_of(path.begin(), path.end(), [](char c) {
-    return http::is_alphanumeric(c) || c == '/' || c == '-' || c == '.' || c == '_' || c == '~';
-  });
-  if (!host || !is_plain) return std::nullopt;
+  if (!host || !is_alphanumeric(path, "/-._~")) return std::nullopt;
   return std::string(kHttps) + *host + std::string(path);
 }
 
@@ -57,9 +55,7 @@ SettingMember LiveSettings::hosts() {
     return "requires the URL of the login page; set PATRONUS_PUBLIC_URL, for example to "
            "https://dashboard.example.org";
   };
-  std::string list;
-  for (const std::string& host : application_hosts) list += (list.empty() ? "" : ",") + host;
-  return {list, range, read};
+  return {join(application_hosts, ","), range, read};
 }
 
 }  // namespace patronus

@@ -1,5 +1,4 @@
 // Reads the settings that turn the ports for Redis and etcd clients on, and say where applications find them.
-#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -15,15 +14,19 @@
 namespace patronus {
 namespace {
 
-// Validates a URL and returns it with its port, such as rediss://dashboard.example.org:6379. `scheme` is the
-// scheme without TLS; the same with an "s" is accepted too.
-std::optional<std::string> checked_server_url(const std::string& typed, const std::string& scheme,
-                                              uint16_t usual_port) {
-  const Url url(ascii_lower(typed));
-  const std::optional<Address> address = url.bare_address(usual_port);
-  if ((url.scheme != scheme && url.scheme != scheme + "s") || !address || !host_in_url(address->text()))
-    return std::nullopt;
-  return url.scheme + "://" + address->text();
+// A setting for a URL such as rediss://dashboard.example.org:6379, which is stored with its port. `scheme` is
+// the scheme without TLS; the same with an "s" is accepted too.
+SettingMember advertised_url_setting(std::string& member, const std::string& scheme, uint16_t usual_port,
+                                     const char* complaint) {
+  const auto read = [&member, scheme, usual_port, complaint](const std::string& text) {
+    const Url url(ascii_lower(text));
+    const std::optional<Address> address = url.bare_address(usual_port);
+    const bool is_valid =
+        (url.scheme == scheme || url.scheme == scheme + "s") && address && host_in_url(address->text());
+    member = is_valid ? url.scheme + "://" + address->text() : "";
+    return text.empty() || is_valid ? "" : complaint;
+  };
+  return {.value = member, .read = read};
 }
 
 }  // namespace
@@ -42,26 +45,16 @@ SettingMember LiveSettings::listener(uint16_t& port, uint16_t usual_port) {
 }
 
 SettingMember LiveSettings::url_of_redis() {
-  const auto read = [this](const std::string& text) {
-    const std::optional<std::string> checked = checked_server_url(text, "redis", kUsualRedisPort);
-    redis_url = checked.value_or("");
-    return text.empty() || checked
-               ? ""
-               : "is not a valid Redis URL; expected a URL such as rediss://dashboard.example.org:6379, "
-                 "without a user name, password or database";
-  };
-  return {.value = redis_url, .read = read};
+  return advertised_url_setting(
+      redis_url, "redis", kUsualRedisPort,
+      "is not a valid Redis URL; expected a URL such as rediss://dashboard.example.org:6379, "
+      "without a user name, password or database");
 }
 
 SettingMember LiveSettings::url_of_etcd() {
-  const auto read = [this](const std::string& text) {
-    const std::optional<std::string> checked = checked_server_url(text, "http", kUsualEtcdPort);
-    etcd_url = checked.value_or("");
-    return text.empty() || checked
-               ? ""
-               : "is not a valid etcd URL; expected a URL such as https://dashboard.example.org:2379";
-  };
-  return {.value = etcd_url, .read = read};
+  return advertised_url_setting(
+      etcd_url, "http", kUsualEtcdPort,
+      "is not a valid etcd URL; expected a URL such as https://dashboard.example.org:2379");
 }
 
 }  // namespace patronus

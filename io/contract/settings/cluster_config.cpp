@@ -29,14 +29,13 @@ std::string check_zone(std::string& text) {
 }
 
 std::string check_roles(std::string& text) {
-  std::string roles;
-  for (const std::string& role : list_items(ascii_lower(text))) {
-    if (std::ranges::count(list_items(kRole.choices), role) == 0)
+  const std::vector<std::string> roles = list_items(ascii_lower(text));
+  for (const std::string& role : roles) {
+    if (!std::ranges::contains(list_items(kRole.choices), role))
       return "'" + role +
              "' is not a valid role; expected a comma-separated list of member, viewer, operator or admin";
-    roles += (roles.empty() ? "" : ",") + role;
   }
-  text = roles;
+  text = join(roles, ",");
   return "";
 }
 
@@ -58,7 +57,7 @@ std::string check_txn_ops(std::string& text) {
 std::vector<SharedSetting> shared_rows() {
   std::vector<SharedSetting> rows;
   for (LiveSettings defaults; const Setting& row : defaults.table()) {
-    const bool has_variable = std::ranges::find(settings(), row.name, &Setting::name) != settings().end();
+    const bool has_variable = std::ranges::contains(settings(), row.name, &Setting::name);
     const std::string scope = has_variable ? "Unless overridden on a node: " : "Applies to all nodes: ";
     rows.push_back({setting_name(row.name), scope + std::string(row.help) + ".", nullptr, row.member.value,
                     row.since, row.member.may_be_empty});

@@ -131,17 +131,14 @@ void read_rows(Reading& in, Config& config) {
 
 std::string Config::other_nodes() const {
   if (peers_name) return "dns:" + peers_name->text();
-  std::string text;
-  for (const PeerAddress& peer : peers)
-    text += (text.empty() ? "" : ",") + (peer.id.empty() ? peer.address : peer.id + "=" + peer.address);
-  return text;
+  return join(peers, ",", [](const PeerAddress& peer) {
+    return peer.id.empty() ? peer.address : peer.id + "=" + peer.address;
+  });
 }
 
 std::string Config::secret_sizes() const {
-  std::string sizes;
-  for (const std::string& secret : cluster_secrets)
-    sizes += (sizes.empty() ? "" : " and ") + std::to_string(secret.size());
-  return "(" + sizes + " bytes, not shown)";
+  const auto size = [](const std::string& secret) { return std::to_string(secret.size()); };
+  return "(" + join(cluster_secrets, " and ", size) + " bytes, not shown)";
 }
 
 const SettingTable& settings() {

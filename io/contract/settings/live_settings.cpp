@@ -155,9 +155,7 @@ std::string setting_name(std::string_view typed) {
 }
 
 std::string setting_variable(std::string_view name) {
-  std::string variable(kVariablePrefix);
-  for (const char c : name) variable += c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  return variable;
+  return std::string(kVariablePrefix) + ascii_upper(name);
 }
 
 }  // namespace patronus

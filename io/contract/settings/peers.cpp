@@ -1,6 +1,5 @@
 // Reads PATRONUS_PEERS: a list of nodes, which may include this node, or one DNS name for all nodes.
 #include <algorithm>
-#include <charconv>
 #include <set>
 
 #include "core/base/limits.h"
@@ -8,6 +7,7 @@
 #include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/contract/settings/reading.h"
+#include "io/protocols/http/syntax.h"
 
 namespace patronus {
 namespace {
@@ -51,10 +51,8 @@ void read_founding_nodes_of_name(Reading& in, Config& config, const std::string&
     in.wrong("FOUNDING_NODES", "", "is not set, but PATRONUS_PEERS='" + peers + "' requires it; " + remedy);
     return;
   }
-  size_t nodes = 0;
-  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), nodes);
-  if (text->empty() || error != std::errc() || end != text->data() + text->size() || nodes < 2 ||
-      nodes > limits::kMembersMax) {
+  const size_t nodes = http::parse_number(*text).value_or(0);
+  if (nodes < 2 || nodes > limits::kMembersMax) {
     in.wrong("FOUNDING_NODES", *text,
              "is not valid with PATRONUS_PEERS='" + peers + "'; " + remedy +
                  " (a standalone node does not need PATRONUS_PEERS)");

@@ -1,7 +1,7 @@
 // Reads the cluster secret.
-#include <algorithm>
 #include <set>
 
+#include "core/base/text.h"
 #include "io/base/json/base64.h"
 #include "io/base/percent.h"
 #include "io/base/text.h"
@@ -45,10 +45,8 @@ std::optional<std::string> parse_one_secret(std::string_view text) {
 }  // namespace
 
 std::vector<std::string> parse_cluster_secrets(std::string_view text, size_t count_max) {
-  std::string line(text);
-  std::ranges::replace_if(line, [](char c) { return c == '\n' || c == '\r'; }, ' ');
   std::vector<std::string> secrets;
-  for (const std::string& item : list_items(trimmed(line))) {
+  for (const std::string& item : list_items(text)) {
     std::optional<std::string> secret = parse_one_secret(item);
     if (!secret) return {};
     std::erase(secrets, *secret);
@@ -67,15 +65,7 @@ std::optional<std::string> parse_cluster_secret(std::string_view text) {
   return secrets.empty() ? std::nullopt : std::optional(std::move(secrets.back()));
 }
 
-std::string format_cluster_secret(std::string_view bytes) {
-  static constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const char c : bytes) {
-    text += kDigits[static_cast<unsigned char>(c) >> 4];
-    text += kDigits[static_cast<unsigned char>(c) & 15];
-  }
-  return text;
-}
+std::string format_cluster_secret(std::string_view bytes) { return hex_encoded(bytes); }
 
 void read_cluster_secret(Reading& in, Config& config) {
   const std::optional<std::string> text = in.given("CLUSTER_SECRET");

@@ -14,17 +14,13 @@ constexpr std::string_view kPrefix = "PATRONUS_";
 constexpr std::string_view kFileSuffix = "_FILE";
 constexpr size_t kFileBytesMax = 64 * 1024;
 
-bool is_setting(std::string_view name) {
-  return std::any_of(settings().begin(), settings().end(),
-                     [&](const Setting& one) { return one.name == name; });
-}
+bool is_setting(std::string_view name) { return std::ranges::contains(settings(), name, &Setting::name); }
 
 // Variables of patronusctl, which often runs in the same environment as a node.
 bool is_of_patronusctl(std::string_view name) {
   static constexpr std::string_view kNames[] = {
       "LITESTREAM", "ENDPOINTS", "CA", "CRL", "TOKEN", "PASSWORD", "CLIENT_SECRET", "KIT_PASSPHRASE"};
-  return name.starts_with("BACKUP_") ||
-         std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
+  return name.starts_with("BACKUP_") || std::ranges::contains(kNames, name);
 }
 
 // Returns X for X_FILE if X is a setting, else nullopt.

@@ -95,7 +95,7 @@ Crypto* ClusterSecrets::find(std::string_view fingerprint) const {
 }
 
 bool ClusterSecrets::is_retired(const std::string& fingerprint) const {
-  return std::ranges::find(record_.retired, fingerprint) != record_.retired.end();
+  return std::ranges::contains(record_.retired, fingerprint);
 }
 
 std::string ClusterSecrets::text() const {

@@ -7,6 +7,7 @@
 #include <array>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "core/state/rows.h"
 #include "io/base/percent.h"
 #include "io/base/text.h"
@@ -16,11 +17,9 @@
 namespace patronus::auth {
 
 std::string normal_code(std::string_view typed) {
-  std::string code;
-  for (const std::string& word : list_items(typed)) code += word;
+  std::string code = join(list_items(ascii_upper(typed)), "");
   // Apps and word processors group with no-break spaces and dashes of other kinds.
   std::erase_if(code, [](char c) { return c == '-' || static_cast<unsigned char>(c) >= 0x80; });
-  for (char& c : code) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
   return code;
 }
 

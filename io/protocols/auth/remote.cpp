@@ -1,7 +1,6 @@
 #include "io/protocols/auth/remote.h"
 
 #include <algorithm>
-#include <charconv>
 #include <ranges>
 
 #include "core/base/mutant.h"
@@ -15,12 +14,8 @@ namespace {
 constexpr uint8_t kCustomerBits = 64;
 
 std::optional<uint32_t> parse_number(std::string_view text, uint32_t max) {
-  uint32_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size() || number > max) {
-    return std::nullopt;
-  }
-  return number;
+  const std::optional<uint64_t> number = http::parse_number(text);
+  return number && *number <= max ? std::optional(static_cast<uint32_t>(*number)) : std::nullopt;
 }
 
 // Parses an entry of X-Forwarded-For: an address, with a port from some load balancers.

@@ -2,18 +2,10 @@
 
 #include <algorithm>
 
+#include "core/base/text.h"
 #include "io/protocols/http/syntax.h"
 
 namespace patronus::http {
-namespace {
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(), [](char c) { return to_lower(c); });
-  return out;
-}
-
-}  // namespace
 
 std::optional<MediaType> parse_media_type(std::string_view text) {
   text = trim(text);
@@ -23,7 +15,7 @@ std::optional<MediaType> parse_media_type(std::string_view text) {
   text.remove_prefix(1);
   const std::string_view subtype = take_token(text);
   if (subtype.empty()) return std::nullopt;
-  MediaType parsed{lower(whole.substr(0, type.size() + 1 + subtype.size())), {}};
+  MediaType parsed{ascii_lower(whole.substr(0, type.size() + 1 + subtype.size())), {}};
   while (true) {
     text = trim(text);
     if (text.empty()) return parsed;
@@ -35,7 +27,7 @@ std::optional<MediaType> parse_media_type(std::string_view text) {
     text.remove_prefix(1);
     std::optional<std::string> value = take_token_or_string(text);
     if (!value) return std::nullopt;
-    parsed.parameters.push_back({lower(name), std::move(*value)});
+    parsed.parameters.push_back({ascii_lower(name), std::move(*value)});
   }
 }
 

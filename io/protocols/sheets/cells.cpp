@@ -91,9 +91,7 @@ std::string currency_named(std::string_view text) {
     if (text == sign) return std::string(code);
   }
   if (text.size() != 3 || text.find(' ') != kNone || kCodes.find(text) == kNone) return {};
-  std::string code(text);
-  for (char& letter : code) letter = static_cast<char>(letter - 'a' + 'A');
-  return code;
+  return ascii_upper(text);
 }
 
 // A number's sign, digits with their marks, and exponent.

@@ -8,6 +8,7 @@
 #include <ctime>
 
 #include "core/base/network.h"
+#include "core/base/text.h"
 #include "io/protocols/tls/asn1.h"
 
 namespace patronus::tls {
@@ -110,10 +111,7 @@ std::string key_name(const X509* certificate) {
   unsigned size = 0;
   if (certificate == nullptr || X509_pubkey_digest(certificate, EVP_sha256(), digest.data(), &size) != 1)
     return "";
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string name;
-  for (unsigned i = 0; i < size; ++i) name += {kDigits[digest[i] / 16U], kDigits[digest[i] % 16U]};
-  return name;
+  return hex_encoded({reinterpret_cast<const char*>(digest.data()), size});
 }
 
 int64_t not_after(const X509* certificate) { return seconds_of(X509_get0_notAfter(certificate)); }

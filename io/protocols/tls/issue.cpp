@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/base/network.h"
+#include "core/base/types.h"
 #include "io/base/values/url.h"
 #include "io/protocols/tls/signing_request.h"
 
@@ -25,9 +26,7 @@ bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 bool is_dns_label(std::string_view label) {
   return !label.empty() && label.size() <= kDnsLabelMax && label.front() != '-' && label.back() != '-' &&
-         std::all_of(label.begin(), label.end(), [](char c) {
-           return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-';
-         });
+         is_alphanumeric(label, "-");
 }
 
 bool add_name(GENERAL_NAMES* names, int type, std::string_view value) {
@@ -52,8 +51,8 @@ bool add_alternative_names(X509* certificate, const Request& request) {
   std::vector<std::string> all = request.names;
   if (!request.node.empty()) {
     if (!add_name(names.get(), GEN_URI, std::string(kNodeUriPrefix) + request.node)) return false;
-    const bool listed = std::find(all.begin(), all.end(), request.node) != all.end();
-    if (!listed && is_dns_name(request.node)) all.insert(all.begin(), request.node);
+    if (!std::ranges::contains(all, request.node) && is_dns_name(request.node))
+      all.insert(all.begin(), request.node);
   }
   for (const std::string& name : all) {
     const std::optional<Network> address = Network::parse_address(name);
@@ -148,6 +147,23 @@ bool add_leaf_extensions(X509* certificate, X509* issuer, const Request& request
          add_alternative_names(certificate, request) && add_crl_url(certificate, request.crl_url);
 }
 
+// Creates a key and a certificate for it, which is self-signed if `signer` is null. `extend` is called with
+// the certificate and its issuer, and adds the extensions.
+Result<KeyAndCertificate> make_certified_key(const Authority* signer, const std::string& common_name,
+                                             const Validity& validity, bool (*extend)(X509*, X509*)) {
+  ERR_clear_error();
+  const PrivateKey key = make_key();
+  const Certificate made(X509_new());
+  X509* certificate = made.get();
+  X509* issuer = signer == nullptr ? certificate : signer->certificate.get();
+  const bool done =
+      key && made && set_basics(certificate, common_name, validity, key.get()) &&
+      X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1 && extend(certificate, issuer) &&
+      X509_sign(certificate, signer == nullptr ? key.get() : signer->key.get(), EVP_sha256()) > 0;
+  if (!done) return Error::failed(take_openssl_error());
+  return pair_of(key.get(), certificate);
+}
+
 }  // namespace
 
 bool is_dns_name(std::string_view text) {
@@ -174,46 +190,24 @@ bool is_crl_url(std::string_view text) {
 }
 
 Result<KeyAndCertificate> make_authority(const std::string& common_name, const Validity& validity) {
-  ERR_clear_error();
-  const PrivateKey key = make_key();
-  const Certificate made(X509_new());
-  X509* certificate = made.get();
-  const bool done = key && made && set_basics(certificate, common_name, validity, key.get()) &&
-                    X509_set_issuer_name(certificate, X509_get_subject_name(certificate)) == 1 &&
-                    add_authority_extensions(certificate, certificate, "critical,CA:TRUE,pathlen:1") &&
-                    X509_sign(certificate, key.get(), EVP_sha256()) > 0;
-  if (!done) return Error::failed(take_openssl_error());
-  return pair_of(key.get(), certificate);
+  return make_certified_key(nullptr, common_name, validity, [](X509* certificate, X509* issuer) {
+    return add_authority_extensions(certificate, issuer, "critical,CA:TRUE,pathlen:1");
+  });
 }
 
 Result<KeyAndCertificate> make_authority_below(const Authority& root, const std::string& common_name,
                                                const Validity& validity) {
-  ERR_clear_error();
-  const PrivateKey key = make_key();
-  const Certificate made(X509_new());
-  X509* certificate = made.get();
-  X509* issuer = root.certificate.get();
-  const bool done = key && made && set_basics(certificate, common_name, validity, key.get()) &&
-                    X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1 &&
-                    add_authority_extensions(certificate, issuer, "critical,CA:TRUE,pathlen:0") &&
-                    X509_sign(certificate, root.key.get(), EVP_sha256()) > 0;
-  if (!done) return Error::failed(take_openssl_error());
-  return pair_of(key.get(), certificate);
+  return make_certified_key(&root, common_name, validity, [](X509* certificate, X509* issuer) {
+    return add_authority_extensions(certificate, issuer, "critical,CA:TRUE,pathlen:0");
+  });
 }
 
 Result<KeyAndCertificate> make_client_certificate(const std::string& common_name, const Validity& validity) {
-  ERR_clear_error();
-  const PrivateKey key = make_key();
-  const Certificate made(X509_new());
-  X509* certificate = made.get();
-  const bool done = key && made && set_basics(certificate, common_name, validity, key.get()) &&
-                    X509_set_issuer_name(certificate, X509_get_subject_name(certificate)) == 1 &&
-                    add_extension(certificate, certificate, NID_basic_constraints, "critical,CA:FALSE") &&
-                    add_extension(certificate, certificate, NID_key_usage, "critical,digitalSignature") &&
-                    add_extension(certificate, certificate, NID_ext_key_usage, "clientAuth") &&
-                    X509_sign(certificate, key.get(), EVP_sha256()) > 0;
-  if (!done) return Error::failed(take_openssl_error());
-  return pair_of(key.get(), certificate);
+  return make_certified_key(nullptr, common_name, validity, [](X509* certificate, X509* issuer) {
+    return add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:FALSE") &&
+           add_extension(certificate, issuer, NID_key_usage, "critical,digitalSignature") &&
+           add_extension(certificate, issuer, NID_ext_key_usage, "clientAuth");
+  });
 }
 
 Result<Authority> parse_authority(std::string_view key_pem, std::string_view certificate_pem) {

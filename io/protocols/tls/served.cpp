@@ -10,6 +10,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/base/json/base64.h"
 #include "io/base/text.h"
 #include "io/base/time_text.h"
@@ -34,10 +35,7 @@ std::string hash_and_free(unsigned char* der, int size) {
   std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
   SHA256(der, static_cast<size_t>(size), digest.data());
   OPENSSL_free(der);
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const unsigned char byte : digest) text += {kDigits[byte / 16U], kDigits[byte % 16U]};
-  return text;
+  return hex_encoded({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 
 ServedInfo served_info_of(const X509* certificate) {

@@ -4,6 +4,7 @@
 #include <bitset>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/json/utf8.h"
 #include "io/protocols/auth/limits.h"
 #include "io/protocols/http/syntax.h"
@@ -21,17 +22,11 @@ constexpr std::string_view kCommonWords[] = {
 constexpr std::string_view kKeyboardRows[] = {"1234567890", "qwertyuiop", "asdfghjkl", "zxcvbnm"};
 constexpr size_t kWordBytesMin = 3;  // shorter names are ignored
 
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(), http::to_lower);
-  return out;
-}
-
 // The user's name and email address, whole and in parts.
 std::vector<std::string> words_of(const PasswordOwner& owner) {
   std::vector<std::string> words;
   const auto add = [&](std::string_view text) {
-    if (text.size() >= kWordBytesMin) words.push_back(lower(text));
+    if (text.size() >= kWordBytesMin) words.push_back(ascii_lower(text));
   };
   add(owner.email);
   add(owner.email.substr(0, owner.email.find('@')));
@@ -92,7 +87,7 @@ size_t period_of(std::string_view password) {
 
 std::optional<std::string> guessing_fault(std::string_view password, const PasswordOwner& owner) {
   constexpr std::string_view kInstead = "; try several unrelated words";
-  const std::string folded = lower(password);
+  const std::string folded = ascii_lower(password);
   const size_t period = period_of(folded);
   if (period < limits::kPasswordCharactersMin) {
     return "is too easy to guess: it repeats the same " + std::to_string(period) +
@@ -124,7 +119,7 @@ std::optional<std::string> password_fault(std::string_view password, const Passw
   if (password.find('\0') != std::string_view::npos) {
     return "must not contain a NUL character";
   }
-  if (lower(password) == lower(owner.email)) return "must not be the same as the email address";
+  if (ascii_lower(password) == ascii_lower(owner.email)) return "must not be the same as the email address";
   return guessing_fault(password, owner);
 }
 

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "io/base/json/base64.h"
 
 namespace patronus::auth {
@@ -15,9 +16,8 @@ constexpr const char* kNoToken =
 }  // namespace
 
 std::string format_join_token(const JoinToken& token) {
-  std::string text = json::base64url_encode(token.secret) + "." + json::base64url_encode(token.pin) + "@";
-  for (const std::string& endpoint : token.endpoints) text += (text.back() == '@' ? "" : ",") + endpoint;
-  return text;
+  return json::base64url_encode(token.secret) + "." + json::base64url_encode(token.pin) + "@" +
+         join(token.endpoints, ",");
 }
 
 Result<JoinToken> parse_join_token(std::string_view text) {

@@ -1,5 +1,6 @@
 #include "io/protocols/auth/tokens/jwt.h"
 
+#include <algorithm>
 #include <array>
 #include <limits>
 
@@ -18,17 +19,14 @@ constexpr int64_t kMsPerSecond = 1000;
 using Parts = std::array<std::string_view, 3>;  // header, payload, signature, still encoded
 
 std::optional<Parts> split(std::string_view text) {
-  Parts parts;
   const size_t first = text.find('.');
   if (first == std::string_view::npos) return std::nullopt;
   const size_t second = text.find('.', first + 1);
   if (second == std::string_view::npos) return std::nullopt;
   // A third dot becomes part of the signature, which is then invalid base64url.
-  parts = {text.substr(0, first), text.substr(first + 1, second - first - 1), text.substr(second + 1)};
-  for (const std::string_view part : parts) {
-    if (part.empty()) return std::nullopt;
-  }
-  return parts;
+  const Parts parts{text.substr(0, first), text.substr(first + 1, second - first - 1),
+                    text.substr(second + 1)};
+  return std::ranges::contains(parts, std::string_view()) ? std::nullopt : std::optional(parts);
 }
 
 // The JSON in an encoded part, or an error.
@@ -43,31 +41,30 @@ Result<picojson::value> read_part(std::string_view part, const std::string& what
   return *std::move(parsed);
 }
 
-std::optional<std::string> complaint(const json::Fields& fields, const std::string& what) {
-  if (fields.errors().empty()) return std::nullopt;
+Result<> complaint(const json::Fields& fields, const std::string& what) {
+  if (fields.errors().empty()) return {};
   const json::FieldError& error = fields.errors().front();
-  return "the token's " + what + ": " + (error.field.empty() ? "it" : error.field) + " " + error.reason;
+  return Error::invalid("the token's " + what + ": " + (error.field.empty() ? "it" : error.field) + " " +
+                        error.reason);
 }
 
-// Returns the reason if the header is invalid; otherwise sets `kid`.
-std::optional<std::string> read_header(std::string_view part, std::string& kid) {
-  const auto parsed = read_part(part, "header", {limits::kTokenBytesMax, 1, 8});
-  if (!parsed.ok()) return parsed.message();
-  json::Fields header(*parsed);
+// Sets `kid` if the header is valid.
+Result<> read_header(std::string_view part, std::string& kid) {
+  const auto parsed = TRY(read_part(part, "header", {limits::kTokenBytesMax, 1, 8}));
+  json::Fields header(parsed);
   const std::string alg = header.required_string("alg");
   kid = header.required_string("kid", {1, limits::kTokenKeyIdBytesMax});
   const std::optional<std::string> typ = header.optional_string("typ");
   const bool has_typ = header.has("typ");  // a null value still counts as present
   if (!header.finish()) return complaint(header, "header");
-  if (alg != "EdDSA") return "the token's alg must be EdDSA";
-  if (has_typ && typ != "JWT") return "the token's typ must be JWT if present";
-  return std::nullopt;
+  if (alg != "EdDSA") return Error::invalid("the token's alg must be EdDSA");
+  if (has_typ && typ != "JWT") return Error::invalid("the token's typ must be JWT if present");
+  return {};
 }
 
-std::optional<std::string> read_claims(std::string_view part, Claims& claims) {
-  const auto parsed = read_part(part, "payload", {limits::kTokenBytesMax, 4, 64});
-  if (!parsed.ok()) return parsed.message();
-  json::Fields payload(*parsed);
+Result<> read_claims(std::string_view part, Claims& claims) {
+  const auto parsed = TRY(read_part(part, "payload", {limits::kTokenBytesMax, 4, 64}));
+  json::Fields payload(parsed);
   const json::StringLimits text{1, limits::kTokenClaimBytesMax};
   constexpr int64_t kSecondsMax = std::numeric_limits<int64_t>::max() / kMsPerSecond;
   claims.iss = payload.required_string("iss", text);
@@ -109,8 +106,8 @@ Result<ParsedToken> parse_token(std::string_view text) {
   if (!parts) return Error::invalid("the token must have three dot-separated parts");
   const auto& [header, payload, signature] = *parts;
   ParsedToken token;
-  if (auto reason = read_header(header, token.kid)) return Error::invalid(*std::move(reason));
-  if (auto reason = read_claims(payload, token.claims)) return Error::invalid(*std::move(reason));
+  TRY(read_header(header, token.kid));
+  TRY(read_claims(payload, token.claims));
   auto bytes = json::base64url_decode(signature);
   if (!bytes) return Error::invalid("the token's signature is not valid unpadded base64url");
   if (bytes->size() != kSignatureBytes) {

@@ -10,17 +10,13 @@ std::string recovery_token(std::string_view cluster_id, Crypto& crypto) {
 
 std::string founding_token(std::string_view cluster_id, std::string_view node, uint64_t last_term,
                            uint64_t last_index, Crypto& crypto) {
-  std::string what(cluster_id);
-  what += '|';
-  what += node;
-  what += '|' + std::to_string(last_term) + '|' + std::to_string(last_index);
+  const std::string what = std::string(cluster_id) + '|' + std::string(node) + '|' +
+                           std::to_string(last_term) + '|' + std::to_string(last_index);
   return json::base64url_encode(crypto.mac("founding", what));
 }
 
 std::string user_recovery_token(std::string_view cluster_id, std::string_view body, Crypto& crypto) {
-  std::string what(cluster_id);
-  what += '|';
-  what += body;
+  const std::string what = std::string(cluster_id) + '|' + std::string(body);
   return json::base64url_encode(crypto.mac("user-recovery", what));
 }
 

@@ -26,14 +26,8 @@ void TokenCache::put(std::string_view text, std::string_view kid, const Claims& 
 }
 
 void TokenCache::forget_kid(std::string_view kid) {
-  for (auto entry = entries_.begin(); entry != entries_.end();) {
-    if (entry->kid != kid) {
-      ++entry;
-      continue;
-    }
-    by_text_.erase(entry->text);
-    entry = entries_.erase(entry);
-  }
+  std::erase_if(by_text_, [&](const auto& indexed) { return indexed.second->kid == kid; });
+  std::erase_if(entries_, [&](const auto& entry) { return entry.kid == kid; });
 }
 
 }  // namespace patronus::auth

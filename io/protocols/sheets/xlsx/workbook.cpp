@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/protocols/sheets/cells.h"
@@ -83,9 +84,7 @@ SheetTabs tabs_of(Package& package, const std::string& workbook, const Relations
 }
 
 std::string tab_names(const SheetTabs& tabs) {
-  std::string names;
-  for (const SheetTab& tab : tabs) names += (names.empty() ? "" : ", ") + shown(tab.name);
-  return names;
+  return join(tabs, ", ", [](const SheetTab& tab) { return shown(tab.name); });
 }
 
 // The visible sheets that have a table with these columns, or else those whose headers name the most columns.
