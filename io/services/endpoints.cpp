@@ -7,7 +7,7 @@
 
 namespace patronus::api {
 
-// Each is in the file of its resource.
+// Each function is defined in the file of its resource.
 std::span<const Operation> access_point_operations();
 std::span<const Operation> access_report_operations();
 std::span<const Operation> activity_operations();

@@ -32,7 +32,7 @@ Services::Services(ServiceOptions options, const Node& node, Gateway& gateway, a
   add_duties(configuration, duties);
   add_duties(backups, node, duties);
   notifier.add_duty(duties);
-  // A missing service shows at the start, and not with a request.
+  // Fail at startup, not at the first request, if a handler needs a service that doesn't exist.
   for (const Endpoint& endpoint : endpoints()) {
     for (const Operation* operation : endpoint.operations) view_for(operation->handler);
   }

@@ -1,4 +1,4 @@
-// The services of all subjects, put together for one node.
+// Owns all services of one node, and passes each request to the service that its handler needs.
 #pragma once
 
 #include <memory>

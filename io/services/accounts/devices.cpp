@@ -28,7 +28,7 @@ struct DeviceLogin {
   Challenge challenge;  // its id is the hash of the program's secret
   std::string address;
   std::string agent;
-  std::string session;  // that has confirmed it; empty: none yet
+  std::string session;  // the id of the confirming session; empty until a user confirms
 
   void serialize(auto& ar) {
     ar(challenge);
@@ -38,7 +38,7 @@ struct DeviceLogin {
   }
 };
 
-// Without vowels it spells no words (RFC 8628 section 6.1).
+// The short code that the user types. It has no vowels, so it can't spell a word (RFC 8628 section 6.1).
 std::string code_of_device(std::string_view secret) {
   constexpr std::string_view kLetters = "BCDFGHJKLMNPQRSTVWXZ";
   std::string code = auth::sha256("code " + std::string(secret)).substr(0, kDeviceCodeChars);
@@ -53,7 +53,7 @@ std::optional<DeviceLogin> device_login(const AccountService& node, const std::s
   return login;
 }
 
-// Only if nobody else has written this code meanwhile.
+// The write succeeds only if the code's key still has the revision `expected`.
 ClientWrite write_of_device(const std::string& code, const DeviceLogin& login, Index expected) {
   BatchOp op = settings_batch(kDeviceCodes, code, serialized(login), expected);
   op.then.front().ttl_ms = in_ms(limits::kDeviceCodeLife);

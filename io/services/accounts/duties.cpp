@@ -1,4 +1,5 @@
-// The background work of accounts: the key that signs tokens, the setup token, and when tokens were used.
+// The background work of accounts: maintains the token signing key, logs the setup token, and records when
+// API tokens were last used.
 #include <optional>
 #include <string>
 #include <utility>
@@ -23,13 +24,13 @@ void keep_signing_key(AccountService& node, DutyHost& host) {
   if (std::optional<AddSigningKeyOp> key = node.logins.missing_key())
     host.write_own(AccountOp{std::move(*key)});
   if (!opens || node.crypto.record().previous.empty() || !host.node().knows_as_leader()) return;
-  // Whoever has the previous secret and a backup knows the signing key, so that is replaced.
+  // Replace the signing key: anyone with the previous cluster secret and a backup can decrypt it.
   if (!auth::opens_signing_key(node.crypto.active(), node.state.accounts()))
     host.write_own(AccountOp{node.logins.next_key()});
 }
 
-// Returns whether there is one.
-bool tell_setup_token(AccountService& node) {
+// Returns false if there is no setup token to log.
+bool log_setup_token(AccountService& node) {
   const std::optional<std::string> token = node.logins.setup_token();
   if (token) {
     node.ports.log({NoticeKind::kSetupToken,
@@ -48,8 +49,9 @@ void keep_api_tokens(AccountService& node, DutyHost& host, Now now) {
 
 void add_duties(AccountService& node, Duties& duties) {
   duties.every(limits::kKeyCheckInterval, [&node](DutyHost& host, Now) { keep_signing_key(node, host); });
-  duties.every(limits::kKeyCheckInterval,
-               [&node, told = false](DutyHost&, Now) mutable { told = told || tell_setup_token(node); });
+  duties.every(limits::kKeyCheckInterval, [&node, is_logged = false](DutyHost&, Now) mutable {
+    is_logged = is_logged || log_setup_token(node);
+  });
   duties.every(limits::kKeyCheckInterval,
                [&node](DutyHost& host, Now now) { keep_api_tokens(node, host, now); });
 }

@@ -38,7 +38,7 @@ Step get_factors(AccountService& node, Call& call, Now) {
   return respond_with(body);
 }
 
-// Calls `kChange` if the caller may change the own factors.
+// Calls `kChange` if the caller has logged in recently and is not a single sign-on user.
 template <Step (*kChange)(AccountService&, Call&, Now)>
 Step if_fresh(AccountService& node, Call& call, Now now) {
   if (auto problem = refuse_provider_user(own_user(node, call))) return std::move(*problem);
@@ -48,7 +48,7 @@ Step if_fresh(AccountService& node, Call& call, Now now) {
 
 ChangeFactorsOp change_by(const Call& call) { return {call.caller->user, call.caller->session}; }
 
-// A challenge is for one kind of factor in one session.
+// Binds a challenge to one kind of factor and one session.
 std::string purpose_of(std::string_view kind, const Call& call) {
   return "add " + std::string(kind) + " in " + call.caller->session;
 }
@@ -66,7 +66,8 @@ Problem factor_problem(const WriteResult& result) {
   return account_problem(result);
 }
 
-// The response can't be kept for an Idempotency-Key, since the log must not have the codes.
+// Adds new recovery codes to the write. Idempotency-Key is not supported, because the stored response would
+// put the codes into the Raft log.
 Step write_with_codes(AccountService& node, const Call& call, ChangeFactorsOp&& op) {
   std::vector<std::string> codes;
   while (codes.size() < limits::kRecoveryCodes) {
@@ -113,7 +114,7 @@ Step make_totp_secret(AccountService& node, Call& call, Now now) {
       .qr_code = qr_code_of(uri)});
 }
 
-// Wrong codes aren't counted, since this session was told the secret.
+// Wrong codes don't count towards the rate limit, because this session already knows the secret.
 Step add_totp(AccountService& node, Call& call, Now now) {
   contract::NewTotp body;
   if (auto problem = read_into(body, call)) return std::move(*problem);

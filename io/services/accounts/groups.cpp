@@ -1,4 +1,4 @@
-// Groups of users, which grants and applications can name. Segment 3 of a path is the group's name.
+// The routes for groups of users. Grants and login rules can refer to a group by its name.
 #include <algorithm>
 #include <set>
 #include <span>
@@ -69,7 +69,7 @@ Step respond_with_group(AccountService& node, const http::Request& request, cons
   return group_response(200, store, name, *group, revision_of_key(store, kGroupNamespace, name));
 }
 
-// Checks the ids, and sorts them. A deleted user whom the group still has is left out.
+// Validates and sorts the user ids. Silently drops a deleted user who is still listed in the stored group.
 Group group_of(json::Fields& in, const StateView& store, const std::string& name,
                const std::vector<std::string>& ids) {
   const Registry& registry = store.registry();
@@ -78,17 +78,17 @@ Group group_of(json::Fields& in, const StateView& store, const std::string& name
   for (const std::string& id : ids) {
     const User* user = store.accounts().user(id);
     const bool is_new = !registry.is_in_group(id, name);
-    std::string fault;
+    std::string error;
     if (user == nullptr) {
-      if (is_new) fault = "contains '" + id + "', which is not a known user ID";
+      if (is_new) error = "contains '" + id + "', which is not a known user ID";
     } else if (!users.insert(id).second) {
-      fault = "contains '" + id + "' twice";
+      error = "contains '" + id + "' twice";
     } else if (is_new && registry.groups_of(id).size() >= limits::kGroupsOfUserMax) {
-      fault = "contains " + user->email + ", who has reached the limit of " +
+      error = "contains " + user->email + ", who has reached the limit of " +
               std::to_string(limits::kGroupsOfUserMax) + " groups";
     }
-    if (fault.empty()) continue;
-    in.error("users", std::move(fault));
+    if (error.empty()) continue;
+    in.error("users", std::move(error));
     break;
   }
   return {{users.begin(), users.end()}};
@@ -107,8 +107,8 @@ Step create_group(AccountService& node, Call& call, Now) {
   contract::NewGroup body;
   Group group;
   const auto check = [&](json::Fields& in) {
-    const std::optional<std::string> fault = group_name_fault(body.name);
-    if (fault && !in.is_wrong("name")) in.error("name", "is not valid: " + *fault);
+    const std::optional<std::string> error = group_name_fault(body.name);
+    if (error && !in.is_wrong("name")) in.error("name", "is not valid: " + *error);
     if (in.errors().empty()) group = group_of(in, store, body.name, body.users);
   };
   if (auto problem = read_into(body, call, check, kGroupBody)) return std::move(*problem);
@@ -125,7 +125,7 @@ Step create_group(AccountService& node, Call& call, Now) {
 Step replace_group(AccountService& node, Call& call, Now) {
   const StateView& store = node.state;
   const std::string& name = call.request.path_param("name");
-  if (const auto fault = group_name_fault(name)) return Problem::invalid("invalid_group", *fault);
+  if (const auto error = group_name_fault(name)) return Problem::invalid("invalid_group", *error);
   contract::GroupChange body;
   Group group;
   const auto check = [&](json::Fields& in) {

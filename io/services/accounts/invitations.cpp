@@ -18,8 +18,8 @@
 namespace patronus::api {
 namespace {
 
-// `op_with` makes the operation that stores the invitation. The response can't be kept for an
-// Idempotency-Key, since the log must not have the token.
+// `op_with` builds the operation that stores the invitation. Idempotency-Key is not supported, because the
+// stored response would put the token into the Raft log.
 Step issue_invitation(AccountService& node, const Call& call, const std::string& user_id, int64_t seconds,
                       Now now, const auto& op_with) {
   const int64_t expires_ms = node.cluster_stamp(now).wall_ms + seconds * 1000;
@@ -83,7 +83,8 @@ Problem invitation_is_void() {
       "for a new link");
 }
 
-// Wrong tokens aren't counted like wrong passwords: they cost one hash, and nobody can guess one.
+// Unlike wrong passwords, wrong tokens are not rate-limited: checking a token is cheap, and tokens can't be
+// guessed.
 Step accept_invitation(AccountService& node, Call& call, Now now) {
   contract::Acceptance body;
   if (auto problem = read_into(body, call)) return std::move(*problem);

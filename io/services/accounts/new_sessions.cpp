@@ -21,26 +21,27 @@ namespace {
 constexpr int64_t kTokenSeconds =
     std::chrono::duration_cast<std::chrono::seconds>(limits::kAccessTokenLife).count();
 
-// It follows the first character. 79 bits of the id stay random, and an id is no secret.
+// The length of the mark, which replaces characters 1 to 8 of a session id. 79 bits of the id stay random,
+// which is enough because the id is not a secret.
 constexpr size_t kMarkChars = 8;
 
 // Text that a client sent about itself, truncated and reduced to printable ASCII.
-std::string tame(const std::string* text, size_t bytes_max) {
-  std::string tamed;
-  if (text == nullptr) return tamed;
+std::string printable_prefix(const std::string* text, size_t bytes_max) {
+  std::string printable;
+  if (text == nullptr) return printable;
   for (const char c : *text) {
-    if (tamed.size() == bytes_max) break;
-    if (c >= 0x20 && c < 0x7f) tamed += c;
+    if (printable.size() == bytes_max) break;
+    if (c >= 0x20 && c < 0x7f) printable += c;
   }
-  return tamed;
+  return printable;
 }
 
 }  // namespace
 
 Visitor visitor_of(const AccountService& node, const Call& call) {
   return {node.client_of(call.request, call.remote),
-          tame(call.request.header("user-agent"), limits::kSessionAgentBytesMax), call.origin.request_id,
-          call.remote.secure};
+          printable_prefix(call.request.header("user-agent"), limits::kSessionAgentBytesMax),
+          call.origin.request_id, call.remote.secure};
 }
 
 std::optional<Problem> refuse_other_pages(const http::Request& request) {
@@ -125,8 +126,8 @@ Step tokens_response(AccountService& node, const std::string& session_id, uint64
 }
 
 void set_cookies(http::Response& response, bool is_secure, const std::string& session,
-                 const std::string& refresh, Duration life) {
-  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(life);
+                 const std::string& refresh, Duration lifetime) {
+  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(lifetime);
   const auth::Cookie of_session{std::string(auth::kSessionCookie), session, "/", seconds, is_secure, true};
   const auth::Cookie of_refresh{"patronus_refresh", refresh, "/api/v1/auth", seconds, is_secure};
   const auto set = [&](const auth::Cookie& cookie) {

@@ -1,5 +1,5 @@
-// What all kinds of login end with: the entry that opens a session, and the response with its token and
-// cookies.
+// The last steps of every kind of login: the log entry that opens a session, and the response with the access
+// token and cookies.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@
 
 namespace patronus::api {
 
-// Who asks for a session.
+// The client that is logging in.
 struct Visitor {
   auth::Client client;
   std::string agent;
@@ -24,38 +24,41 @@ struct Visitor {
 };
 [[nodiscard]] Visitor visitor_of(const AccountService& node, const Call& call);
 
-// Pages of other hosts, such as other applications, must not log a user in as somebody else. Nor may they end
-// a user's session: browsers also add the refresh cookie to requests from pages in the same domain. Programs
-// send neither header.
+// Refuses cross-origin browser requests. A page on another host must not log a user in as somebody else, or
+// log a user out; browsers also send the refresh cookie for other hosts in the same domain. Requests with
+// neither Origin nor Sec-Fetch-Site come from programs, and pass.
 [[nodiscard]] std::optional<Problem> refuse_other_pages(const http::Request& request);
-// The same, and an error if this node can't sign tokens.
+// Like refuse_other_pages(), but also fails if this node can't sign tokens.
 [[nodiscard]] std::optional<Problem> refuse_login(AccountService& node, const http::Request& request);
-// For changes of factors and confirmations: whoever finds an open browser must not be able to keep the
-// account.
+// Requires a recent login for sensitive actions, such as changing a second factor. Otherwise someone who
+// finds an unattended browser could take over the account.
 [[nodiscard]] std::optional<Problem> refuse_old_login(const AccountService& node, const Caller& caller,
                                                       Now now);
 inline constexpr std::string_view kNeedsFreshLogin =
     "Returns 403 fresh_login_required unless the user logged in within the last ten minutes.";
 
 [[nodiscard]] Problem session_ended();
-// A 401. `why` is for the node's log; `user` may be null.
+// Logs the failure with the reason `why`, and returns a 401 with `detail`. `user` may be null.
 [[nodiscard]] Problem login_failed(AccountService& node, const Visitor& visitor, const User* user,
                                    const std::string& why, std::string detail);
 
-// With the cluster's limits for sessions.
+// Builds the operation that opens a session, with the cluster's idle timeout and maximum lifetime.
 [[nodiscard]] OpenSessionOp session_for(AccountService& node, const Visitor& visitor, const User& user,
                                         LoginProof proof);
-// `refusal` is the detail of the 401 if the log refuses it.
+// Submits `op` and responds with the tokens. If the state machine rejects `op`, responds with a 401 whose
+// detail is `refusal`.
 [[nodiscard]] Step open_session(AccountService& node, const Visitor& visitor, OpenSessionOp&& op,
                                 std::string refusal);
-// The answer to login and refresh.
+// The response to a login or a refresh: an access token and the session's cookies.
 [[nodiscard]] Step tokens_response(AccountService& node, const std::string& session_id, uint64_t generation,
                                    bool is_secure, Now now);
-// Sets the cookies of a session; a life of zero deletes them. Without HTTPS they can't be secure.
+// Sets the cookies of a session; a lifetime of zero deletes them. `is_secure` is true for HTTPS, and adds the
+// Secure attribute.
 void set_cookies(http::Response& response, bool is_secure, const std::string& session,
-                 const std::string& refresh, Duration life);
+                 const std::string& refresh, Duration lifetime);
 
-// The ids of sessions of a provider's user have a mark of the session there, so that its end can be followed.
+// A mark is a short hash of the identity provider's session id (`sid`). It is embedded in our session id, so
+// that a logout at the provider can find our sessions.
 [[nodiscard]] std::string mark_of_provider_session(std::string_view sid);
 [[nodiscard]] std::string mark_in(const std::string& session_id);
 void set_mark(std::string& session_id, const std::string& mark);

@@ -23,10 +23,10 @@ namespace {
 constexpr std::string_view kPasskeyLogin = "passkey login";
 constexpr size_t kTotpDigits = 6;
 
-// The proof, or why it is wrong.
 using Judged = Result<LoginProof>;
 
-// `user` may be null. Without a password, the authenticator must have checked who holds it.
+// `user` may be null. `is_alone` means a login without a password; then the authenticator must have verified
+// a PIN or fingerprint.
 Judged judge_passkey(AccountService& node, const User* user, const contract::PasskeyUse& use, bool is_alone,
                      Now now) {
   Checked<auth::RelyingParty> site = site_of_passkeys(node);
@@ -68,6 +68,7 @@ Judged judge_code(AccountService& node, const User& user, const std::string& cod
   return LoginProof{LoginProof::Kind::kTotp, factors.totp->seed, *step};
 }
 
+// Runs `judge` under the rate limit for failed logins.
 Checked<LoginProof> counted(AccountService& node, const Visitor& visitor, const User* user,
                             const Guess& guess, Now now, const auto& judge) {
   if (auto problem = node.logins.begin_guess(guess, now)) return std::move(*problem);
@@ -86,7 +87,7 @@ Problem ask_for_factor(const Factors& factors) {
       Problem::unauthenticated("second_factor_required",
                                "the password is correct, but this account also requires a code or a passkey")
           .with_errors(std::move(fields));
-  // A security key that stores nothing needs the id.
+  // A security key without discoverable credentials needs the credential ids.
   for (const Passkey& key : factors.passkeys) problem.passkey_ids.push_back(json::base64url_encode(key.id));
   return problem;
 }

@@ -1,5 +1,5 @@
-// Checks what a login shows besides a password: a code or a passkey. The log then decides whether it was
-// used.
+// Verifies the second factor of a login: a code or a passkey. The result is a LoginProof, which the state
+// machine accepts only once.
 #pragma once
 
 #include <optional>
@@ -18,20 +18,20 @@ struct SecondFactor {
   std::string code;                             // empty: none
   std::optional<contract::PasskeyUse> passkey;  // decoded
 };
-// Decodes a field in base64url.
+// Decodes `text` from base64url in place. If that fails, adds an error for the field `name`.
 void decode_field(json::Fields& in, std::string_view name, std::string& text);
-// The same for all its fields. In errors, `prefix` precedes their names.
+// Calls decode_field() for each field of `use`. In errors, `prefix` precedes the field names.
 void decode_passkey_use(json::Fields& in, contract::PasskeyUse& use, const std::string& prefix);
 
-// For a user who has given the right password. Wrong guesses are limited.
+// Call this after the password was verified. Wrong guesses are rate-limited.
 Checked<LoginProof> check_second_factor(AccountService& node, const Visitor& visitor, const User& user,
                                         const SecondFactor& factor, Now now);
-// For the user, if the log refuses a proof that was right.
+// The message for the user when the state machine rejects a valid proof as already used.
 [[nodiscard]] std::string why_used(const LoginProof& proof);
 
-// An error unless public_url names a site that passkeys can be for.
+// Fails unless public_url has a host name, which WebAuthn requires.
 Checked<auth::RelyingParty> site_of_passkeys(const AccountService& node);
-// A challenge that works for limits::kChallengeLife.
+// A new challenge that expires after limits::kChallengeLife.
 [[nodiscard]] Challenge next_challenge(AccountService& node, Now now);
 
 }  // namespace patronus::api

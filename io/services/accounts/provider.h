@@ -1,5 +1,5 @@
-// What the operations for single sign-on share: the cluster's settings for it, and what this node has read
-// from the provider.
+// Shared by the single sign-on operations: the cluster's OpenID Connect settings, and this node's cache of
+// the identity provider's metadata and keys.
 #pragma once
 
 #include <functional>
@@ -18,7 +18,7 @@
 
 namespace patronus::api {
 
-// After public_url.
+// These paths are appended to public_url.
 inline constexpr std::string_view kCallbackPath = "/api/v1/auth/sso/callback";
 inline constexpr std::string_view kLogoutPath = "/api/v1/auth/sso/logout";
 
@@ -31,7 +31,7 @@ struct ProviderSetup {
 // `change` is for the audit log.
 [[nodiscard]] BatchOp provider_batch(const ProviderSetup& setup, std::string change);
 
-// No secret stays empty.
+// Encrypts the client secret with the cluster secret. An empty secret stays empty.
 [[nodiscard]] std::string wrap_client_secret(std::string_view secret, auth::Crypto& crypto);
 // nullopt if this node can't decrypt it.
 [[nodiscard]] std::optional<std::string> client_secret(const ProviderSetup& setup, auth::Crypto& crypto);
@@ -42,7 +42,7 @@ struct KnownProvider {
   oidc::Provider provider;
 };
 
-// The requests to the provider for one request of a client.
+// The context for all requests to the provider that one client request causes.
 struct ProviderCall {
   ProviderSetup setup;
   std::string redirect_uri;
@@ -53,15 +53,16 @@ struct ProviderCall {
 };
 // An error if single sign-on is not set up.
 Checked<ProviderCall> begin_provider_call(const AccountService& node, Now now);
-// Through the proxy and with the authority of the settings.
+// Sends a request to the provider, using the proxy and CA from the settings.
 [[nodiscard]] Step ask_provider(const ProviderCall& call, WebRequest request, Now now,
                                 std::function<Step(const WebAnswer&, Now)> then);
-// Reads the metadata and keys, unless this node has done so recently and `must_read` is false. `then` gets
-// the call with `known`. Otherwise `failed` gets the reason.
+// Fetches the provider's metadata and keys, unless they are cached and `must_read` is false. On success,
+// calls `then` with ProviderCall::known set; otherwise calls `failed` with the reason.
 [[nodiscard]] Step know_provider(AccountService& node, ProviderCall call, bool must_read, Now now,
                                  std::function<Step(const ProviderCall&, Now)> then,
                                  std::function<Step(const std::string&)> failed);
-// For `failed`. It is no 502 or 503, which load balancers take for a fault of this node.
+// Can be passed as `failed`. The status is 409, because load balancers treat 502 and 503 as a failure of this
+// node.
 [[nodiscard]] Problem provider_failed(const std::string& reason);
 
 }  // namespace patronus::api

@@ -1,4 +1,4 @@
-// Tries the provider as far as that is possible without a user, and says what is wrong.
+// Tests the identity provider as far as possible without a user's login, and reports each problem.
 #include <algorithm>
 #include <memory>
 #include <span>
@@ -26,11 +26,11 @@ http::Response checks_response(const AccountService& node, const ProviderChecks&
 }
 
 ProviderCheck discovery_failed(const std::string& reason) {
-  const auto says = [&](std::string_view text) { return reason.contains(text); };
+  const auto mentions = [&](std::string_view text) { return reason.contains(text); };
   const char* const remedy =
-      says("SSL certificate problem")  ? "; specify its CA with sso set --provider-ca FILE"
-      : says("configuration answered") ? "; the issuer is the part of the URL before /.well-known"
-      : says(" failed: ") && !says("SSL")
+      mentions("SSL certificate problem")  ? "; specify its CA with sso set --provider-ca FILE"
+      : mentions("configuration answered") ? "; the issuer is the part of the URL before /.well-known"
+      : mentions(" failed: ") && !mentions("SSL")
           ? "; if the nodes need a proxy, configure it with sso set --proxy URL"
           : "";
   return {"provider", "failed", reason + remedy};
@@ -40,7 +40,7 @@ ProviderChecks check_metadata(const oidc::Settings& settings, const oidc::Provid
   ProviderChecks checks{
       {"provider", "ok",
        provider.issuer + " is reachable; usable keys: " + std::to_string(provider.keys.size())}};
-  // Entra has PKCE, but no list of its methods.
+  // A missing list is not an error: Entra supports PKCE, but doesn't list its methods.
   const auto lacks = [&](const std::string& list, std::string_view value) {
     const oidc::Texts all = oidc::texts_in(oidc::claim(provider.metadata, list));
     return !all.empty() && !oidc::has_text(all, value);
@@ -66,24 +66,27 @@ ProviderChecks check_metadata(const oidc::Settings& settings, const oidc::Provid
   if (settings.admit_all)
     checks.push_back({"admission", "warning", "anyone with an account at this provider can log in"});
   const std::string age = spell_duration(std::chrono::seconds(settings.max_age_seconds));
-  const bool tells = oidc::flag_claim(provider.metadata, "backchannel_logout_supported").value_or(false);
+  const bool has_backchannel =
+      oidc::flag_claim(provider.metadata, "backchannel_logout_supported").value_or(false);
   checks.push_back(
       {"leavers", "ok",
        "sessions last at most " + age +
-           (tells ? "; logging out at the provider revokes them sooner if the logout URI is registered there"
-                  : "; this provider does not support back-channel logout")});
+           (has_backchannel
+                ? "; logging out at the provider revokes them sooner if the logout URI is registered there"
+                : "; this provider does not support back-channel logout")});
   return checks;
 }
 
-// The code is made up. Some providers refuse it before they look at the secret.
+// Evaluates the response to a token request with a fake authorization code. Some providers reject the code
+// before they check the client secret, so "ok" doesn't prove that the secret is right.
 ProviderCheck check_client(const ProviderCall& call, const WebAnswer& answer) {
   const std::string error = oidc::text_claim(oidc::object_in(answer.body), "error");
   if (oidc::refuses_code(answer))
     return {"client", "ok", "the provider did not reject the client id or secret"};
-  const std::string said = call.provider().token_endpoint + " " + oidc::failure_of(answer);
+  const std::string message = call.provider().token_endpoint + " " + oidc::failure_of(answer);
   if (error == "invalid_client" || error == "unauthorized_client" || answer.status == 401)
-    return {"client", "failed", said + "; check the client id and secret, or try --secret-in-body"};
-  return {"client", answer.status == 0 ? "failed" : "warning", said};
+    return {"client", "failed", message + "; check the client id and secret, or try --secret-in-body"};
+  return {"client", answer.status == 0 ? "failed" : "warning", message};
 }
 
 // With prompt=none, a provider that accepts the request sends a browser without a login straight back.
@@ -93,12 +96,12 @@ ProviderCheck check_redirect(const ProviderCall& call, const WebAnswer& answer) 
     return {"redirect", answer.status == 400 ? "failed" : "warning",
             "the login page " + oidc::failure_of(answer) + "; " + hint};
   }
-  const auto says = [&](std::string_view text) { return answer.location.contains(text); };
-  if (says("_required")) return {"redirect", "ok", "the provider accepts " + call.redirect_uri};
+  const auto mentions = [&](std::string_view text) { return answer.location.contains(text); };
+  if (mentions("_required")) return {"redirect", "ok", "the provider accepts " + call.redirect_uri};
   const std::string scopes = oidc::scopes_for(call.setup.settings, call.provider());
   return {
       "redirect", "failed",
-      says("error=invalid_scope")
+      mentions("error=invalid_scope")
           ? "the provider rejected one of the scopes " + scopes + "; choose different scopes with --scopes"
           : "the provider rejected the request: " +
                 oidc::cited(answer.location.substr(call.redirect_uri.size() + 1))};

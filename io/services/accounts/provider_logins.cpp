@@ -1,8 +1,7 @@
 // A login at the OpenID Connect provider. Each of its steps may go to another node:
 //
-// 1. The login page asks for the provider's address. The browser gets a random cookie, to which state, nonce
-// and
-//    the verifier of PKCE are bound.
+// 1. The login page asks for the provider's address. The browser gets a random cookie, to which the state,
+//    the nonce and the PKCE verifier are bound.
 // 2. The provider sends the browser to the callback, which only passes code and state on to the login page.
 // 3. The page sends them. The node redeems the code, and the entry that opens the session uses up the state.
 #include <memory>
@@ -49,7 +48,7 @@ Step begin_provider_login(AccountService& node, Call& request, Now now) {
   if (auto problem = refuse_other_pages(request.request)) return std::move(*problem);
   ProviderCall begun = TRY(begin_provider_call(node, now));
   const bool chooses = TRY(flag(request.request, "choose_account"));
-  // Tabs share the cookie, so that each can finish.
+  // All browser tabs share one cookie, so that a login in one tab doesn't invalidate a login in another.
   std::string cookie = provider_cookie_of(request.request);
   if (cookie.empty()) cookie = auth::new_id(node.crypto);
   const auto respond = [&node, cookie, prompts = chooses](const ProviderCall& call, Now then) -> Step {
@@ -60,9 +59,9 @@ Step begin_provider_login(AccountService& node, Call& request, Now now) {
     http::Response response = respond_with(contract::Redirection{
         oidc::authorization_url(call.setup.settings, call.provider(), attempt) +
         (prompts ? "&prompt=" + oidc::prompt_for_another_account(call.provider()) : "")});
-    const auto life = std::chrono::duration_cast<std::chrono::seconds>(limits::kProviderLoginLife);
+    const auto lifetime = std::chrono::duration_cast<std::chrono::seconds>(limits::kProviderLoginLife);
     response.headers.push_back(
-        {"Set-Cookie", auth::set_cookie({std::string(kProviderCookie), cookie, "/", life})});
+        {"Set-Cookie", auth::set_cookie({std::string(kProviderCookie), cookie, "/", lifetime})});
     return response;
   };
   return know_provider(node, std::move(begun), false, now, respond, provider_failed);
@@ -82,7 +81,7 @@ Step pass_answer_on(AccountService&, Call& call, Now) {
   return response;
 }
 
-// Step 3, from its request to the provider's last answer.
+// Runs step 3: redeems the authorization code, checks the ID token, and fetches userinfo if necessary.
 class Redemption : public std::enable_shared_from_this<Redemption> {
  public:
   Redemption(AccountService& node, Visitor visitor, oidc::Attempt attempt, Challenge challenge,
@@ -104,7 +103,8 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
       return refuse("the response came from a different issuer: " + oidc::cited(answer_.iss));
     const std::optional<std::string> secret = client_secret(call.setup, node_.crypto);
     if (!secret) return provider_failed("the client secret was encrypted with a different cluster secret");
-    // Anybody can begin a login and bring a made-up code, so refused ones count for the address.
+    // Anyone can start a login and send a fake code, so rejected codes count towards the client address's
+    // rate limit.
     if (auto problem = node_.logins.begin_guess(guess(), now)) return std::move(*problem);
     return ask_provider(
         call, oidc::token_request(call.setup.settings, call.provider(), attempt_, answer_.code, *secret), now,
@@ -134,8 +134,8 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
     oidc::CheckedToken checked = oidc::check_id_token(
         oidc::text_claim(tokens_, "id_token"),
         {call.provider(), call.setup.settings.client_id, node_.cluster_stamp(now).wall_ms}, attempt_.nonce);
-    if (const auto* fault = checked.if_error()) {
-      if (!fault->lacks_key || !may_read_keys) return refuse("the provider's ID token " + fault->reason);
+    if (const auto* error = checked.if_error()) {
+      if (!error->lacks_key || !may_read_keys) return refuse("the provider's ID token " + error->reason);
       return know_provider(
           node_, call, true, now,
           [self = shared_from_this()](const ProviderCall& again, Now then) {
@@ -149,17 +149,19 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
     if (!more || !oidc::needs_userinfo(call.setup.settings, call.provider(), claims_)) return enter(call);
     return ask_provider(call, std::move(*more), now,
                         [self = shared_from_this(), call](const WebAnswer& answer, Now) {
-                          return self->told_more(call, answer);
+                          return self->take_userinfo(call, answer);
                         });
   }
 
-  // Without these claims the user could lose a role, so there is no login either.
-  Step told_more(const ProviderCall& call, const WebAnswer& answer) {
+  // If userinfo is needed but unavailable, the login fails: with incomplete claims the user could lose a
+  // role.
+  Step take_userinfo(const ProviderCall& call, const WebAnswer& answer) {
     // AD FS and Entra refuse access tokens that were issued for another resource.
     const bool is_refused = answer.status == 401 || answer.status == 403;
     if (is_refused && oidc::is_complete(call.setup.settings, claims_)) return enter(call);
     if (answer.status != 200) {
-      // They also leave out the claim of a user who has lost the last group.
+      // These providers also omit the groups claim once a user is in no group, so revoke that user's
+      // sessions.
       const User* user =
           node_.state.accounts().user_of_provider(call.provider().issuer, oidc::text_claim(claims_, "sub"));
       return turn_away(node_, is_refused ? user : nullptr,
@@ -167,7 +169,7 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
     }
     const oidc::CheckedToken more =
         oidc::check_userinfo(answer.body, {call.provider(), call.setup.settings.client_id});
-    if (const auto* fault = more.if_error()) return refuse("the provider's userinfo " + fault->reason);
+    if (const auto* error = more.if_error()) return refuse("the provider's userinfo " + error->reason);
     if (!oidc::add_userinfo(claims_, *more))
       return refuse("the provider's userinfo response is not valid JSON for this user");
     return enter(call);

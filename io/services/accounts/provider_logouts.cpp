@@ -1,4 +1,5 @@
-// The provider tells that a user has logged out there, or was removed (Back-Channel Logout 1.0).
+// Handles the provider's notification that a user has logged out or was removed (OpenID Connect Back-Channel
+// Logout 1.0).
 #include <optional>
 #include <span>
 #include <string>
@@ -34,7 +35,7 @@ std::optional<EndSessionsOp> next_to_end(const Accounts& accounts, const std::st
   const std::string subject = oidc::text_claim(claims, "sub");
   const std::string sid = oidc::text_claim(claims, "sid");
   const std::string mark = mark_of_provider_session(sid);
-  // A provider may name its session only in the logout.
+  // A provider may send `sid` only at logout. Sessions from such a provider have the mark of an empty `sid`.
   const std::string unmarked = subject.empty() ? mark : mark_of_provider_session("");
   for (const User* user : subject.empty() ? accounts.users_after("", accounts.user_count())
                                           : std::vector{accounts.user_of_provider(issuer, subject)}) {
@@ -55,7 +56,8 @@ struct ProviderLogout {
   int64_t remembered_ms = 0;
 };
 
-// A signature can have several spellings, so the key is made from the signed part.
+// The key is a hash of the token without its signature, because one signature can have several valid
+// encodings.
 ProviderLogout logout_of(const ProviderCall& call, std::string_view token, oidc::Claims claims,
                          int64_t wall_ms) {
   const int64_t left_ms = oidc::logout_ms_left(claims, wall_ms);
@@ -63,7 +65,8 @@ ProviderLogout logout_of(const ProviderCall& call, std::string_view token, oidc:
           "logout." + json::base64url_encode(auth::sha256(token.substr(0, token.rfind('.')))), left_ms};
 }
 
-// Only once all sessions have ended, so that the provider can repeat a request that has failed.
+// Records the logout token as used. Call it only after all sessions have ended, so that the provider can
+// retry a failed request.
 Step remember_logout(const ProviderLogout& logout) {
   ClientWrite write;
   write.op = BatchOp{std::string(kUsedCodes),
@@ -73,7 +76,7 @@ Step remember_logout(const ProviderLogout& logout) {
   return Write{std::move(write), [](const WriteResult&, Now) -> Step { return json_response(200, "{}"); }};
 }
 
-// Looks again after each entry, since one of the sessions may have confirmed another meanwhile.
+// Searches again after each write, because a session may have confirmed a device login in the meantime.
 Step end_provider_sessions(AccountService& node, const ProviderLogout& logout) {
   // A repeated token must not end the sessions that have begun since.
   if (node.state.get(kUsedCodes, logout.key)) return json_response(200, "{}");
@@ -92,7 +95,7 @@ Step take_logout(AccountService& node, const ProviderCall& call, const Visitor& 
                  const std::string& token, bool may_read_keys, Now now) {
   const oidc::CheckedToken checked = oidc::check_logout_token(
       token, {call.provider(), call.setup.settings.client_id, node.cluster_stamp(now).wall_ms});
-  const auto* fault = checked.if_error();
+  const auto* error = checked.if_error();
   if (checked.ok())
     return end_provider_sessions(node, logout_of(call, token, *checked, node.cluster_stamp(now).wall_ms));
   // Anybody can send a token that makes this node ask the provider and write to its log.
@@ -101,7 +104,7 @@ Step take_logout(AccountService& node, const ProviderCall& call, const Visitor& 
     if (auto problem = node.logins.begin_guess(guess, now)) return std::move(*problem);
     if (auto problem = node.logins.end_guess(node.control, guess, false, now)) return std::move(*problem);
   }
-  if (fault->lacks_key && may_read_keys) {
+  if (error->lacks_key && may_read_keys) {
     return know_provider(
         node, call, true, now,
         [&node, from, token](const ProviderCall& again, Now then) {
@@ -109,7 +112,7 @@ Step take_logout(AccountService& node, const ProviderCall& call, const Visitor& 
         },
         provider_failed);
   }
-  const std::string why = "the logout token " + fault->reason;
+  const std::string why = "the logout token " + error->reason;
   node.ports.log(
       {NoticeKind::kLoginFailed, "logout from " + from.client.address + " failed: " + why, from.request_id});
   return Problem::bad_request("invalid_logout", why);

@@ -11,7 +11,8 @@ namespace patronus::api {
 
 inline constexpr std::string_view kClientSecretPlace = "sso-client-secret";
 
-// The write that encrypts it with the active cluster secret; nullopt if none is needed.
+// Returns the write that re-encrypts the client secret with the active cluster secret; nullopt if none is
+// needed.
 [[nodiscard]] inline std::optional<BatchOp> rewrapped_client_secret(const StateView& store,
                                                                     auth::ClusterSecrets& secrets) {
   const std::optional<KeyView> stored = store.get(kConfigNamespace, kProviderKey);

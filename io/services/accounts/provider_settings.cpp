@@ -38,14 +38,14 @@ Step present_provider(const AccountService& node) {
   return object_response(200, std::move(body), setup->revision);
 }
 
-// `names` gets those of the fields that were given.
+// Applies the request to `setup`. `names` receives the names of the fields in the request, for the audit log.
 void read_provider_change(AccountService& node, json::Fields& in, ProviderSetup& setup, std::string& names) {
   const std::string issuer = setup.settings.issuer;
   oidc::read_settings(in, setup.settings);
   for (const std::string& rule : setup.settings.copied_groups) {
-    if (const auto fault = group_name_fault(oidc::copied_group(rule).here))
+    if (const auto error = group_name_fault(oidc::copied_group(rule).here))
       in.error("copied_groups",
-               "contains '" + rule + "', but " + *fault + "; use GROUP=NAME to map it to another name");
+               "contains '" + rule + "', but " + *error + "; use GROUP=NAME to map it to another name");
   }
   const Object& table = contract::table_of<contract::SsoChange>();
   for (const Object* fields : {table.base, &table}) {
@@ -61,7 +61,8 @@ void read_provider_change(AccountService& node, json::Fields& in, ProviderSetup&
   }
 }
 
-// The groups here that logins fill by the present settings, but not by those that are wanted.
+// The local groups that are synchronised from the provider under the current settings, but not under
+// `desired`.
 std::set<std::string> groups_given_up(const StateView& store, const oidc::Settings& desired) {
   std::set<std::string> names;
   const ProviderSetup present = provider_setup(store).value_or(ProviderSetup{});
@@ -70,7 +71,7 @@ std::set<std::string> groups_given_up(const StateView& store, const oidc::Settin
   return names;
 }
 
-// Takes the provider's users out of these groups, since no login will.
+// Removes all single sign-on users from these groups, because logins no longer update them.
 Step leave_groups(AccountService& node, const Caller& caller, const std::set<std::string>& names,
                   const std::function<Step()>& then) {
   const StateView& store = node.state;
@@ -94,8 +95,9 @@ Step leave_groups(AccountService& node, const Caller& caller, const std::set<std
   return then();
 }
 
-// The groups come first, so that a request that fails can be repeated, and again for logins in between. There
-// is no Idempotency-Key, since the log would get a hash of the secret.
+// Cleans up the groups before the write, so that a failed request can be retried, and again after it, to
+// cover logins in between. Idempotency-Key is not supported, because it would put a hash of the client secret
+// into the Raft log.
 Step write_provider(AccountService& node, const Caller& caller, const oidc::Settings& desired,
                     const BatchOp& op, const std::function<Step()>& respond) {
   const std::set<std::string> groups = groups_given_up(node.state, desired);

@@ -20,12 +20,13 @@ namespace {
 
 constexpr int kGroupConflictsMax = 50;
 
+// A single sign-on login that the provider has confirmed, until its session is open.
 struct Arrival {
   Visitor visitor;
   Challenge challenge;
   std::string mark;
   int64_t life_ms = 0;
-  std::map<std::string, bool> groups = {};  // here, and whether the user belongs in each
+  std::map<std::string, bool> groups = {};  // local group name -> whether the user should be a member
   std::string user_id = {};
   int conflicts = 0;
   bool has_factor = false;
@@ -35,7 +36,8 @@ Problem not_admitted(AccountService& node, const Visitor& visitor, const User* u
   return Problem::forbidden("not_admitted", login_failed(node, visitor, user, why, why).detail);
 }
 
-// The next change of a group; nullopt if all are right. Limits only keep a user out of a group.
+// The next write to a group; nullopt if all memberships are correct. If a limit is reached, the user is not
+// added to the group, but the login continues.
 std::optional<BatchOp> next_group_change(const StateView& store, const Arrival& arrival) {
   const Registry& registry = store.registry();
   for (const auto& [name, belongs] : arrival.groups) {
@@ -62,7 +64,7 @@ Step join_groups(AccountService& node, Arrival arrival) {
     ClientWrite write;
     write.op = std::move(*change);
     return Write{std::move(write), [&node, arrival](const WriteResult& result, Now) mutable -> Step {
-                   // Others log in at the same moment.
+                   // Concurrent logins may write the same group.
                    const bool is_conflict = result.outcome == Outcome::kCompareFailed;
                    if (is_conflict && ++arrival.conflicts == kGroupConflictsMax)
                      return Problem::conflict(
@@ -81,7 +83,7 @@ Step join_groups(AccountService& node, Arrival arrival) {
                       "this login has expired or was already completed");
 }
 
-// A role that an administrator has given stays, unless a group gives one.
+// A role that an administrator has assigned is kept, unless the user's groups at the provider map to a role.
 std::optional<UserRole> role_to_set(const oidc::Settings& settings, const oidc::Person& person,
                                     const User* user) {
   if (person.role) return person.role;
@@ -124,7 +126,7 @@ Step enter_by_provider(AccountService& node, const Visitor& visitor, const Provi
                        email_to_store(accounts, person.email),
                        person.name,
                        role_to_set(settings, person, user)};
-  // An administrator must be able to log in to a cluster whose version can't store these yet.
+  // Older cluster versions can't store these two flags. Omit them, so that an administrator can still log in.
   const bool is_current = node.state.version() >= protocol::kPrevious;
   op.is_email_doubtful = person.is_email_doubtful && is_current;
   arrival.has_factor = person.has_factor && is_current;

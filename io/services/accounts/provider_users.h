@@ -8,10 +8,11 @@
 
 namespace patronus::api {
 
-// The provider's latest word also counts for the user's other sessions. `user` may be null.
+// Responds with `refusal`, after revoking the user's sessions and personal tokens: the provider no longer
+// admits this user. `user` may be null.
 [[nodiscard]] Step turn_away(const AccountService& node, const User* user, Problem refusal);
 
-// `claims` are checked, and answer `challenge`.
+// `claims` must already be verified. Opening the session consumes `challenge`.
 [[nodiscard]] Step enter_by_provider(AccountService& node, const Visitor& visitor, const ProviderCall& call,
                                      const oidc::Claims& claims, const Challenge& challenge);
 

@@ -1,4 +1,4 @@
-// What the handlers of accounts use and keep.
+// The dependencies and in-memory state of the account handlers.
 #pragma once
 
 #include <memory>

@@ -38,7 +38,7 @@ AccessHolder holder_for(const User& user) {
   return {{user.id, user.role}, &user, {.holder_kind = "user", .holder_id = user.id, .holder = user.email}};
 }
 
-std::string role_words(UserRole role) { return "role " + std::string(role_text(role)); }
+std::string role_reason(UserRole role) { return "role " + std::string(role_text(role)); }
 
 // Collects the items of one page.
 class AccessScan {
@@ -46,13 +46,14 @@ class AccessScan {
   AccessScan(const StateView& store, size_t limit)
       : store_(store), registry_(store.registry()), limit_(limit), began_(store.meter().done()) {}
 
-  // A page also ends after a turn's work, so it may be short or empty although more follow.
+  // A page also ends when the work budget of one event loop turn is spent, so it may be short or empty
+  // although more items follow.
   [[nodiscard]] bool is_full() const {
     return items_.size() >= limit_ || store_.meter().done() - began_ >= TurnBudget::of_turn();
   }
   [[nodiscard]] std::vector<AccessItem> take() { return std::move(items_); }
 
-  // Joins it with an item since the last call of begin_subject() that differs only in its resources.
+  // If an item added since the last begin_subject() differs only in its resources, the two are merged.
   void add(AccessItem item) {
     const auto key = [](const AccessItem& entry) {
       return std::tie(entry.holder_id, entry.resource_kind, entry.access, entry.through, entry.conditions);
@@ -98,7 +99,7 @@ class AccessScan {
     const Action action = registry_.permits(who, Action::kWrite, ns) ? Action::kWrite : Action::kRead;
     std::vector<std::string> reasons;
     if (registry_.permission_by_role(who, action, ns) == Permission::kGiven)
-      reasons.push_back(role_words(who.role) + (who.is_limited() ? " for these namespaces" : ""));
+      reasons.push_back(role_reason(who.role) + (who.is_limited() ? " for these namespaces" : ""));
     for (const Grant& grant : settings.grants) {
       const bool is_group = grant.kind == Grantee::kGroup;
       if (grant.access >= action &&
@@ -138,7 +139,7 @@ class AccessScan {
     if (!is_admitted(store_, rule, who.id, who.role) || rule.is_public) return;
     if (who.token != nullptr && rule.conditions.needs_factor) return;
     std::vector<std::string> reasons;
-    if (rule.role != UserRole::kMember) reasons.push_back(role_words(who.role));
+    if (rule.role != UserRole::kMember) reasons.push_back(role_reason(who.role));
     for (const std::string& group : rule.groups) {
       if (registry_.is_in_group(who.id, group)) reasons.push_back("group " + group);
     }
@@ -155,8 +156,8 @@ class AccessScan {
   size_t subject_ = 0;
 };
 
-// The namespaces of no application come first, each with "namespace:" in the cursor, and then the
-// applications.
+// A user's report lists the namespaces that belong to no application first, and then the applications. The
+// cursor's prefix says which part it is in.
 constexpr std::string_view kNamespaceCursor = "namespace:";
 constexpr std::string_view kApplicationCursor = "application:";
 
@@ -167,11 +168,11 @@ void add_role(AccessScan& scan, const AccessHolder& holder) {
   item.resource_kind = "cluster";
   item.resources = {role == UserRole::kAdmin ? "everything" : "the dashboard and all non-private namespaces"};
   item.access = role == UserRole::kAdmin ? "administer" : role == UserRole::kOperator ? "write" : "read";
-  item.through = role_words(role);
+  item.through = role_reason(role);
   scan.add(std::move(item));
 }
 
-// Returns the cursor.
+// Returns the cursor for the next page; empty after the last page.
 std::string scan_user(AccessScan& scan, const StateView& store, const User& user, std::string_view after) {
   const Registry& registry = store.registry();
   const AccessHolder holder = holder_for(user);
@@ -233,7 +234,7 @@ void add_personal_tokens(AccessScan& scan, const StateView& store, const User& u
   }
 }
 
-// Returns the cursor.
+// Returns the cursor for the next page; empty after the last page.
 std::string scan_application(AccessScan& scan, View& node, const std::string& name,
                              const Application& application, std::string_view after, Now now) {
   const StateView& store = node.state;

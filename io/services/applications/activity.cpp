@@ -1,4 +1,4 @@
-// The routes that show what applications do. Segment 3 of a path is the application's name.
+// The routes that show the activity of applications: requests, clients and slow commands.
 #include "io/contract/applications/activity.h"
 
 #include <algorithm>
@@ -28,7 +28,7 @@ using activity::Gathered;
 using activity::Period;
 using activity::Topic;
 
-// With three decimal places.
+// Rounds to three decimal places.
 double in_thousandths(double value) { return std::round(value * 1e3) / 1e3; }
 double ms_of(uint64_t ns) { return in_thousandths(static_cast<double>(ns) / 1e6); }
 
@@ -41,8 +41,9 @@ Duration recent_time(const Gathered& all) {
   return all.in_period + static_cast<int64_t>(limits::kRecentPeriods - 1) * limits::kActivityPeriod;
 }
 
-// `all_work`: of all applications in that time.
-void fill_figures(contract::ActivityFigures& body, const Period& period, uint64_t all_work, Duration time) {
+// `all_work` is the work of all applications together during `time`.
+void fill_activity_stats(contract::ActivityFigures& body, const Period& period, uint64_t all_work,
+                         Duration time) {
   const auto quantile = [&](double part) {
     const std::optional<double> ms = period.quantile_ms(part);
     return ms ? std::optional(in_thousandths(*ms)) : std::nullopt;
@@ -85,7 +86,7 @@ contract::ActivitySummary summary_body(const View& node, const Caller& caller, c
   for (const auto& [name, recent] : by_name) {
     contract::ActivityRow& row = body.items.emplace_back();
     row.name = name;
-    fill_figures(row, recent, all_work, recent_time(all));
+    fill_activity_stats(row, recent, all_work, recent_time(all));
   }
   std::ranges::stable_sort(body.items, std::greater<>(), &contract::ActivityRow::work_percent);
   return body;
@@ -106,14 +107,15 @@ void add_periods(contract::ApplicationActivity& body, const Gathered& all, int64
   for (size_t age = periods.size(); age-- > 0;) {
     contract::ActivityBucket& bucket = body.buckets.emplace_back();
     bucket.time = {present_began_ms - static_cast<int64_t>(age) * length_ms};
-    fill_figures(bucket, periods[age], all_work[age], age == 0 ? all.in_period : limits::kActivityPeriod);
+    fill_activity_stats(bucket, periods[age], all_work[age],
+                        age == 0 ? all.in_period : limits::kActivityPeriod);
     if (age >= limits::kRecentPeriods) continue;
     recent.append(periods[age]);
     recent_work += all_work[age];
   }
   body.bucket_seconds = limits::kActivityPeriod.count();
   body.window_seconds = static_cast<uint64_t>(in_ms(recent_time(all)) / 1'000);
-  fill_figures(body.recent, recent, recent_work, recent_time(all));
+  fill_activity_stats(body.recent, recent, recent_work, recent_time(all));
 }
 
 void add_busiest_keys(contract::ApplicationActivity& body, const View& node, const Caller& caller,
@@ -195,7 +197,8 @@ contract::SlowCommands slow_body(const View& node, const Caller& caller, const G
   return body;
 }
 
-// Clients and slow commands are for users from viewer up, and for whoever may read the application's keys.
+// Viewing clients and slow commands requires the viewer role or higher, or read access to the application's
+// keys.
 std::optional<Problem> check_details(const View& node, const Caller& caller, const std::string& name) {
   const bool is_viewer = !caller.is_program() && includes(caller.role, UserRole::kViewer);
   if (!may_see_application(node.state, caller, name) || (!is_viewer && !may_read(node, caller, name))) {

@@ -22,7 +22,8 @@ using prometheus::MetricType;
 
 class ApplicationFamilies {
  public:
-  // `name` follows "patronus_application_". One that ends with "_total" is a counter.
+  // `name` gets the prefix "patronus_application_". A name that ends with "_total" is a counter, any other a
+  // gauge.
   void add(std::string_view name, const char* help, const std::string& application, auto value) {
     prometheus::ClientMetric& metric = add_series(
         name, help, name.ends_with("_total") ? MetricType::Counter : MetricType::Gauge, application);
@@ -48,7 +49,7 @@ class ApplicationFamilies {
  private:
   prometheus::ClientMetric& add_series(std::string_view name, const char* help, MetricType type,
                                        const std::string& application) {
-    const auto [at, is_new] = places_.try_emplace(name, all_.size());
+    const auto [at, is_new] = positions_.try_emplace(name, all_.size());
     if (is_new) all_.push_back({"patronus_application_" + std::string(name), help, type, {}});
     prometheus::ClientMetric& metric = all_[at->second].metric.emplace_back();
     metric.label = {{"application", application}};
@@ -56,7 +57,7 @@ class ApplicationFamilies {
   }
 
   std::vector<prometheus::MetricFamily> all_;
-  std::map<std::string_view, size_t> places_;
+  std::map<std::string_view, size_t> positions_;
 };
 
 void add_requests(ApplicationFamilies& out, const activity::Ledger& ledger) {
@@ -88,7 +89,7 @@ void add_busiest(ApplicationFamilies& out, const StateView& store,
     ranked.emplace_back(recent.work + recent.connections * limits::kRequestWork, ledger.get());
   }
   store.meter().add(ledgers.size() * limits::kRedisChangeWork);
-  // Equal ones stay in the order of their names, so that scrapes agree.
+  // Ties keep their order by name, so that successive scrapes select the same applications.
   std::ranges::stable_sort(ranked, std::greater<>(), [](const auto& entry) { return entry.first; });
   ranked.resize(std::min(ranked.size(), limits::kMeasuredApplications));
   for (const auto& [rank, ledger] : ranked) add_requests(out, *ledger);
@@ -96,7 +97,8 @@ void add_busiest(ApplicationFamilies& out, const StateView& store,
 
 void add_fullest(ApplicationFamilies& out, const StateView& store) {
   std::vector<ApplicationSize> sizes = application_sizes(store);
-  // A cache is always full, and must not push out an application whose writes will be refused.
+  // Rank caches by size only: a cache is always full, and must not displace an application whose writes will
+  // soon be refused.
   std::ranges::stable_sort(sizes, std::greater<>(), [](const ApplicationSize& size) {
     const bool is_bounded = size.quota_bytes.value_or(0) > 0 && !size.evicts;
     return std::pair(is_bounded ? size.bytes * 10 / *size.quota_bytes : 0, size.bytes);

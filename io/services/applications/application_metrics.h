@@ -1,4 +1,4 @@
-// The metrics of applications. They have names of applications and numbers, but no keys, commands or clients.
+// The Prometheus metrics of applications. They reveal application names, but no keys, commands or clients.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace patronus::api {
 
-// In the text format. It has the requests of the limits::kMeasuredApplications busiest applications at this
-// node, and the sizes of as many that are the fullest.
+// Returns Prometheus's text format: request metrics for the limits::kMeasuredApplications busiest
+// applications on this node, and size metrics for the same number of fullest applications.
 [[nodiscard]] std::string application_metrics(const StateView& store,
                                               const activity::Activity::Ledgers& ledgers);
 

@@ -1,4 +1,4 @@
-// Applications as objects. Segment 3 of a path is the application's name.
+// The routes that create, list, change and delete applications, and rotate their tokens.
 #include <algorithm>
 #include <optional>
 #include <span>
@@ -27,7 +27,7 @@ namespace patronus::api {
 namespace {
 
 constexpr BodyLimits kApplicationBody{4 * limits::kApplicationBytesMax, 16'384};
-// A page of the list ends once the stored applications in it take so much.
+// A page of the list ends once its applications take this many bytes in the state.
 constexpr size_t kApplicationPageBytes = 16 * limits::kApplicationBytesMax;
 
 Index revision_of_application(const StateView& store, std::string_view name) {
@@ -123,7 +123,7 @@ Problem application_exists(const std::string& name, bool is_stored) {
                           "; convert them to an application with patronusctl app adopt " + name);
 }
 
-// nullopt if it is stored.
+// Fails unless the application is stored, as opposed to being implied by its tokens (catalogue.h).
 std::optional<Problem> check_stored(const StateView& store, const std::string& name) {
   if (store.registry().application(name) != nullptr) return std::nullopt;
   if (!find_application(store, name)) return no_such_application(name);
@@ -157,7 +157,8 @@ void check_history_budgets(json::Fields& in, const Registry& registry, const std
                                 format_size(registry.quota()));
 }
 
-// Changes `application`, which is new or the present one. Returns CheckedHosts::widening.
+// Applies `settings` to `application`, which is new or a copy of the stored one. Returns
+// CheckedHosts::widening.
 std::optional<Problem> take_settings(json::Fields& in, const View& node, const std::string& name,
                                      const contract::ApplicationSettings& settings,
                                      Application& application) {
@@ -184,7 +185,7 @@ std::optional<Problem> take_settings(json::Fields& in, const View& node, const s
   return checked.widening;
 }
 
-// Gives `token` the application's namespaces, and puts the secret into `shown`.
+// Limits `token` to the application's namespaces, and puts its new secret into `issued`.
 NamedToken issue_token(View& node, const Caller& caller, const Application& application, ApiToken token,
                        contract::ApplicationToken& issued, Now now) {
   token.created_wall_ms = node.cluster_stamp(now).wall_ms;
@@ -276,8 +277,8 @@ Step adopt_application(View& node, Call& call, Now now) {
   return write_application(node, call, *application, Index{});
 }
 
-// The token that the application's servers are taken to use. Of those that may write, it is one with the
-// application's name, or else one for all its namespaces; and of several the newest.
+// Guesses which token the application's servers use. Among the tokens that may write, prefers one with the
+// application's name, then one that covers all its namespaces, then the newest.
 const ApiToken* main_token(const StateView& store, const std::string& name,
                            const std::vector<std::string>& ids) {
   const auto rank_of = [&](const ApiToken& token) {

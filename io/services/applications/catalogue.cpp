@@ -59,7 +59,7 @@ Registry::ByName<Application> applications_of_tokens(const StateView& store) {
       ambiguous.insert(name);
     application.etcd_namespace = token.etcd_namespace;
   }
-  // An application has one namespace for etcd's API. If its tokens name several, it owns none of them.
+  // An application has only one etcd namespace. If its tokens refer to several, it owns none of them.
   for (const std::string_view name : ambiguous) all.find(name)->second.etcd_namespace.clear();
   return all;
 }

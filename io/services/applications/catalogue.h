@@ -1,4 +1,6 @@
-// All applications as clients see them: those that are stored, and those that consist of tokens alone.
+// Lists both kinds of application. A stored application has its own record in the state. An implied
+// application has no record: it consists of tokens with the same Redis name or etcd namespace, until an
+// administrator adopts (stores) it.
 #pragma once
 
 #include <optional>
@@ -13,9 +15,9 @@
 
 namespace patronus::api {
 
-// Those that nobody has adopted, as they would be stored. It looks at all tokens.
+// The implied applications, with the settings that adopting them would store. Scans all tokens.
 [[nodiscard]] Registry::ByName<Application> applications_of_tokens(const StateView& store);
-// Of either kind.
+// Finds a stored or an implied application.
 [[nodiscard]] std::optional<Application> find_application(const StateView& store, std::string_view name);
 
 // A token that is limited to namespaces sees only its own application.
@@ -25,7 +27,7 @@ namespace patronus::api {
 [[nodiscard]] std::optional<Problem> check_visible(const StateView& store, const Caller& caller,
                                                    const std::string& name);
 
-// With its present usage, and without its tokens.
+// The API representation, with current usage but without tokens.
 [[nodiscard]] contract::Application application_body(const StateView& store, const std::string& name,
                                                      const Application& application, Index revision);
 

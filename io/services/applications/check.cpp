@@ -1,4 +1,5 @@
-// Answers the load balancers of applications: whether a request may pass, who sent it, and where it goes.
+// Forward authentication for the load balancers of web applications: decides whether a request may pass, who
+// sent it, and which upstream servers get it.
 #include <algorithm>
 #include <array>
 #include <cstdlib>
@@ -29,20 +30,20 @@
 namespace patronus::api {
 namespace {
 
-// What an application learns about its user. Load balancers replace these headers in the client's request.
-// Remote-Groups and Remote-Username are missing on purpose: a load balancer that isn't configured for them
-// would pass on the client's.
+// The identity headers that load balancers overwrite in the client's request. Remote-Groups and
+// Remote-Username are omitted on purpose: a load balancer that isn't configured for them would forward the
+// client's own values.
 constexpr std::array<std::string_view, 4> kIdentity{"remote-user", "remote-email", "remote-role",
                                                     "remote-name"};
 
-// With these a client asks a framework to treat its request as one of another method.
+// Headers that make a web framework treat a request as if it had another method.
 constexpr std::array<std::string_view, 3> kMethodOverrides{"x-http-method-override", "x-http-method",
                                                            "x-method-override"};
-// As ?client=, for a load balancer that can put the client's address only into a header.
+// The value of ?client= for a load balancer that can send the client's address only in this header.
 constexpr std::string_view kClientInHeader = "x-real-ip";
 
-// A header that some applications could take for one that the load balancer has set. Servers for CGI, PHP and
-// Python read "Remote_Groups" and "Remote.Groups" as "Remote-Groups".
+// True for a header that an application could mistake for an identity header. CGI, PHP and Python servers
+// read "Remote_Groups" and "Remote.Groups" as "Remote-Groups".
 bool pretends_identity(const http::Header& header) {
   constexpr std::string_view kPrefix = "remote";
   const std::string_view name = header.name;
@@ -62,8 +63,8 @@ bool has_identity_header(const http::Request& request) {
                              [&](std::string_view name) { return request.header(name) != nullptr; });
 }
 
-// Browsers also send the cookie with requests of pages of other applications in the same domain. Those that
-// only open a page have no Origin.
+// Detects cross-origin requests: browsers also send the cookie for pages of other applications in the same
+// domain. Plain navigation has no Origin header, and passes.
 bool is_from_another_host(const http::Request& request, const std::string& host) {
   const std::string* origin = request.header("origin");
   // A browser repeats a password of Basic authentication by itself, as it does a cookie.
@@ -74,7 +75,7 @@ bool is_from_another_host(const http::Request& request, const std::string& host)
   return *origin != std::string(kHttpsScheme) + host;
 }
 
-// Where the browser returns to. Only a GET can be repeated.
+// The path that the browser returns to after the login. Only GET and HEAD requests can be repeated.
 std::string return_path(const http::Request& request) {
   const std::string* method = request.header("x-forwarded-method");
   const std::string* uri = request.header("x-forwarded-uri");
@@ -85,7 +86,7 @@ std::string return_path(const http::Request& request) {
   return is_short_return_path(path) ? path : "/";
 }
 
-// Load balancers pass a refusal on to the client. A person gets a page.
+// Load balancers forward a refusal to the client, so a browser that opens a page gets HTML instead of JSON.
 Step refusal(const View& node, const http::Request& request, const Problem& problem) {
   if (!opens_page(request)) return problem;
   const std::string title = problem.status == 403 ? "Access denied" : "Try again shortly";
@@ -98,31 +99,32 @@ Step refusal(const View& node, const http::Request& request, const Problem& prob
   return response;
 }
 
-// Cookie and Authorization are what the application may see of the client's own headers. So load balancers
-// only copy headers, and need no rules about cookies. `caller` is null for a visitor of a public path.
+// The response that lets a request pass. Its Cookie and Authorization headers are the client's, minus
+// Patronus's own credentials, so load balancers only copy headers and never parse cookies. `caller` is null
+// for an anonymous visitor of a public path.
 http::Response admission(const StateView& store, const http::Request& request, const Caller* caller) {
   http::Response response;
-  const auto tell = [&](std::string_view name, std::string_view value) {
+  const auto add_header = [&](std::string_view name, std::string_view value) {
     if (!value.empty()) response.headers.push_back({std::string(name), std::string(value)});
   };
   if (caller != nullptr) {
-    // The id, since an email address may change, and may later belong to another user.
-    tell("Remote-User", caller->user);
-    tell("Remote-Role", role_text(caller->role));
+    // Send the user id: an email address may change, and may later belong to another user.
+    add_header("Remote-User", caller->user);
+    add_header("Remote-Role", role_text(caller->role));
     if (caller->is_program()) {
       const ApiToken* token = store.api_token(caller->user);
-      tell("Remote-Name", token != nullptr ? token->name : std::string());
+      add_header("Remote-Name", token != nullptr ? token->name : std::string());
     } else if (const User* user = store.accounts().user(caller->user)) {
-      tell("Remote-Username", user->access.username);
-      tell("Remote-Email", user->email);
-      tell("Remote-Name", user->name);
-      tell("Remote-Groups", list_text(store.registry().groups_of(user->id), ","));
+      add_header("Remote-Username", user->access.username);
+      add_header("Remote-Email", user->email);
+      add_header("Remote-Name", user->name);
+      add_header("Remote-Groups", list_text(store.registry().groups_of(user->id), ","));
     }
   }
-  tell("X-Patronus-Pass", pass_of(caller));
-  tell("Cookie", auth::cookies_of_others(request));
+  add_header("X-Patronus-Pass", pass_of(caller));
+  add_header("Cookie", auth::cookies_of_others(request));
   const std::string* authorization = request.header("authorization");
-  if (authorization != nullptr && !auth::has_own_token(request)) tell("Authorization", *authorization);
+  if (authorization != nullptr && !auth::has_own_token(request)) add_header("Authorization", *authorization);
   return response;
 }
 
@@ -135,13 +137,14 @@ bool takes_personal_tokens(const View& node, const http::Request& request, const
   return !is_browser && node.state.registry().login_host(host) != nullptr;
 }
 
-// Only a browser that opens a page gets the cookie with which a login begins. That tells load balancers when
-// to redirect; scripts and programs can't log in, and need the 401. The page also redirects, for load
-// balancers that pass it on as it is.
+// The 401 response. Only a browser that opens a page gets the cookie that starts a login, and load balancers
+// redirect only when they see that cookie. Scripts and programs can't log in, and get a plain 401. The HTML
+// body also redirects, for load balancers that forward the response unchanged.
 Step ask_to_log_in(const View& node, const Call& call, const std::string& host) {
   const http::Request& request = call.request;
   const LiveSettings& settings = node.settings.values();
-  // A browser would send the token again after its login, and go round in circles.
+  // With a personal token, don't redirect: the browser would send the token again after the login, and loop
+  // forever.
   if (host.empty() || !opens_page(request) || auth::personal_token_of(request)) {
     Problem problem = call.unknown.value_or(unauthorized(
         "you are not logged in; open this URL in a browser, or send a token in the Authorization header"));
@@ -164,7 +167,7 @@ Step ask_to_log_in(const View& node, const Call& call, const std::string& host) 
                                       "the login page URL is not configured; an administrator can set it "
                                       "with patronusctl config set public_url URL"));
   }
-  // Tabs share an attempt, so that each can finish.
+  // All browser tabs share one attempt id, so that a login in one tab doesn't invalidate a login in another.
   const std::string attempt = auth::attempt_of(request).value_or(auth::new_id(node.crypto));
   const std::string url = std::string(kHttpsScheme) + host + return_path(request);
   // A browser keeps the #fragment of its link only if the redirect has none.
@@ -182,8 +185,8 @@ Step ask_to_log_in(const View& node, const Call& call, const std::string& host) 
   return response;
 }
 
-// A cookie of the previous cluster secret ends when that is retired. The login page replaces it without
-// asking the user.
+// A cookie that was signed with the previous cluster secret stops working when that secret is retired. A
+// redirect to the login page replaces it without asking the user.
 bool has_outdated_cookie(View& node, const http::Request& request, const std::string& host) {
   if (node.crypto.record().previous.empty() || !opens_page(request)) return false;
   return auth::application_sessions_of(request, host, node.crypto.active()).empty() &&
@@ -210,7 +213,8 @@ RequestFacts facts_of(const http::Request& request) {
   return facts;
 }
 
-// The record of a user's use that is due; nullopt if the state has a recent one.
+// Returns the write that updates when the user last used the application; nullopt if the stored time is
+// recent enough.
 std::optional<UseApplicationOp> due_use(View& node, const Caller& caller, const Visit& visit, Now now) {
   const std::string application(node.state.registry().application_at(visit.host));
   if (caller.is_program() || application.empty()) return std::nullopt;
@@ -251,7 +255,7 @@ std::optional<Problem> upstreams_problem(const View& node, const Call& call, con
   return std::nullopt;
 }
 
-// What keeps everybody out, also at a public path.
+// The errors that refuse a request regardless of the user, even at a public path.
 std::optional<Problem> request_problem(const View& node, const Call& call, const std::string& host) {
   const http::Request& request = call.request;
   if (std::ranges::any_of(request.all("x-forwarded-uri"), is_ambiguous_path)) {
@@ -269,8 +273,8 @@ std::optional<Problem> request_problem(const View& node, const Call& call, const
   return std::nullopt;
 }
 
-// The files for proxies that don't send ?client= also let clients forge the headers that the application
-// gets.
+// A check without ?client= comes from an outdated proxy configuration, which also lets clients forge the
+// headers that the application receives.
 std::optional<Problem> proxy_problem(View& node, const Call& call, const std::string& host, Now now) {
   if (call.request.param("client") != nullptr || call.request.header("x-forwarded-host") == nullptr)
     return std::nullopt;
@@ -288,7 +292,8 @@ std::optional<Problem> proxy_problem(View& node, const Call& call, const std::st
   return std::nullopt;
 }
 
-// No rule would apply there, so an application under a name that was forgotten would be open to all tokens.
+// Refuses API tokens at a host that belongs to no application. No login rule applies there, so a forgotten
+// host name would be open to every token.
 std::optional<Problem> unknown_host_problem(const StateView& store, const Call& call,
                                             const std::string& host) {
   const ApiToken* token = call.caller ? store.api_token(call.caller->user) : nullptr;
@@ -315,25 +320,25 @@ Step check(View& node, Call& call, Now now) {
   if (const auto problem = unknown_host_problem(node.state, call, host))
     return refusal(node, request, *problem);
   const LoginHost* stored = node.state.registry().login_host(host);
-  const bool tells_upstreams = asks_for_upstreams(request);
-  if (const auto problem = tells_upstreams ? upstreams_problem(node, call, stored) : std::nullopt)
+  const bool sends_upstreams = asks_for_upstreams(request);
+  if (const auto problem = sends_upstreams ? upstreams_problem(node, call, stored) : std::nullopt)
     return refusal(node, request, *problem);
 
   const Caller* caller = call.caller ? &*call.caller : nullptr;
   Decision decision = decide(node.state, visit, caller);
-  if (caller != nullptr && !decision.obstacle && is_from_another_host(request, host))
-    decision.obstacle =
+  if (caller != nullptr && !decision.denial && is_from_another_host(request, host))
+    decision.denial =
         Problem::forbidden("cross_origin", "this login can't be used for cross-origin requests");
   if (!decision.is_public) {
-    if (caller != nullptr ? has_outdated_cookie(node, request, host) : !decision.obstacle)
+    if (caller != nullptr ? has_outdated_cookie(node, request, host) : !decision.denial)
       return ask_to_log_in(node, call, host);
-    if (decision.obstacle) return refusal(node, request, *decision.obstacle);
+    if (decision.denial) return refusal(node, request, *decision.denial);
   }
-  if (decision.obstacle) caller = nullptr;
+  if (decision.denial) caller = nullptr;
   // A load balancer that only copies the headers of this response would leave the client's in place.
   if (caller == nullptr && has_identity_header(request)) return forged();
   http::Response response = admission(node.state, request, caller);
-  if (tells_upstreams && stored != nullptr)
+  if (sends_upstreams && stored != nullptr)
     response.headers.push_back({"X-Patronus-Upstreams", list_text(stored->upstreams, ",")});
   if (std::optional<UseApplicationOp> use =
           caller != nullptr ? due_use(node, *caller, visit, now) : std::nullopt)

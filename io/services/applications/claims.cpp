@@ -10,7 +10,7 @@
 namespace patronus::api {
 namespace {
 
-// ".etcd" or "-15" may follow.
+// Leaves space for the suffix ".etcd" or "-15" in the application's namespaces.
 constexpr size_t kApplicationNameBytesMax = limits::kNamespaceBytesMax - 5;
 
 // The name of another application that has this namespace; empty if there is none.
@@ -24,7 +24,7 @@ std::string other_owner(const Registry& registry, const Registry::ByName<Applica
   return {};
 }
 
-// What uses the namespace; empty if nothing does.
+// Describes how the namespace is in use, as the end of a sentence; empty if it is unused.
 std::string use_of(const StateView& store, const std::string& name, const std::string& ns) {
   const Registry& registry = store.registry();
   if (store.kv().count(ns) > 0) return "already contains keys";
@@ -59,8 +59,8 @@ std::optional<Problem> check_namespaces(const StateView& store, const std::strin
   for (const std::string& ns : application.namespaces(name)) {
     if (registry.owner_of(ns) == name) continue;
     store.meter().add(2 * registry.tokens().size() * limits::kLookedKeyWork);
-    if (const auto fault = namespace_fault(ns))
-      return Problem::invalid("bad_namespace", name + " would require namespace " + ns + ", but " + *fault);
+    if (const auto error = namespace_fault(ns))
+      return Problem::invalid("bad_namespace", name + " would require namespace " + ns + ", but " + *error);
     if (const std::string owner = other_owner(registry, of_tokens, name, ns); !owner.empty()) {
       return Problem::conflict("name_overlaps", "namespace " + ns + " belongs to application " + owner +
                                                     ", so the two would share keys");

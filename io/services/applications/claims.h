@@ -15,8 +15,8 @@ namespace patronus::api {
 [[nodiscard]] std::optional<std::string> application_name_error(const std::string& name);
 
 enum class Claim : uint8_t {
-  kUnused,  // its new namespaces must have no keys, settings or tokens
-  kInUse,   // they may have them, unless they are another application's
+  kUnused,  // the application's new namespaces must have no keys, settings or tokens
+  kInUse,   // the namespaces may be in use, unless another application owns them
 };
 
 // Checks the namespaces that the application doesn't own yet.

@@ -21,7 +21,7 @@ std::string alternatives_text(const std::vector<std::string>& items) {
   return text;
 }
 
-// The networks aren't named, since the client may be anybody.
+// The message doesn't list the allowed networks, because the client may be anonymous.
 Problem unmet_condition(RuleSpan rules, const RequestFacts& facts) {
   std::vector<std::string> methods;
   for (const LoginRule* rule : rules) {
@@ -72,7 +72,7 @@ std::optional<Problem> rule_problem(const StateView& store, const LoginRule& rul
   return rule.conditions.needs_factor ? lack_of_factor(store, caller) : std::nullopt;
 }
 
-// `rules` are those of one path, of which a request must satisfy one.
+// `rules` all have the same path. A request must satisfy at least one of them.
 std::optional<Problem> path_problem(const StateView& store, RuleSpan rules, const RequestFacts& facts,
                                     const Caller* caller) {
   std::optional<Problem> first;
@@ -116,14 +116,14 @@ Decision decide(const StateView& store, const Visit& visit, const Caller* caller
   const PathRules rules = rules_of_visit(store, visit);
   Decision decision{rules.is_public,
                     caller != nullptr ? host_problem(store, visit.host, *caller) : std::nullopt};
-  for (auto first = rules.required.begin(); first != rules.required.end() && !decision.obstacle;) {
+  for (auto first = rules.required.begin(); first != rules.required.end() && !decision.denial;) {
     const auto end = std::find_if(first, rules.required.end(),
                                   [&](const LoginRule* rule) { return rule->path != (*first)->path; });
-    decision.obstacle = path_problem(store, {first, end}, visit.facts, caller);
+    decision.denial = path_problem(store, {first, end}, visit.facts, caller);
     first = end;
   }
-  if (!decision.obstacle && visit.own_rule && caller != nullptr)
-    decision.obstacle = rule_problem(store, *visit.own_rule, *caller);
+  if (!decision.denial && visit.own_rule && caller != nullptr)
+    decision.denial = rule_problem(store, *visit.own_rule, *caller);
   return decision;
 }
 
@@ -132,8 +132,8 @@ Checked<std::optional<LoginRule>> rule_of_balancer(const std::string* role, cons
   if (!least)
     return Problem::bad_request("bad_parameter",
                                 "role must be member, viewer, operator or admin, not '" + *role + "'");
-  if (const auto fault = group == nullptr ? std::nullopt : group_name_fault(*group))
-    return Problem::bad_request("bad_parameter", "invalid group '" + *group + "': " + *fault);
+  if (const auto error = group == nullptr ? std::nullopt : group_name_fault(*group))
+    return Problem::bad_request("bad_parameter", "invalid group '" + *group + "': " + *error);
   std::optional<LoginRule> rule;
   if (role != nullptr || group != nullptr)
     rule = {"/", false, *least, group != nullptr ? std::vector{*group} : std::vector<std::string>{}};

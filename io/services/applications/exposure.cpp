@@ -8,13 +8,13 @@
 namespace patronus::api {
 namespace {
 
-// Another load balancer than ours may send all hosts without upstreams to one server.
+// A third-party load balancer may send all hosts without upstreams to the same server.
 bool may_share_a_server(const LoginHost& host, const LoginHost& other) {
   return host.upstreams.empty() || other.upstreams.empty() ||
          std::ranges::find_first_of(host.upstreams, other.upstreams) != host.upstreams.end();
 }
 
-// A rule of `other` that keeps somebody out, at a path for which `host` has none. Null if there is none.
+// Finds a restricting rule of `other` for a path that `host` doesn't restrict. Null if there is none.
 const LoginRule* missing_rule(const LoginHost& host, const LoginHost& other) {
   const auto found = std::ranges::find_if(other.rules, [&](const LoginRule& rule) {
     const auto is_plain = [](const LoginRule& candidate) {

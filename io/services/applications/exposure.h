@@ -9,11 +9,12 @@
 
 namespace patronus::api {
 
-// In words, each with its remedy. `application` has this name, or is about to get it.
+// Returns one warning per finding, including how to fix it. The application need not be stored yet.
 [[nodiscard]] std::vector<std::string> exposures_of(const StateView& store, const std::string& name,
                                                     const Application& application);
 
-// Those that admit somebody whom their enclosing rule refuses, although no administrator has said so.
+// The login rules that admit somebody whom the rule for a parent path refuses, unless an administrator has
+// confirmed that with --widen.
 [[nodiscard]] std::vector<contract::WiderRule> wider_rules_of(const StateView& store, const std::string& name,
                                                               const Application& application);
 

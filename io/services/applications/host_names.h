@@ -1,4 +1,4 @@
-// Finds hosts whose spelling isn't the stored one.
+// Looks up host names that are spelled differently from their stored form.
 #pragma once
 
 #include <string_view>
@@ -9,7 +9,7 @@
 
 namespace patronus::api {
 
-// The host of the setting public_url, as in a URL. Empty if that isn't set. Valid as long as the settings.
+// The host (and port) of the setting public_url; empty if that isn't set. The result points into `settings`.
 [[nodiscard]] std::string_view dashboard_host(const LiveSettings& settings);
 
 // An application's host whose name is in `text`: in any case, with any port or a final dot, or as part of a

@@ -61,7 +61,8 @@ std::vector<Network> checked_networks(json::Fields& in, const std::vector<std::s
   return networks;
 }
 
-// A group that the present rules name stays valid, so that they can be sent back.
+// A group that the current rules already use is always accepted, so that a client can send the rules back
+// unchanged.
 std::vector<std::string> checked_groups(json::Fields& in, const StateView& store,
                                         const std::vector<std::string>& inputs,
                                         const std::vector<LoginRule>& present) {
@@ -70,8 +71,8 @@ std::vector<std::string> checked_groups(json::Fields& in, const StateView& store
     std::string group = without_stray_spaces(typed);
     const auto names_it = [&](const LoginRule& rule) { return std::ranges::count(rule.groups, group) > 0; };
     if (in.errors().empty() && std::ranges::none_of(present, names_it)) {
-      const std::optional<std::string> fault = group_name_fault(group);
-      if (const auto reason = fault ? "is invalid: " + *fault : unknown_group(store, group))
+      const std::optional<std::string> error = group_name_fault(group);
+      if (const auto reason = error ? "is invalid: " + *error : unknown_group(store, group))
         refuse_item(in, "group", typed, *reason);
     }
     add_if_missing(groups, std::move(group));
@@ -85,7 +86,7 @@ RuleChange checked_options(json::Fields& in, const StateView& store, const contr
                     .is_public = input.is_public,
                     .needs_factor = input.second_factor,
                     .may_widen = input.widen};
-  if (const auto fault = normalize_rule_path(change.path)) refuse_item(in, "path", input.path, *fault);
+  if (const auto error = normalize_rule_path(change.path)) refuse_item(in, "path", input.path, *error);
   if (input.role) change.role = role_of(*input.role);
   if (input.groups) change.groups = checked_groups(in, store, *input.groups, present);
   if (input.methods) change.methods = checked_methods(in, *input.methods);
@@ -109,7 +110,8 @@ void check_together(json::Fields& in, const std::vector<LoginRule>& rules) {
   }
 }
 
-// A new host begins with the rules of the first one, so that it is no more open.
+// By default, a new host inherits the rules of the application's first host, so that it is not less
+// protected.
 ChangedRules rules_of_host(json::Fields& in, const StateView& store, const Application* application,
                            const contract::LoginHost& input) {
   std::string source = input.rules_from.empty() ? input.host : input.rules_from;
@@ -125,12 +127,12 @@ ChangedRules rules_of_host(json::Fields& in, const StateView& store, const Appli
   if (!input.rules_from.empty() && found == hosts.end())
     refuse_item(in, "rules_from", input.rules_from, "is not an existing host of this application");
   if (!input.rules_from.empty() || !input.rules) return {present};
-  std::vector<RuleChange> wishes;
+  std::vector<RuleChange> changes;
   for (const contract::LoginRule& rule : *input.rules)
-    wishes.push_back(checked_options(in, store, rule, present));
+    changes.push_back(checked_options(in, store, rule, present));
   if (!in.errors().empty()) return {};
-  store.meter().add(wishes.size() * (1 + present.size()) * limits::kRedisFindWork);
-  ChangedRules changed = change_rules(present, std::move(wishes));
+  store.meter().add(changes.size() * (1 + present.size()) * limits::kRedisFindWork);
+  ChangedRules changed = change_rules(present, std::move(changes));
   check_together(in, changed.rules);
   for (LoginRule& rule : changed.rules) rule.is_widened &= store.version() >= protocol::kClosedAccess;
   return changed;
@@ -145,18 +147,19 @@ Problem widening_problem(const std::string& host, const Widening& widening) {
                                               "; if you mean to widen access, add --widen (widen)");
 }
 
-// Why the application can't have this host, whose spelling is valid.
+// Returns why the application can't have this host, whose syntax is already checked; nullopt if it can.
 std::optional<std::string> host_conflict(const View& node, const std::string& name, const LoginHost& host) {
   const Registry& registry = node.state.registry();
   const std::string host_name = host.host.substr(0, host.host.find(':'));
-  // HAProxy doesn't ask the nodes about these, so the dashboard can always be reached there.
+  // HAProxy always routes localhost and IP addresses to the dashboard, so that it stays reachable.
   if (!host.upstreams.empty() &&
       (host_name == "localhost" || host_name.find_first_not_of("0123456789._-") == std::string::npos))
     return "can't have upstreams because it is reserved for the dashboard; use a name such as wiki.localhost";
   if (registry.application_at(host.host) == name) return std::nullopt;
   if (host.host == dashboard_host(node.settings.values()))
     return "is used by the dashboard (public_url); an application needs its own host";
-  // Some load balancers believe the port that a client names, which would let it choose the rules.
+  // Some load balancers trust the port in a client's Host header. With two applications on one host name, a
+  // client could choose whose rules apply.
   const LoginHost* similar = host_named_in(node.state, host_name);
   const std::string owner(similar != nullptr ? registry.application_at(similar->host) : "");
   if (owner.empty() || owner == name) return std::nullopt;

@@ -1,4 +1,4 @@
-// The hosts of an application with their login rules, as requests and responses have them.
+// Converts an application's hosts and login rules between their API form and their stored form.
 #pragma once
 
 #include <optional>
@@ -15,9 +15,9 @@ namespace patronus::api {
 
 struct CheckedHosts {
   std::vector<LoginHost> hosts = {};     // as they are stored
-  std::optional<Problem> widening = {};  // the refusal of a rule that admits somebody new, and doesn't say so
+  std::optional<Problem> widening = {};  // set if a rule widens access, and the request hasn't confirmed that
 };
-// For the application `name`. It adds an error to `in` for each mistake.
+// Validates the hosts for the application `name`, and adds an error to `in` for each invalid value.
 [[nodiscard]] CheckedHosts check_hosts(json::Fields& in, const View& node, const std::string& name,
                                        const std::vector<contract::LoginHost>& inputs);
 

@@ -20,13 +20,13 @@
 namespace patronus::api {
 namespace {
 
-constexpr size_t kScannedKeysMax = 2'000'000;  // of one request, in equal parts for its namespaces
+constexpr size_t kScannedKeysMax = 2'000'000;  // per request, divided equally among the namespaces
 constexpr size_t kScanStepKeys = 10'000;
 constexpr size_t kScanItems = 20;
 
 struct Scan {
   Caller caller;
-  std::vector<std::string> namespaces = {};  // that are left; the last one is next
+  std::vector<std::string> namespaces = {};  // not fully scanned yet; the last one is being scanned
   std::string next_key = {};
   size_t examined_here = 0;
   size_t examined_max = 0;  // in one namespace

@@ -26,9 +26,9 @@ bool is_short_return_path(std::string_view path) {
   return as_query_value(path).size() <= limits::kReturnPathBytesMax;
 }
 
-std::string host_cookie(std::string_view name, std::string value, Duration life) {
+std::string host_cookie(std::string_view name, std::string value, Duration lifetime) {
   return auth::set_cookie({std::string(name), std::move(value), "/",
-                           std::chrono::duration_cast<std::chrono::seconds>(life), true, true});
+                           std::chrono::duration_cast<std::chrono::seconds>(lifetime), true, true});
 }
 
 bool opens_page(const http::Request& request) {

@@ -1,5 +1,4 @@
-// What the routes of applications' logins share: the host that a request is for, its cookies, and the small
-// pages that people see there.
+// Helpers for the login routes of web applications: the request's host, cookies, and small HTML pages.
 #pragma once
 
 #include <string>
@@ -16,15 +15,15 @@ inline constexpr std::string_view kHttpsScheme = "https://";
 
 // As application_host() of access.h, with this node's settings and applications.
 [[nodiscard]] std::string application_host(const View& node, const http::Request& request);
-// For a path below /_patronus that is requested at another host than an application's.
+// The error for a /_patronus path that is requested at a host that belongs to no application.
 [[nodiscard]] Problem no_application();
 
-// Encoded as the value of a parameter, and as short as that can be.
+// Percent-encodes `text` for a query parameter, escaping as few characters as possible.
 [[nodiscard]] std::string as_query_value(std::string_view text);
-// Whether the addresses of a login have space for this path and query.
+// True if this path and query are short enough to be carried in the login URLs.
 [[nodiscard]] bool is_short_return_path(std::string_view path);
-// The value of Set-Cookie. A life of zero deletes the cookie.
-[[nodiscard]] std::string host_cookie(std::string_view name, std::string value, Duration life);
+// The value of a Set-Cookie header. A lifetime of zero deletes the cookie.
+[[nodiscard]] std::string host_cookie(std::string_view name, std::string value, Duration lifetime);
 
 // True if a browser opens a page, and false for scripts and programs.
 [[nodiscard]] bool opens_page(const http::Request& request);

@@ -44,8 +44,8 @@ std::string_view take_segment(std::string_view& path) {
 
 bool is_control(char c) { return static_cast<unsigned char>(c) < ' '; }
 
-// For a text that begins with a segment. Programs may drop blanks and control characters, or end the name at
-// one. But none makes ".." of a name such as "...And_More".
+// True if some server might read the first segment of `text` as "..". Servers may drop spaces and control
+// characters, or cut the name at one. But no server reads a name such as "...And_More" as "..".
 bool may_be_parent(std::string_view text) {
   const auto end =
       std::ranges::find_if(text, [](char c) { return c != '.' && c != ' ' && c != '+' && !is_control(c); });
@@ -81,10 +81,11 @@ bool may_climb(std::string_view path) {
   return false;
 }
 
-// The beginning of a path that all programs split in the same way, folded.
+// The leading segments of a path that all servers parse in the same way, normalised with folded().
 struct Reading {
   std::vector<std::string> segments;
-  // If programs disagree from some point on: the text of that segment before this point. Anything may follow.
+  // Set if servers may parse the rest of the path differently: the unambiguous start of the next segment.
+  // Anything may follow it.
   std::optional<std::string> unclear;
 };
 

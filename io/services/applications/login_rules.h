@@ -1,7 +1,7 @@
-// Which of a host's login rules apply to a request. The node doesn't know how the application reads a path:
-// "/%61dmin", "/ADMIN", "/admin;x", "/index.php/admin" and "/admin.json" are all "/admin" for some. So a rule
-// that lets more people in counts only for its exact spelling, and a rule that lets fewer in counts for every
-// spelling that may mean it.
+// Selects the login rules that apply to a request. The node doesn't know how the application parses a path:
+// some treat "/%61dmin", "/ADMIN", "/admin;x", "/index.php/admin" and "/admin.json" all as "/admin". So a
+// rule that widens access matches only its exact spelling, and a rule that restricts access matches every
+// spelling that might mean its path.
 #pragma once
 
 #include <optional>
@@ -14,22 +14,22 @@
 
 namespace patronus::api {
 
-// What the conditions of rules look at.
+// The properties of a request that the conditions of rules test.
 struct RequestFacts {
-  // The request's own, and those that it asks the application to use instead. Empty: unknown.
+  // The request's method, plus any in override headers such as X-HTTP-Method-Override. Empty if unknown.
   std::vector<std::string> methods = {};
   std::optional<Network> client = {};
 };
 
-// What is unknown meets no condition.
+// An unknown address or method fails every condition on it.
 [[nodiscard]] bool is_from_its_networks(const LoginRule& rule, const RequestFacts& facts);
 [[nodiscard]] bool meets_conditions(const LoginRule& rule, const RequestFacts& facts);
 
 struct PathRules {
   bool is_public = false;
-  // Those of one path follow each other, and a request must satisfy one of each path. None of them is a
-  // public rule whose conditions it meets. At a public path they decide whether the application is told who
-  // the user is.
+  // Grouped by path. A request must satisfy at least one rule of each path. Public rules whose conditions the
+  // request meets are not included. At a public path, these rules only decide whether the application
+  // receives the user's identity.
   std::vector<const LoginRule*> required;
 };
 
@@ -37,8 +37,8 @@ struct PathRules {
 [[nodiscard]] PathRules rules_for(const std::vector<LoginRule>& rules, std::string_view uri,
                                   const RequestFacts& facts = {});
 
-// Whether the application may read the path as another one than the load balancer, which may have chosen the
-// least role for it: "/x/../admin", or "/;x/admin" in Java. Browsers send no such paths.
+// True if the application and the load balancer might resolve the path differently, as with "/x/../admin", or
+// "/;x/admin" in Java. The load balancer could then require too low a role. Browsers never send such paths.
 [[nodiscard]] bool is_ambiguous_path(std::string_view uri);
 
 }  // namespace patronus::api

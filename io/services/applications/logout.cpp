@@ -41,9 +41,8 @@ http::Response logged_out(const std::string& title, const std::string& text) {
   return response;
 }
 
-// Whether the user or a page of this application asks for the logout. Browsers also send the cookie if
-// another site sends the user here, if a text of the application has an image with this address, or if they
-// prefetch a link.
+// True if the user or a page of this application requested the logout. Browsers also send the cookie when
+// another site links here, when user content embeds this URL as an image, and when they prefetch a link.
 bool is_wanted_logout(const http::Request& request, const std::string& host) {
   if (request.header("sec-purpose") != nullptr || request.header("purpose") != nullptr) return false;
   if (const std::string* site = request.header("sec-fetch-site")) {
@@ -58,7 +57,7 @@ bool is_wanted_logout(const http::Request& request, const std::string& host) {
   return referrer == nullptr || referrer->starts_with(own + "/");
 }
 
-// A session may always end itself, so the write has no authority. `ids` is not empty.
+// Any session may end itself, so the write needs no permission check. `ids` must not be empty.
 Step end_application_sessions(std::vector<std::string> ids) {
   ClientWrite write;
   write.op = AccountOp{EndSessionsOp{"", ids.back(), ""}};

@@ -33,7 +33,7 @@ contract::PersonalToken personal_token_body(const PersonalToken& token, const Re
   return body;
 }
 
-// At any path that needs a login.
+// True if the caller may access at least one of the application's paths.
 bool admits_anywhere(const StateView& store, const Application& application, const Caller& caller) {
   return std::ranges::any_of(application.hosts, [&](const LoginHost& host) {
     store.meter().add(host.rules.size() * limits::kLookedKeyWork);
@@ -55,7 +55,8 @@ Step list_personal_tokens(AccountService& node, Call& call, Now) {
   return respond_with(list);
 }
 
-// The error is the same for an application that doesn't admit the user, so that a member learns no names.
+// An unknown application and a forbidden one give the same error, so that a member can't discover application
+// names.
 std::vector<ChosenApplication> chosen_applications(json::Fields& in, const StateView& store,
                                                    const Caller& caller,
                                                    const std::vector<std::string>& names) {

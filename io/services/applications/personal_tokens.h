@@ -1,4 +1,4 @@
-// A user's personal tokens, as responses have them.
+// The API representation of a user's personal tokens.
 #pragma once
 
 #include <vector>

@@ -23,9 +23,9 @@ constexpr std::string_view kAnonymousPass = "anonymous";
 constexpr std::string_view kSessionPass = "session:";
 constexpr std::string_view kPersonalPass = "personal:";
 constexpr std::string_view kProgramPass = "token:";
-// Stands for a missing word.
-constexpr std::string_view kNoWord = "-";
-// Instead of a role: the cluster has named the connection's upstream.
+// The placeholder for a missing field in a line of the request.
+constexpr std::string_view kMissingField = "-";
+// In the role field, this means that the check chose the connection's upstream server.
 constexpr std::string_view kRouted = "routed";
 
 struct Recheck {
@@ -49,12 +49,12 @@ std::string_view take_until(std::string_view& text, char separator) {
 
 std::optional<OpenConnection> connection_in(std::string_view line) {
   std::array<std::string_view, 7> fields;
-  for (std::string_view& word : fields) word = take_until(line, ' ');
-  const auto& [pass, host, methods, client, role_word, group_word, path] = fields;
-  const std::string role(role_word);
-  const std::string group(group_word);
-  const auto rule = rule_of_balancer(role == kNoWord || role == kRouted ? nullptr : &role,
-                                     group == kNoWord ? nullptr : &group);
+  for (std::string_view& field : fields) field = take_until(line, ' ');
+  const auto& [pass, host, methods, client, role_field, group_field, path] = fields;
+  const std::string role(role_field);
+  const std::string group(group_field);
+  const auto rule = rule_of_balancer(role == kMissingField || role == kRouted ? nullptr : &role,
+                                     group == kMissingField ? nullptr : &group);
   if (path.empty() || !line.empty() || !rule.ok()) return std::nullopt;
   return OpenConnection{
       pass,
@@ -62,12 +62,12 @@ std::optional<OpenConnection> connection_in(std::string_view line) {
       {host_in_url(host).value_or(""), path, {list_items(methods), parse_ip(client)}, *rule}};
 }
 
-Identification holder_of(View& node, std::string_view pass, Now now) {
+Identification identify_pass(View& node, std::string_view pass, Now now) {
   const std::string id(pass.substr(pass.find(':') + 1));
   if (pass == kAnonymousPass) return Nobody{};
   if (pass.starts_with(kSessionPass)) return node.gateway.identify(shown::Sessions{{&id, 1}}, now, true);
   if (pass.starts_with(kPersonalPass)) return node.gateway.identify(shown::PersonalToken{id}, now, true);
-  // A node of a later release may have made it.
+  // A node of a later release may have issued a kind of pass that this node doesn't know.
   if (!pass.starts_with(kProgramPass)) return CannotVouch{};
   const ApiToken* token = node.state.api_token(id);
   if (token == nullptr) return Nobody{};
@@ -75,9 +75,9 @@ Identification holder_of(View& node, std::string_view pass, Now now) {
   return node.gateway.confirm(program, now) ? Identification(program) : Nobody{};
 }
 
-// In doubt a connection stays.
+// If this node can't tell, the connection stays open.
 bool must_end(View& node, const OpenConnection& connection, Now now) {
-  const Identification who = holder_of(node, connection.pass, now);
+  const Identification who = identify_pass(node, connection.pass, now);
   if (std::holds_alternative<CannotVouch>(who)) return false;
   const Registry& registry = node.state.registry();
   const std::string& host = connection.visit.host;
@@ -85,8 +85,8 @@ bool must_end(View& node, const OpenConnection& connection, Now now) {
   const auto* caller = std::get_if<Caller>(&who);
   const Decision decision = decide(node.state, connection.visit, caller);
   if (connection.pass == kAnonymousPass) return !decision.is_public;
-  // Also at a public path, since the application still takes the connection for that user's.
-  if (caller == nullptr || caller->lacks_factor || decision.obstacle) return true;
+  // This applies at a public path too, because the application still attributes the connection to that user.
+  if (caller == nullptr || caller->lacks_factor || decision.denial) return true;
   if (!caller->is_program() && !is_application_host(node.settings.values(), registry, host)) return true;
   if (!caller->was_seen_lately) node.gateway.keep_alive(*caller);
   return false;

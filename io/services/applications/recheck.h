@@ -1,5 +1,6 @@
 // A load balancer checks a request only once, but a WebSocket or an event stream lasts for hours. So the
-// check returns a pass, by which the shipped HAProxy asks whether the connection may stay open.
+// check returns a pass: a text that identifies the caller. The bundled HAProxy sends the pass back
+// periodically, to ask whether the connection may stay open.
 #pragma once
 
 #include <optional>
@@ -11,7 +12,8 @@
 
 namespace patronus::api {
 
-// The id of the session or token, which is no secret. `caller` is null for a visitor of a public path.
+// A pass contains the id of the session or token, which is not a secret. `caller` is null for an anonymous
+// visitor of a public path.
 [[nodiscard]] std::string pass_of(const Caller* caller);
 
 // An error unless the request comes from a trusted proxy.

@@ -27,14 +27,15 @@ Alternatives rules_around(const std::vector<LoginRule>& rules, std::string_view 
   return {};
 }
 
-// An empty list allows everything.
+// True if each item of `some` is covered by an item of `all`. An empty list stands for "everything".
 bool is_part_of(const auto& some, const auto& all, const auto& covers) {
   return all.empty() || (!some.empty() && std::ranges::all_of(some, [&](const auto& item) {
            return std::ranges::any_of(all, [&](const auto& other) { return covers(other, item); });
          }));
 }
 
-// Whether `wide` admits every request that `rule` admits, whoever joins a group later. `rule` needs a login.
+// True if `wide` admits every request that `rule` admits, however group memberships change. `rule` must not
+// be public.
 bool admits_all_of(const LoginRule& wide, const LoginRule& rule) {
   const LoginConditions& outer = wide.conditions;
   const LoginConditions& inner = rule.conditions;
@@ -55,7 +56,8 @@ const LoginRule* narrower_among(Alternatives others, const LoginRule& rule) {
   return others.empty() || rule.is_public || std::ranges::any_of(others, admits) ? nullptr : &others.front();
 }
 
-// Rules for other spellings of the path apply too, and a rule for the path itself would end that.
+// Finds a current rule that applies at the path of `rule` and is stricter. That includes rules for other
+// spellings of the path, which `rule` would override.
 const LoginRule* narrower_so_far(const std::vector<LoginRule>& present, const LoginRule& rule) {
   const PathRules applying = rules_for(present, rule.path);
   for (const LoginRule* required : applying.required) {
@@ -82,7 +84,8 @@ LoginRule completed(const RuleChange& change, const LoginRule& audience, const L
            change.needs_factor.value_or(conditions.needs_factor && !change.is_public)}};
 }
 
-// A path below a public one is for those who may open the rest of the application.
+// The rule from which a new rule inherits its role and groups: `model`, or if that is public, the nearest
+// enclosing rule that requires a login.
 LoginRule audience_of(const LoginRule& model, const std::vector<LoginRule>& rules) {
   const LoginRule* audience = &model;
   for (Alternatives around(&model, 1); audience->is_public && !around.empty();) {
@@ -93,7 +96,8 @@ LoginRule audience_of(const LoginRule& model, const std::vector<LoginRule>& rule
   return *audience;
 }
 
-// The rules that the wish may mean, the likeliest first. `settled` has the rules for shorter paths.
+// The complete rules that `change` may mean, the most likely first. `settled` has the new rules for shorter
+// paths.
 std::vector<LoginRule> readings_of(const RuleChange& change, bool is_alone,
                                    const std::vector<LoginRule>& present,
                                    const std::vector<LoginRule>& settled) {
@@ -110,7 +114,7 @@ std::vector<LoginRule> readings_of(const RuleChange& change, bool is_alone,
   if (is_alone) {
     for (const LoginRule& rule : own) add(rule, rule.conditions);
   }
-  // A further rule for a path is another way in for the same people.
+  // An additional rule for a path gives the same users another way to access it.
   const auto sibling = std::ranges::find(own, false, &LoginRule::is_public);
   for (const LoginRule& rule : change.is_public ? Alternatives() : rules_around(settled, change.path))
     add(sibling != own.end() ? *sibling : rule, rule.conditions);
@@ -118,7 +122,8 @@ std::vector<LoginRule> readings_of(const RuleChange& change, bool is_alone,
   return readings;
 }
 
-// Those that decide at the path, as its own. Without a rule, any user may log in.
+// The rules in effect at `path`, copied with that path. If no rule applies, the result admits any logged-in
+// user.
 std::vector<LoginRule> rules_deciding(const std::vector<LoginRule>& rules, const std::string& path) {
   const Alternatives own = rules_at(rules, path);
   std::vector deciding(std::from_range, own.empty() ? rules_around(rules, path) : own);
@@ -163,11 +168,11 @@ const LoginRule* narrower_enclosing(const std::vector<LoginRule>& rules, const L
   return narrower_among(rules_around(rules, rule.path), rule);
 }
 
-ChangedRules change_rules(const std::vector<LoginRule>& present, std::vector<RuleChange> wishes) {
-  std::ranges::stable_sort(wishes, {}, &RuleChange::path);
+ChangedRules change_rules(const std::vector<LoginRule>& present, std::vector<RuleChange> changes) {
+  std::ranges::stable_sort(changes, {}, &RuleChange::path);
   ChangedRules changed;
   std::vector<LoginRule>& rules = changed.rules;
-  for (const RuleChange& change : wishes) {
+  for (const RuleChange& change : changes) {
     const Alternatives own = rules_at(present, change.path);
     const auto narrower_than = [&](const LoginRule& rule) -> const LoginRule* {
       if (rule.is_public || std::ranges::count(own, rule) > 0) return nullptr;
@@ -175,7 +180,7 @@ ChangedRules change_rules(const std::vector<LoginRule>& present, std::vector<Rul
       const bool has_login = std::ranges::count(own, false, &LoginRule::is_public) > 0;
       return so_far != nullptr || has_login ? so_far : narrower_enclosing(rules, rule);
     };
-    const bool is_alone = std::ranges::count(wishes, change.path, &RuleChange::path) == 1;
+    const bool is_alone = std::ranges::count(changes, change.path, &RuleChange::path) == 1;
     const std::vector<LoginRule> readings = readings_of(change, is_alone, present, rules);
     const auto safe = std::ranges::find(readings, nullptr, narrower_than);
     LoginRule rule = safe != readings.end() ? *safe : readings.front();

@@ -1,5 +1,6 @@
-// Adding a restriction must never give access. So a rule takes what a request leaves out from the rule that
-// has applied so far, and a rule that admits anybody new needs the word of an administrator.
+// Applies changes to the login rules of a host. Adding a restriction must never grant access. So a new rule
+// inherits omitted fields from the rule that applied before, and a rule that admits anyone new (a widening)
+// needs an administrator's confirmation.
 #pragma once
 
 #include <optional>
@@ -10,7 +11,7 @@
 
 namespace patronus::api {
 
-// A rule as a request has it, with valid values. nullopt: the request doesn't say.
+// A validated rule from a request. nullopt means that the request omits the field.
 struct RuleChange {
   std::string path;
   bool is_public = false;
@@ -24,24 +25,25 @@ struct RuleChange {
 
 struct Widening {
   LoginRule rule;
-  LoginRule refusing;  // whom the other would admit
+  LoginRule refusing;  // refuses somebody whom `rule` would admit
 };
 
 struct ChangedRules {
   std::vector<LoginRule> rules = {};      // in the order of their paths
-  std::optional<Widening> widening = {};  // the first one that its wish doesn't allow
+  std::optional<Widening> widening = {};  // the first widening without RuleChange::may_widen
 };
 
-// `wishes` are all rules that the host shall have instead of `present`.
+// `changes` lists all rules that the host should have; they replace `present`.
 [[nodiscard]] ChangedRules change_rules(const std::vector<LoginRule>& present,
-                                        std::vector<RuleChange> wishes);
+                                        std::vector<RuleChange> changes);
 
 // A rule for a shorter path that refuses somebody whom `rule` admits; null if there is none, or if `rule` is
 // public. `rules` are in the order of their paths.
 [[nodiscard]] const LoginRule* narrower_enclosing(const std::vector<LoginRule>& rules, const LoginRule& rule);
 
-// For a restore: `rules`, but at each path where `later` refuses somebody whom they admit, those of `later`.
-// Where `later` also admits somebody new and isn't trusted, nobody is admitted. nullopt if nothing changes.
+// For a restore: returns `rules`, except that `later` wins at each path where it is stricter. If `later` also
+// admits somebody new at such a path and `is_trusted` is false, that path admits nobody. nullopt if nothing
+// changes.
 [[nodiscard]] std::optional<std::vector<LoginRule>> narrowed_rules(const std::vector<LoginRule>& rules,
                                                                    const std::vector<LoginRule>& later,
                                                                    bool is_trusted);

@@ -34,7 +34,7 @@ Step after_recording(const StateView& store, const std::string& key, Index step,
     return then(now);
   ClientWrite write;
   write.op = settings_batch(kJoinNamespace, key, std::to_string(step.value), std::nullopt);
-  // After a failure, the agent's next request tells it again.
+  // If the write fails, the agent reports the step again with its next request.
   return Write{std::move(write),
                [next = std::move(then)](const WriteResult&, Now later) { return next(later); }};
 }

@@ -1,5 +1,6 @@
-// The latest replacement of the CA, and who has completed its step, as the state holds them in
-// kJoinNamespace.
+// The records in kJoinNamespace about the latest replacement of the CA. A replacement has several steps, each
+// identified by the revision that began it. The agent of each load balancer and site records which step it
+// has completed.
 #pragma once
 
 #include <functional>
@@ -18,13 +19,14 @@ inline constexpr Version kAuthorityChanges = 5;
 namespace patronus::api {
 
 inline constexpr std::string_view kAuthorityChangeKey = "authority-change";
-// A load balancer's name or a site's id follows. The value is AuthorityChange::revision, in decimal digits.
+// Key prefixes, followed by a load balancer's name or a site's id. The value is the AuthorityChange::revision
+// of the completed step, in decimal.
 inline constexpr std::string_view kBalancerStepPrefix = "authority-step.balancer.";
 inline constexpr std::string_view kSiteStepPrefix = "authority-step.site.";
 
-// nullopt if there was none, or if it was that of a cluster from which this one was restored.
+// nullopt if the CA was never replaced, or if the record was restored from another cluster.
 [[nodiscard]] std::optional<contract::AuthorityChange> authority_change(const StateView& store);
-// The same, but also nullopt if it is done.
+// Like authority_change(), but also nullopt if the replacement has finished.
 [[nodiscard]] std::optional<contract::AuthorityChange> unfinished_authority_change(const StateView& store);
 
 [[nodiscard]] bool has_completed(const StateView& store, const std::string& key, Index step);

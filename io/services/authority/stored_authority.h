@@ -25,7 +25,7 @@ struct StoredAuthority {
 };
 [[nodiscard]] std::string encode(const StoredAuthority& authority);
 [[nodiscard]] std::optional<StoredAuthority> stored_authority(const StateView& store);
-// The authority with its key encrypted by the active secret, if the state has it under another one.
+// Returns the write that re-encrypts the CA's key with the active cluster secret; nullopt if none is needed.
 [[nodiscard]] std::optional<BatchOp> rewrapped_authority(const StateView& store,
                                                          auth::ClusterSecrets& secrets);
 

@@ -14,7 +14,7 @@ inline constexpr Duration kAnswerPoll = std::chrono::milliseconds(20);
 [[nodiscard]] Problem archive_busy();
 
 using TakeResult = std::function<Step(const archive::JobResult&, Now)>;
-// For a task that reports no progress.
+// Runs `task` and calls `then` with its result. The task must not report progress.
 [[nodiscard]] Step ask_target(BackupService& node, const StoredTarget& target, archive::Task&& task, Now now,
                               TakeResult then);
 

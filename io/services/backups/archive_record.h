@@ -1,5 +1,5 @@
-// What the cluster remembers about each archive, in kArchiveNamespace. A record changes rarely: each change
-// is an entry that must be archived.
+// The cluster's record about each archive, in kArchiveNamespace. A record must change rarely, because each
+// change is a log entry that must itself be archived.
 #pragma once
 
 #include <cstdint>
@@ -14,11 +14,11 @@
 
 namespace patronus::api {
 
-// A hash of the target's place follows. For a directory in a node's own settings, the node's id follows that,
-// since the same path may be another disk on each node.
+// The key prefix, followed by a hash of the target's location. For a directory in a node's own settings, the
+// node's id is appended too, because the same path may be a different disk on each node.
 inline constexpr std::string_view kArchiveRecordPrefix = "target.";
 
-// All times are lease times.
+// All times are on the cluster's lease clock, which is monotonic.
 struct ArchiveRecord {
   enum class Writer : uint8_t {
     kOwn = 1,
@@ -26,18 +26,19 @@ struct ArchiveRecord {
     kResumed,   // an operator wants this cluster to continue after those entries
   };
 
-  std::string cluster = {};  // a restored cluster has the records of its ancestor
+  std::string cluster = {};  // the cluster id; a restored cluster inherits the records of its ancestor
   bool is_stored = false;    // `backup set` has named the target
-  // The archive should have a base that is this old, or older than the retention. nullopt: it had none yet.
+  // The archive should have a base from this time, or one that is older than the retention; otherwise data
+  // was lost. nullopt until the first base is stored.
   std::optional<int64_t> since_ms = {};
-  int64_t retention_ms = 0;  // in force
-  int64_t shorter_ms = 0;    // a retention that waits for its turn; 0: none
+  int64_t retention_ms = 0;  // the retention in effect
+  int64_t shorter_ms = 0;    // a reduced retention that is not in effect yet; 0 if none
   int64_t shortened_at_ms = 0;
   Writer writer = Writer::kOwn;
   Index foreign_through = {};  // up to here the archive may have entries of another cluster
-  std::string alarm = {};  // the rest of a sentence about the archive; empty once an operator has ended it
+  std::string alarm = {};      // completes "the archive at NAME ..."; empty once an operator has cleared it
   std::optional<int64_t> alarm_at_ms = {};
-  std::vector<Index> damaged = {};  // archive::Damage::index of what has raised an alarm
+  std::vector<Index> damaged = {};  // the archive::Damage::index of each damage that has raised an alarm
 
   void serialize(auto& ar) {
     ar(cluster, limits::kKiB);

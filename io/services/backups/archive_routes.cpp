@@ -51,7 +51,7 @@ Checked<archive::ChangeQuery> change_query(const BackupService& node, const http
     const int64_t after = exact_number(*cursor).value_or(0);
     if (after <= 0) return Problem::bad_request("bad_cursor", "cursor must come from the previous page");
     query.after = Index{static_cast<uint64_t>(after)};
-    // The default would move on between two pages.
+    // The default start is relative to the current time, and would move between two pages.
     if (request.param("since") == nullptr) query.since_ms = 0;
   }
   if (const std::string* ns = request.param("namespace")) query.namespaces.push_back(*ns);
@@ -109,11 +109,12 @@ Step get_replay(BackupService& node, Call&, Now) { return respond_with(replay_st
 struct DesiredReplay {
   StoredTarget target;
   archive::Point point;
-  Index applied;  // when it was asked for
+  Index applied;  // the applied index at the time of the request
   Instant until;
 };
 
-// The status of the archive if it may still lack changes from before the point. It is about a second behind.
+// Returns the archive's status if the archive may still lack changes from before the requested point. An
+// archive normally lags by about a second.
 std::optional<contract::ArchiveStatus> missing_from_archive(const BackupService& node,
                                                             const DesiredReplay& replay) {
   const Index needed = std::min(replay.applied, replay.point.revision.value_or(replay.applied));

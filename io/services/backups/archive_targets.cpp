@@ -15,7 +15,7 @@
 namespace patronus::api {
 namespace {
 
-// Credentials are bound to their target, so that nobody can send them to another one.
+// The encryption binds credentials to their target's URL, so that nobody can redirect them to another target.
 std::string place_of_credentials(const std::string& url) { return "backup-credentials:" + url; }
 
 std::optional<backup::Credentials> credentials_in(const BackupRecord::Target& stored, auth::Crypto& crypto) {

@@ -14,11 +14,11 @@ namespace patronus::api {
 
 struct StoredTarget {
   backup::Target target;
-  // nullopt if this node's secrets don't decrypt them. Empty ones stand for those of the machine.
+  // nullopt if this node can't decrypt them. Empty credentials mean: use the machine's own.
   std::optional<backup::Credentials> credentials;
 };
 
-// A hash of its place.
+// A hash of the target's location (Target::place()).
 [[nodiscard]] std::string id_of(const backup::Target& target);
 
 // The list that results from the URLs of `backup set`, or with `keeps_others` from those of `backup add`. The
@@ -34,7 +34,8 @@ Result<std::vector<backup::Target>> targets_after(const std::vector<backup::Targ
 // The value of the key kBackupKey. `change` is for the audit log.
 [[nodiscard]] std::string targets_record(const std::vector<StoredTarget>& targets, const std::string& change,
                                          auth::Crypto& crypto);
-// A write that encrypts the credentials with the active secret; nullopt if they are already.
+// Returns the write that re-encrypts the credentials with the active cluster secret; nullopt if none is
+// needed.
 [[nodiscard]] std::optional<BatchOp> rewrapped_backup_credentials(const StateView& state,
                                                                   auth::ClusterSecrets& secrets);
 

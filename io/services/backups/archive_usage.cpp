@@ -14,7 +14,7 @@ namespace {
 constexpr Duration kUsagePeriod = std::chrono::hours(24);
 constexpr Duration kUsageMeasuredMin = std::chrono::seconds(10);
 constexpr Duration kUsageMonth = std::chrono::hours(30 * 24);
-constexpr size_t kUsageNamespacesMax = 256;  // further ones count together
+constexpr size_t kUsageNamespacesMax = 256;  // additional namespaces share one counter
 constexpr uint64_t kCostlyMonthBytes = uint64_t{10} << 30U;
 
 }  // namespace

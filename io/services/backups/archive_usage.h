@@ -1,4 +1,5 @@
-// What one node's use of a target costs, extrapolated from its last one or two days.
+// Estimates one node's monthly requests and bytes at a backup target, from its traffic in the last one or two
+// days.
 #pragma once
 
 #include <array>
@@ -15,9 +16,10 @@ namespace patronus::api {
 class ArchiveUsage {
  public:
   void add(const archive::Traffic& traffic, Instant now);
-  // nullopt until it has measured for some seconds.
+  // nullopt during the first seconds of measuring.
   [[nodiscard]] std::optional<contract::ArchiveCost> cost(Instant now) const;
-  // Empty unless namespaces that evict cause most of a large volume.
+  // Returns a warning if uploads are large and mostly come from caches (namespaces with eviction); otherwise
+  // empty.
   [[nodiscard]] std::string cache_warning(const Registry& registry, Instant now) const;
   bool keeps_versions() const { return keeps_versions_; }
 
@@ -31,7 +33,7 @@ class ArchiveUsage {
   bool keeps_versions_ = false;
 };
 
-// For the operator.
+// The texts of warnings for the operator.
 [[nodiscard]] std::string versions_warning(const std::string& target);
 [[nodiscard]] std::string append_only_warning(const std::string& target, const std::string& refusal);
 

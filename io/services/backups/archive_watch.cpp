@@ -71,7 +71,8 @@ bool ArchiveWatch::is_known(Index damaged) const {
          (loss_ && std::ranges::count(loss_->damaged, damaged) > 0);
 }
 
-// A node of an earlier release prunes by the target's retention at once.
+// True if old bases have disappeared too early. Uses the shorter of the two retentions, because a node of an
+// earlier release applies a reduced retention immediately.
 bool ArchiveWatch::has_shrunk(const archive::BaseName& oldest, const Stamp& now) const {
   const int64_t kept_ms = std::min(configured_ms_, record_.retention_ms) - in_ms(limits::kArchiveClockSlack);
   return record_.since_ms && oldest.stamp.lease_ms > std::max(*record_.since_ms, now.lease_ms - kept_ms);

@@ -1,5 +1,9 @@
-// Compares what a target has with what the cluster remembers of it, and says how that record must change. It
-// is pure. Lists may be late, so missing objects raise an alarm only when they were missing twice.
+// Compares the objects at a backup target with the cluster's ArchiveRecord, and computes how that record must
+// change. It does no I/O. Listings may be stale, so a missing object raises an alarm only if it is missing
+// twice.
+//
+// Its findings are a loss (objects are missing or damaged), a dispute (another cluster has written to the
+// archive), and the end of a dispute.
 #pragma once
 
 #include <optional>
@@ -18,10 +22,10 @@ class ArchiveWatch {
  public:
   ArchiveWatch(Duration retention, const ArchivePace& pace) : configured_ms_(in_ms(retention)), pace_(pace) {}
 
-  // Takes the record of this node's state.
+  // Call it with the record from this node's state.
   void remember(ArchiveRecord record);
   const ArchiveRecord& record() const { return record_; }
-  // With all that this node has found since. `oldest` is the first base; null if there is none.
+  // The record, updated with this node's findings. `oldest` is the first base; null if there is none.
   [[nodiscard]] ArchiveRecord wanted(const archive::BaseName* oldest, const Stamp& now) const;
   bool has_findings() const { return loss_ || dispute_ || accepted_; }
 
@@ -29,17 +33,17 @@ class ArchiveWatch {
   [[nodiscard]] Duration retention() const;
   bool may_write() const { return !dispute_ && record_.writer == ArchiveRecord::Writer::kOwn; }
   bool is_suspicious() const { return suspected_since_.has_value(); }
-  // The rest of a sentence about the archive; empty if there is no alarm.
+  // Completes the sentence "the archive at NAME ..."; empty if there is no alarm.
   [[nodiscard]] std::string alarm(const Stamp& now) const;
 
   // Returns true if the newest base has turned out to be incomplete.
   [[nodiscard]] bool run_scan(const archive::Coverage& found, Instant began, const Stamp& now);
   // Returns true if another inspection must confirm what this one has found.
   [[nodiscard]] bool take_inspection(const archive::Inspection& found, const Stamp& now);
-  // `what` is missing or damaged for certain.
+  // Records a confirmed loss. `what` describes it.
   void note_loss(const std::string& what, const Stamp& now);
   void note_other_writer(const Stamp& now);
-  // After an operator has resumed the archive: where the other cluster's entries end.
+  // Call it after an operator has resumed the archive. `foreign` is the other cluster's last entry.
   void accept_through(Index foreign) { accepted_ = foreign; }
 
  private:
@@ -57,12 +61,12 @@ class ArchiveWatch {
   int64_t configured_ms_;
   ArchivePace pace_;
   ArchiveRecord record_;
-  // These three wait for the record.
+  // Findings that are not yet written to the record.
   std::optional<Loss> loss_;
   std::optional<std::string> dispute_;
   std::optional<Index> accepted_;
   std::optional<Instant> suspected_since_;
-  std::vector<Index> suspected_;  // by the last inspection
+  std::vector<Index> suspected_;  // damage that the last inspection found, and the next one must confirm
 };
 
 }  // namespace patronus::api

@@ -19,7 +19,7 @@ namespace {
 using Lane = TargetArchiver::Lane;
 using contract::ArchiveSource;
 
-// Lanes for queries come first. Then each target has two.
+// The first lanes are for operators' queries. After them, each target has two lanes.
 constexpr uint32_t kFirstTargetLane = limits::kArchiveQueriesMax;
 
 // The part of a node's report that an archiver reads.
@@ -49,7 +49,8 @@ void Archiver::set_copied_targets(std::vector<std::string> urls) {
   is_stale_ = true;
 }
 
-// Those of the cluster, then those of the node's setting, then those that only `backup run` knows.
+// The targets stored in the cluster, then those in the node's setting, then those that only `backup run`
+// reports.
 std::vector<Archiver::Destination> Archiver::desired_destinations() const {
   std::vector<Destination> all;
   const auto add = [&](StoredTarget stored, ArchiveSource source) {
@@ -75,8 +76,8 @@ std::vector<Archiver::Destination> Archiver::desired_destinations() const {
   return all;
 }
 
-// The last report of `backup run` stays after an operator has replaced that process by `backup set`. Its
-// targets then count only if they have an archive.
+// The last report of `backup run` remains after an operator has replaced that process with `backup set`.
+// Targets from such a stale report are ignored unless they contain an archive.
 bool Archiver::is_abandoned(const Destination& destination) const {
   return destination.source == ArchiveSource::kCopies && !destination.archiver->head() &&
          destinations_.front().source == ArchiveSource::kCluster &&
@@ -113,7 +114,7 @@ void Archiver::follow_targets(const ArchivedNode& node) {
   }
   for (Destination& destination : desired) {
     if (destination.archiver) continue;
-    // A lane is used again, so that threads don't add up.
+    // Reuse free lanes, because each lane has a thread.
     const auto is_taken = [&](const Destination& other) {
       return other.archiver && other.first_lane == destination.first_lane;
     };
@@ -165,7 +166,7 @@ void Archiver::take_result(archive::JobResult&& result, const ArchivedNode& node
   for (Destination& destination : destinations_) {
     for (const Lane lane : {Lane::kLog, Lane::kBulk}) {
       if (destination.tickets.at(static_cast<size_t>(lane)) != result.ticket) continue;
-      // The first base would distort the monthly figures.
+      // The first base would distort the monthly estimate.
       if (destination.archiver->head()) destination.usage.add(result.traffic, node.now);
       return destination.archiver->finish(lane, std::move(result), node);
     }
@@ -279,10 +280,10 @@ std::vector<Index> Archiver::stored_needs(const Log& log) const {
 }
 
 bool Archiver::take_checkpoint_request() {
-  bool is_wished = false;
+  bool is_requested = false;
   for (Destination& destination : destinations_)
-    is_wished = destination.archiver->take_checkpoint_request() || is_wished;
-  return is_wished;
+    is_requested = destination.archiver->take_checkpoint_request() || is_requested;
+  return is_requested;
 }
 
 std::vector<contract::ArchiveStatus> Archiver::status() const {

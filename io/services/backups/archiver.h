@@ -1,5 +1,8 @@
-// A node's part in the cluster's archives: knows the targets, gives the tasks of each one's TargetArchiver to
-// the ports, and runs what operators ask for. It is pure, and does nothing while there is no target.
+// Coordinates a node's archiving. It keeps a TargetArchiver for each backup target, submits their tasks
+// through Ports, and runs the tasks that operators request. It does no I/O itself, and is idle without a
+// target.
+//
+// A lane is a queue that runs one task at a time. A ticket identifies a task and its result.
 #pragma once
 
 #include <array>
@@ -17,7 +20,7 @@
 
 namespace patronus::api {
 
-// As PATRONUS_BACKUP_TARGETS: the operator accepts a cluster without backups.
+// This value of PATRONUS_BACKUP_TARGETS means that the operator accepts a cluster without backups.
 inline constexpr std::string_view kNoBackupTargets = "off";
 
 struct ArchiveOptions {
@@ -29,7 +32,7 @@ class Archiver {
  public:
   Archiver(const View& view, const ArchiveOptions& options);
 
-  // The node's secrets or the state's settings may have changed.
+  // Call it when the node's secrets or the cluster's settings may have changed.
   void reconsider() { is_stale_ = true; }
   // The URLs to which `patronusctl backup run` copies this node's database. Call it for each report.
   void set_copied_targets(std::vector<std::string> urls);
@@ -38,7 +41,7 @@ class Archiver {
   Instant deadline() const { return is_stale_ ? Instant{} : next_step_; }
   // Only for a node that belongs to a cluster. A replica runs operators' tasks and no others.
   void step(const ArchivedNode& node);
-  // The next step() takes it.
+  // Queues a task's result for the next step().
   void take(archive::JobResult&& result);
   // As in TargetArchiver, for all targets.
   [[nodiscard]] std::optional<Index> needs_log_after(const Log& log) const;
@@ -46,23 +49,24 @@ class Archiver {
   [[nodiscard]] bool take_checkpoint_request();
   // What the node should write to kArchiveNamespace after the last step.
   [[nodiscard]] std::vector<BatchOp> take_writes() { return std::exchange(writes_, {}); }
-  // For this node's report, and from that of another one.
+  // Nodes exchange their upload progress in their reports. hear() takes another node's report as JSON.
   [[nodiscard]] std::vector<contract::UploadReport> upload_reports() const;
   void hear(const std::string& report);
-  // Entries were read back.
+  // Call it after log entries were loaded from disk. Makes the next step() due immediately.
   void look_soon() { next_step_ = {}; }
 
   bool are_backups_optional() const { return own_urls_.size() == 1 && own_urls_.front() == kNoBackupTargets; }
   const ClusterId& cluster() const { return cluster_; }
   [[nodiscard]] std::vector<contract::ArchiveStatus> status() const;
-  // For a recovery kit: the stored targets, or without any those of this node.
+  // The targets for a recovery kit: those stored in the cluster, or if there are none, this node's own.
   [[nodiscard]] std::vector<StoredTarget> kit_targets() const;
-  // Why the recovery kit isn't enough, or how the last drill has failed; empty if neither is the case.
+  // Returns why the recovery kit is outdated, or why the last drill failed; otherwise empty.
   [[nodiscard]] std::string outdated_kit() const;
-  // True if this node has a target, or a setting that is meant to name one.
+  // True if this node has a target, or an invalid PATRONUS_BACKUP_TARGETS.
   bool is_in_use() const { return !is_replica_ && (!destinations_.empty() || !own_problem_.empty()); }
 
-  // `number` is above all earlier ones. It is done when every target has the entry, or after two minutes.
+  // Uploads the log up to `through` without delay. `number` identifies the request, and must increase. The
+  // request ends when every target has that entry, or after two minutes.
   void request_upload(uint64_t number, Index through, Now now);
   bool is_uploading() const { return upload_.has_value(); }
   const contract::LastCopy& last_upload() const { return last_upload_; }
@@ -70,7 +74,8 @@ class Archiver {
   bool is_verifying() const { return verification_done() < verification_; }
   [[nodiscard]] uint64_t verification_done() const;
 
-  // The named target, or with an empty name the working one that reaches furthest back.
+  // The target with this name. For an empty name, the healthy target with the longest history. Null if there
+  // is none.
   [[nodiscard]] const StoredTarget* find_target(const std::string& name) const;
   // Runs an operator's task, and returns its ticket; nullopt if too many run. forget() must follow.
   [[nodiscard]] std::optional<uint64_t> ask(const StoredTarget& target, archive::Task&& task);
@@ -84,7 +89,7 @@ class Archiver {
     contract::ArchiveSource source = contract::ArchiveSource::kCluster;
     std::optional<TargetArchiver> archiver = {};
     uint32_t first_lane = 0;
-    std::array<uint64_t, 2> tickets = {};  // of its running tasks, by lane
+    std::array<uint64_t, 2> tickets = {};  // of the running tasks, by lane
     bool has_problem = false;
     std::optional<Duration> retention = {};  // default_retention() when its archiver was created
     std::string id = {};                     // id_of() its target
@@ -107,12 +112,13 @@ class Archiver {
   void follow_targets(const ArchivedNode& node);
   void take_result(archive::JobResult&& result, const ArchivedNode& node);
   uint64_t submit(const StoredTarget& target, uint32_t lane, archive::Task&& task);
-  // When it begins, and when it ends.
+  // Logs once when a problem begins, and once when it ends.
   void log_problem(Destination& destination);
   void start_tasks(Destination& destination, const ArchivedNode& node);
   void follow_record(Destination& destination, const ArchivedNode& node);
   void follow_upload(Instant now);
-  // For a target of the node's setting whose URL has no retention: what it has had so far, if it isn't new.
+  // For a target in the node's setting whose URL has no retention: the recorded retention, or the default for
+  // a new target. nullopt: use the target's own.
   [[nodiscard]] std::optional<Duration> default_retention(const Destination& destination) const;
 
   const View& view_;

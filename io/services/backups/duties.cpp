@@ -1,4 +1,5 @@
-// The background work of the archive: tells the archiver how far the node is, and the node what it must keep.
+// The background work of the archive: passes the node's progress to the archiver, and tells the node which
+// log entries it must keep.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -11,7 +12,7 @@
 namespace patronus::api {
 namespace {
 
-// The archiver waits while the state is still that of the cluster that this one continues.
+// After a restore or a forced recovery, the archiver waits until the applied state has the new cluster id.
 Instant archive_deadline(const Archiver& archiver, const Node& core) {
   const Instant deadline = archiver.deadline();
   if (deadline == Instant::never()) return deadline;
@@ -19,8 +20,8 @@ Instant archive_deadline(const Archiver& archiver, const Node& core) {
   return applied && applied->cluster_id == core.raft().hard_state().cluster_id ? deadline : Instant::never();
 }
 
-// `told` is what the core was last told.
-void follow_archive(BackupService& node, ArchivedThrough& told, DutyHost& host, Now now) {
+// `reported` is the last value that was reported to the core.
+void follow_archive(BackupService& node, ArchivedThrough& reported, DutyHost& host, Now now) {
   const Node& core = host.node();
   Archiver& archiver = node.archiver;
   if (now.mono < archive_deadline(archiver, core)) return;
@@ -45,8 +46,8 @@ void follow_archive(BackupService& node, ArchivedThrough& told, DutyHost& host, 
        .applied_work = core.applied_work()});
   for (BatchOp& write : archiver.take_writes()) host.write_own(std::move(write));
   const ArchivedThrough through{archiver.needs_log_after(log), archiver.stored_needs(log)};
-  const bool waits_anew = !through.needed.empty() && through.needed != told.needed;
-  if (std::exchange(told, through) != through) host.report(through);
+  const bool waits_anew = !through.needed.empty() && through.needed != reported.needed;
+  if (std::exchange(reported, through) != through) host.report(through);
   const bool requests_checkpoint = archiver.take_checkpoint_request();
   if (requests_checkpoint) host.report(CopyWanted{});
   if (requests_checkpoint || waits_anew) host.wake_node();
@@ -55,8 +56,8 @@ void follow_archive(BackupService& node, ArchivedThrough& told, DutyHost& host, 
 }  // namespace
 
 void add_duties(BackupService& node, const Node& core, Duties& duties) {
-  duties.add([&node, told = ArchivedThrough()](DutyHost& host,
-                                               Now now) mutable { follow_archive(node, told, host, now); },
+  duties.add([&node, reported = ArchivedThrough()](
+                 DutyHost& host, Now now) mutable { follow_archive(node, reported, host, now); },
              [&node, &core] { return archive_deadline(node.archiver, core); });
 }
 

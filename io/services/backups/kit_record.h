@@ -1,5 +1,5 @@
-// What the cluster remembers of its recovery kit and of the last drill, in kArchiveNamespace: only
-// fingerprints.
+// The cluster's records about its recovery kit and the last drill (a test restore from the kit), in
+// kArchiveNamespace. They contain fingerprints, and no secrets.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +33,7 @@ struct KitRecord {
 };
 
 [[nodiscard]] std::optional<KitRecord> kit_record(const StateView& state, std::string_view key);
-// Empty if the kit can restore the present cluster, or if this node can't tell.
+// Returns why the kit can't restore the current cluster; empty if it can, or if this node can't tell.
 [[nodiscard]] std::string why_outdated(const KitRecord& kit, const std::vector<StoredTarget>& targets,
                                        const View& node);
 

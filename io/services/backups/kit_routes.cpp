@@ -19,7 +19,7 @@
 namespace patronus::api {
 namespace {
 
-// The key of this label outlives a switch of the cluster secret.
+// The MAC key with this label stays the same when the cluster secret is replaced.
 constexpr std::string_view kCredentialsIdLabel = "join-request";
 
 std::string credentials_id(const StoredTarget& stored, auth::Crypto& crypto) {
@@ -51,7 +51,7 @@ Step record_kit_as(std::string_view key, BackupService& node, Call& call, Now no
     return write_settings_key(node.state, call, kArchiveNamespace, std::string(name), std::move(value),
                               [&node](const Record&) -> Step { return kit_response(node); });
   };
-  // The failure of an outdated kit counts too: it is the kit that the operator has.
+  // Record a failed drill even if the kit is outdated: it is still the kit that the operator would use.
   if (key == kDrillKey && !body.failure.empty())
     return write(kFailedDrillKey, std::string(contract::kDrillFailed) + " at " +
                                       rfc3339_seconds(record.wall_ms / 1000) + ": " + body.failure);

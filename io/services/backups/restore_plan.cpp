@@ -20,7 +20,8 @@ std::string comma_list(const std::vector<std::string>& names) {
 
 }  // namespace
 
-// The snapshot says nothing about the revisions of another cluster, or of the destination of a copy.
+// Revisions are comparable only within the same cluster and namespace. In other cases, every existing key
+// counts as a later write.
 void RestorePlanner::note_write(const std::string& ns, std::string_view key, Index revision, bool is_copy) {
   if (plan_.same_cluster && !is_copy && revision <= content_.snapshot.index) return;
   plan_.later_writes = plan_.later_writes.value_or(0) + 1;

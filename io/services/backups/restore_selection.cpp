@@ -13,14 +13,14 @@
 namespace patronus::api {
 namespace {
 
-// The namespace that takes the place of one of the application's.
+// The namespace into which the application's namespace `ns` is restored.
 std::string copy_of(const std::string& ns, const contract::RestoreRequest& request) {
   const std::string& name = *request.app;
   if (request.as.value_or(name) == name) return ns;
   return *request.as + (ns.starts_with(name) ? ns.substr(name.size()) : "-" + ns);
 }
 
-// Empty unless another application than the restored one has the namespace.
+// The application that owns `ns`; empty if there is none, or if it is the one being restored.
 std::string_view other_owner(const std::string& ns, const contract::RestoreRequest& request,
                              const StateView& store) {
   const std::string_view owner = store.registry().owner_of(ns);
@@ -68,7 +68,7 @@ Checked<RestoreSelection> selection_of(const contract::RestoreRequest& request) 
   if (request.app) selection.push_back({*request.app, copy_of(*request.app, request)});
   for (const std::string& ns : request.namespaces.value_or(std::vector<std::string>{}))
     selection.push_back({ns, request.as.value_or(ns)});
-  if (auto fault = selection_fault(selection)) return invalid(std::move(*fault));
+  if (auto error = selection_fault(selection)) return invalid(std::move(*error));
   return selection;
 }
 
@@ -88,7 +88,7 @@ Checked<RestoreSelection> selection_in(const contract::RestoreRequest& request,
     }
   }
   if (selection.empty()) return not_in_snapshot("application " + *request.app);
-  if (auto fault = selection_fault(selection)) return Problem::invalid("bad_selection", std::move(*fault));
+  if (auto error = selection_fault(selection)) return Problem::invalid("bad_selection", std::move(*error));
   return selection;
 }
 

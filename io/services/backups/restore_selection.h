@@ -13,10 +13,11 @@
 
 namespace patronus::api {
 
-// Empty if the request is for everything. Of an application it has only the first namespace.
+// Empty if the request restores everything. For an application, it contains only the first namespace.
 Checked<RestoreSelection> selection_of(const contract::RestoreRequest& request);
-// The namespaces that the application had in the snapshot. If their keys `are_counted`, it leaves out the
-// empty ones that another application has now, and refuses the others.
+// The namespaces that the application had in the snapshot. `are_counted` means that `content` has their key
+// counts. Then a namespace that another application now owns is skipped if it is empty in the snapshot, and
+// is an error otherwise.
 Checked<RestoreSelection> selection_in(const contract::RestoreRequest& request,
                                        const SnapshotContent& content, bool are_counted,
                                        const StateView& store);
@@ -31,7 +32,7 @@ Checked<RestoreSelection> selection_in(const contract::RestoreRequest& request,
                                                      const RestoreSelection& selection,
                                                      const SnapshotContent& content, const StateView& store);
 
-// The writes that create the snapshot's application again, with one new token of this id.
+// The writes that recreate the application from the snapshot, with `token` as its only token.
 [[nodiscard]] std::deque<WriteOp> application_writes(const std::string& name, const SnapshotContent& content,
                                                      const StateView& store, NamedToken token);
 

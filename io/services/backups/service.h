@@ -1,4 +1,4 @@
-// What the handlers of snapshots and backups use and keep.
+// The dependencies and in-memory state of the snapshot and backup handlers.
 #pragma once
 
 #include "io/node/operations/view.h"
@@ -12,7 +12,7 @@ struct BackupService : View {
   RestoreHandler restore;
   Archiver archiver;
   BackupView backup = {.archiver = &archiver};
-  backup::Requests backup_requests = {};  // the latest
+  backup::Requests backup_requests = {};  // the latest requests to `patronusctl backup run`
   // The last replay: its ticket with the archiver, and its number for clients.
   uint64_t replay_ticket = 0;
   uint64_t replay_request = 0;

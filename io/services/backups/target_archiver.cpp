@@ -10,7 +10,7 @@
 namespace patronus::api {
 namespace {
 
-// The log has all entries after this one.
+// True if the log still has all entries after `index`.
 bool can_continue_after(Index index, const Log& log) { return index && index >= log.stored_base(); }
 
 }  // namespace
@@ -134,7 +134,7 @@ std::optional<archive::Task> TargetArchiver::next_of_log(const ArchivedNode& nod
     is_marking_ = true;
     return archive::SetMarker{marker_};
   }
-  // A survey can wait for the append that is due, unless it must say where that begins.
+  // A scan can wait for an append that is due, unless the scan is needed to find where the append starts.
   const bool may_append = uploads(node) && !must_scan_ && !ahead_since_ && !to_compare_;
   if (may_append) choose_start(node);
   const bool is_hurried = sent_ && *sent_ < hurried_through_;
@@ -166,13 +166,14 @@ std::optional<archive::Task> TargetArchiver::next_of_log(const ArchivedNode& nod
   return archive::Append{std::move(segment)};
 }
 
-// Continues where the archive is known to end, and skips no entry that the log has after that. A list may be
-// late, so a log that begins after the listed end may still join the real one.
+// Chooses where this node's uploads continue: at the known end of the archive, or at the start of the log if
+// that is later. Listings may be stale, so a log that starts after the listed end may still connect to the
+// real end.
 void TargetArchiver::choose_start(const ArchivedNode& node) {
   // A base may be ahead of the segments.
   const Index unbroken = head_ ? std::min(head_, tip()) : tip();
   if (sent_ && *sent_ >= unbroken && can_continue_after(*sent_, node.log)) return;
-  // One entry is left out after another history, so that nothing joins the two.
+  // Skip one entry after another cluster's entries, so that a replay can't join the two histories.
   sent_ = std::max({unbroken, node.log.stored_base(), foreign_through_.next()});
   sent_hash_.reset();
   run_start_ = *sent_;
@@ -201,7 +202,7 @@ void TargetArchiver::finish_log(archive::JobResult&& result, const ArchivedNode&
         doubled(log_retry_, limits::kArchiveRetryMin,
                 needs_copies_ && !scanned_ ? limits::kArchiveUnseenRetryMax : limits::kArchiveRetryMax);
     log_retry_at_ = node.now + log_retry_;
-    // Another node may have stepped in.
+    // Another node may have taken over the uploads.
     must_scan_ = true;
     next_append_ = {};
     return;
@@ -228,8 +229,8 @@ void TargetArchiver::run_scan(archive::Coverage&& found, const ArchivedNode& nod
   const Index by_others = found.by_others;
   const bool is_new = !found.bases.empty() && std::ranges::count(bases_, found.bases.back()) == 0;
   if (is_new && found.head.base >= listed_.base) note_new_base(node);
-  // Another node has stored that base a moment ago. At the first survey, it may be older than all counted
-  // work.
+  // Another node has just stored that base, so restart counting the replay work. Not at the first scan, where
+  // the base may be older than all counted work.
   if (is_new && !bases_.empty() && found.head.base > bases_.back().index) base_work_ = node.applied_work;
   tip_ = found.tip;
   listed_ = found.head;
@@ -237,7 +238,7 @@ void TargetArchiver::run_scan(archive::Coverage&& found, const ArchivedNode& nod
   disputed_after_ = found.disputed_after;
   is_empty_directory_ = target_.kind == backup::TargetKind::kFile && !needs_copies_ && found.bases.empty();
   believes_reports_ = by_others && reported_at_scan_ && listed_.index >= reported_at_scan_;
-  // Only the uploader judges: the lists of another node may be those of a directory on its own disk.
+  // Only the uploading node checks for losses: another node may be listing a directory on its own disk.
   if (watch_.run_scan(uploads_ ? found : archive::Coverage{}, *scanned_, node.cluster_time))
     is_damaged_ = true;
   take_head(std::move(found), node);
@@ -247,7 +248,8 @@ void TargetArchiver::run_scan(archive::Coverage&& found, const ArchivedNode& nod
   judge_uploader(by_others, tip() > tip_before, node);
 }
 
-// The lists may lack what was stored a moment ago. What they lack for longer was deleted.
+// A listing may lack objects that were just stored. Objects that stay missing for longer than list_delay_max
+// were deleted.
 void TargetArchiver::take_head(archive::Coverage&& found, const ArchivedNode& node) {
   const Index listed = listed_.base > foreign_through_ ? listed_.index : Index{};
   const Index newest_base = bases_.empty() ? Index{} : bases_.back().index;
@@ -292,11 +294,11 @@ void TargetArchiver::judge_uploader(Index by_others, bool has_advanced, const Ar
 
 std::optional<Index> TargetArchiver::needs_log_after(const Log& log) const {
   const Index through = end_of_segments();
-  // A target that only another container can reach must not keep the log for good.
+  // A target that only `backup run` can reach, from another container, must not block log compaction forever.
   if ((needs_copies_ && !through) || !watch_.may_write()) return std::nullopt;
   // The log has lost entries that were to be kept. The archive has a gap, which later entries can't close.
   if (log.stored_base() > std::max(released_through_, through)) return std::nullopt;
-  // One entry more, to compare it with the archive's last one.
+  // Keep one more entry, to compare it with the archive's last entry.
   return through.prev();
 }
 

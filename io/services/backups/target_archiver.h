@@ -1,7 +1,11 @@
 // Decides what one node does for the archive at one target: when it lists, uploads the log, stores a base,
 // verifies, prunes and merges. It is pure; io/storage/archive/README.md has the rules and their reasons.
 //
-// It has one task at a time in each of two lanes, so that a large base doesn't delay the log.
+// A base is a full snapshot of the state, and a segment is a range of log entries. The head is the last entry
+// that can be restored: the end of the unbroken segments after a base. The tip is the last segment, even
+// after a gap. Normally the leader uploads; a follower stands in if uploads stall.
+//
+// Tasks run in two lanes (queues), one task at a time in each, so that a large base doesn't delay the log.
 #pragma once
 
 #include <array>
@@ -29,14 +33,14 @@ struct ArchivedNode {
   Index checkpoint;
   bool is_replica = false;
   bool leads = false;
-  bool is_fresh = false;   // it has heard of the cluster's latest entries
-  bool is_trusted = true;  // nothing says that its log or its state is wrong
-  size_t rank = 0;         // among the members: the lowest steps in first
-  std::string secret;      // the fingerprint of the active one
+  bool is_fresh = false;   // the node has recently confirmed that it is up to date
+  bool is_trusted = true;  // false if the node's log or state is suspected to be wrong
+  size_t rank = 0;         // position among the members; the lowest stands in for the uploader first
+  std::string secret;      // the fingerprint of the active cluster secret
   Instant now;
   Stamp cluster_time;
-  bool is_alone = false;  // it is the only voter
-  Work applied_work = 0;  // of all entries that it has applied since its start
+  bool is_alone = false;  // the node is the only voter
+  Work applied_work = 0;  // the work of all entries applied since the node started
 };
 
 class TargetArchiver {
@@ -46,24 +50,25 @@ class TargetArchiver {
   // `needs_copies`: see archive::Scan.
   TargetArchiver(backup::Target target, bool needs_copies, const ArchivePace& pace, const ArchivedNode& node);
 
-  // Call it regularly. finish() must follow for each task, and also takes reports of its progress.
+  // Call next() regularly. Call finish() with the result of each task, and with its progress reports.
   [[nodiscard]] std::optional<archive::Task> next(Lane lane, const ArchivedNode& node);
   void finish(Lane lane, archive::JobResult&& result, const ArchivedNode& node);
-  // The log must keep the entries after this one; nullopt if none are of use.
+  // The log must keep the entries after the returned index; nullopt if the archive needs none.
   [[nodiscard]] std::optional<Index> needs_log_after(const Log& log) const;
-  // The entry that it needs next, if that has left memory.
+  // The next entry that the archiver needs, if that entry must first be loaded from disk.
   [[nodiscard]] std::optional<Index> stored_need(const Log& log) const;
   // True once for each base that needs a checkpoint.
   [[nodiscard]] bool take_checkpoint_request();
 
   // Call it before next(), with the record in the node's state.
   void remember(ArchiveRecord record);
-  // What the record should be; nullopt if it is right, or another node's task.
+  // What the record should be; nullopt if it is correct, or if another node must write it. `is_own`: the
+  // target is a directory that only this node uses.
   [[nodiscard]] std::optional<ArchiveRecord> desired_record(const ArchivedNode& node, bool is_own) const;
-  // How many entries the log lacks before it can continue the archive of another cluster.
+  // How many more entries the log needs before this cluster can continue another cluster's archive.
   [[nodiscard]] uint64_t missing_entries(const ArchivedNode& node) const;
 
-  // For the other nodes; nullopt unless this one uploads.
+  // The progress to report to the other nodes; nullopt unless this node is uploading.
   [[nodiscard]] std::optional<contract::UploadReport> upload_report() const;
   void hear(const contract::UploadReport& report);
 
@@ -79,14 +84,15 @@ class TargetArchiver {
   Index head() const { return head_; }
   // An archive that is ahead of this node may have another history under the same indexes.
   bool has(Index index) const { return head_ >= index && !ahead_since_; }
-  // As of the last call of next(). Empty if all is well.
+  // Messages for the operator, as of the last call of next(). Empty if all is well.
   [[nodiscard]] std::string problem() const;
   [[nodiscard]] std::string alarm() const;
   // Only times that these keys decrypt count as restorable; without keys, all do.
   [[nodiscard]] contract::ArchiveStatus status(const archive::KeyRing& keys = {}) const;
 
  private:
-  // This node had archived up to `index`, with this base, and the target has not listed that since.
+  // Objects that this node knew to be archived, but that are missing from listings since `since`: the entries
+  // up to `index`, and the base at `base`.
   struct Doubt {
     Instant since;
     Index index;
@@ -97,7 +103,8 @@ class TargetArchiver {
   // A directory without the cluster's bases is probably the mount point of a share that isn't mounted.
   bool is_unmounted() const { return is_empty_directory_ && watch_.record().since_ms; }
   Index tip() const { return tip_ ? tip_->last : Index{}; }
-  // As far as this node knows. A base doesn't count: the entries before it are needed for earlier times.
+  // The last uploaded entry that this node knows of. Bases don't count: the entries before a base are needed
+  // to restore earlier times.
   Index end_of_segments() const { return sent_.value_or(std::max(tip(), heard_through_)); }
   void follow(const ArchivedNode& node);
   void follow_reports(const ArchivedNode& node);
@@ -134,51 +141,52 @@ class TargetArchiver {
   ArchivePace pace_;
   ArchiveWatch watch_;
   Instant started_;
-  // The archive needs no entry up to here from this node. It never goes back, although lists do. At the start
-  // it is where the log begins, since the node has kept what the archive lacked before its restart too.
+  // The archive doesn't need this node's entries up to this index. It never decreases, although listings can.
+  // It starts at the beginning of the log, because before its restart the node also kept all entries that the
+  // archive lacked.
   Index released_through_;
 
   // What the target has.
-  std::optional<Instant> scanned_;  // when the last successful survey began
+  std::optional<Instant> scanned_;  // when the last successful scan began
   archive::Head listed_;
   std::vector<archive::BaseName> bases_;
   std::optional<archive::SegmentName> tip_;
-  Index head_;  // by the lists, and by what this node has stored since
+  Index head_;  // from the listings, plus this node's uploads since then
   std::optional<Doubt> doubt_;
   bool is_empty_directory_ = false;
 
-  // Whose entries it has.
-  std::vector<archive::SegmentName> recent_;  // of the last survey, until they are compared with the log
-  std::optional<Index> disputed_after_;       // by a marker at the target
-  std::optional<Index> agreed_through_;       // the end of the last survey that found only this log's entries
+  // For detecting entries that another cluster has written.
+  std::vector<archive::SegmentName> recent_;  // from the last scan, until they are compared with the log
+  std::optional<Index> disputed_after_;       // from a marker object at the target
+  std::optional<Index> agreed_through_;       // the head at the last scan that found only this log's entries
   std::optional<Instant> resumed_at_;
   std::optional<Index> resumed_through_;
-  std::string marker_;                  // the path of one that must be set
+  std::string marker_;                  // the path of a marker object that must be uploaded
   Index foreign_through_;               // up to here the archive has another history than this node's log
-  std::array<Index, 2> compared_;       // ends of the archive that have the log's history
-  std::optional<Index> to_compare_;     // another one, whose entry must be read back first
+  std::array<Index, 2> compared_;       // the last head and tip that were compared with the log
+  std::optional<Index> to_compare_;     // a head or tip whose entry must be loaded from disk first
   std::optional<Instant> ahead_since_;  // the archive has entries that this node lacks
 
   // Who uploads.
   bool has_led_ = false;
-  std::optional<Index> stands_in_after_;  // the tip when this follower stepped in
+  std::optional<Index> stands_in_after_;  // the tip when this follower took over the uploads
   std::optional<Instant> stalled_since_;  // the node has entries that nobody uploads
   std::optional<Instant> baseless_since_;
-  contract::UploadReport reported_;  // by another node
+  contract::UploadReport reported_;  // the latest report of another node
   Index reported_at_scan_;
-  bool believes_reports_ = false;  // the last survey has found what was reported before it
+  bool believes_reports_ = false;  // the last scan confirmed what was reported before it
   Index heard_through_;
 
   // The lane of the log.
   std::optional<Instant> log_task_since_;
   Index head_at_scan_;
-  std::optional<archive::Mark> appending_;  // the end of the segment that is under way
+  std::optional<archive::Mark> appending_;  // the end of the segment that is being uploaded
   std::optional<Index> sent_;               // this node has uploaded the log from run_start_ up to here
   std::optional<uint64_t> sent_hash_;
   Index run_start_;
   Index hurried_through_;
   bool must_scan_ = true;
-  bool has_pruned_ = false;  // since the last survey
+  bool has_pruned_ = false;  // since the last scan
   bool is_marking_ = false;
   Instant next_append_;
   Instant log_retry_at_;
@@ -190,9 +198,9 @@ class TargetArchiver {
   enum class Bulk : uint8_t { kNone, kBase, kPrune, kMerge, kInspect, kVerify };
   Bulk bulk_ = Bulk::kNone;
   std::optional<Index> base_from_;  // the next base waits for a checkpoint with this entry
-  std::string base_secret_;         // that was active at that entry
-  // ArchivedNode::applied_work at that entry, and at the newest base. Every node counts, since any may upload
-  // next.
+  std::string base_secret_;         // the cluster secret that was active at that entry
+  // ArchivedNode::applied_work at base_from_, and at the newest base. Every node tracks this, because any
+  // node may upload next.
   Work next_base_work_ = 0;
   Work base_work_ = 0;
   bool requests_checkpoint_ = false;
@@ -205,10 +213,10 @@ class TargetArchiver {
   std::string removal_refusal_;
   Instant next_merge_;
   uint64_t merge_folder_ = 0;
-  archive::Merged merge_pass_;  // the results of its steps so far
+  archive::Merged merge_pass_;  // the results of the current merge pass so far
   std::string merge_failure_;
   Instant next_inspection_;
-  Instant verify_at_ = Instant::never();  // although nobody has asked
+  Instant verify_at_ = Instant::never();  // the next automatic verification
   std::optional<Instant> verified_at_;
   int64_t verified_lease_ms_ = 0;
   std::optional<contract::TestRestore> verified_;

@@ -1,6 +1,6 @@
-// How a TargetArchiver notices entries that its own log doesn't have. A copy of the cluster has its id, and
-// so has the cluster after all its disks were rolled back. Nothing tells the two cases apart, so an operator
-// decides.
+// How a TargetArchiver detects archived entries that its own log doesn't have. They come from a clone of the
+// cluster, or from this cluster before all its disks were rolled back. Both have the same cluster id and
+// can't be told apart, so an operator must decide.
 #include <algorithm>
 #include <tuple>
 #include <utility>
@@ -39,11 +39,12 @@ void TargetArchiver::check_history(const ArchivedNode& node) {
   } else if (!ahead_since_ && node.is_fresh) {
     ahead_since_ = node.now;
   }
-  // One of several voters may have been deposed a moment ago.
+  // With several voters, wait first: this node may just have lost the leadership without knowing it.
   bool is_foreign = ahead_since_ && node.leads && node.is_fresh && latest > node.log.last_index() &&
                     (node.is_alone || node.now - *ahead_since_ > limits::kBackupLagMax);
   is_foreign = is_foreign || disputed_after_ >= foreign_through_;
-  // Both ends count: another node may have continued the log after a gap, and not yet stored a base.
+  // Compare both the head and the tip: another node may have continued the log after a gap, and not yet
+  // stored a base.
   to_compare_.reset();
   for (const auto& [end, wall_ms, compared] :
        {std::tuple(listed_.index, listed_.wall_ms, &compared_.front()),
@@ -68,7 +69,7 @@ void TargetArchiver::note_other_writer(const ArchivedNode& node) {
   doubt_.reset();
   if (!watch_.may_write()) return;
   watch_.note_other_writer(node.cluster_time);
-  // A node that has never agreed with the archive is the newcomer, and leaves it as it is.
+  // A node whose log has never matched the archive is the newcomer, so it doesn't write a marker.
   if (!agreed_through_ || disputed_after_) return;
   const Index after = recent_.empty() ? *agreed_through_ : std::ranges::min(recent_).first.prev();
   marker_ = archive::marker_path(archive::kDisputedMarker, after);
@@ -94,7 +95,7 @@ void TargetArchiver::finish_marker() {
   if (resumed_through_) watch_.accept_through(*resumed_through_);
 }
 
-// choose_start() leaves out one entry, and a segment needs another one.
+// The log needs two entries beyond foreign_through_: choose_start() skips one, and a segment needs another.
 uint64_t TargetArchiver::missing_entries(const ArchivedNode& node) const {
   if (!foreign_through_ || !node.leads || !watch_.may_write()) return 0;
   return foreign_through_.value + 2 - std::min(foreign_through_.value + 2, node.log.last_index().value);

@@ -35,7 +35,7 @@ http::Response targets_response(BackupService& node, std::vector<std::string> wa
   return respond_with(body);
 }
 
-// `change` gets each archive's record with the id of its target.
+// Called for each archive's record, with the id of its target. It may modify the record.
 using RecordChange = std::function<void(std::string_view id, ArchiveRecord& record)>;
 
 Step change_records(BackupService& node, const Call& call, const RecordChange& change,
@@ -61,9 +61,9 @@ Step change_records(BackupService& node, const Call& call, const RecordChange& c
 struct TargetChange {
   Call call;
   std::vector<StoredTarget> before = {};
-  Index revision = {};  // of `before`
+  Index revision = {};  // the revision at which `before` was read
   std::vector<StoredTarget> targets = {};
-  std::vector<StoredTarget> untested = {};  // of `targets`, those that the request names
+  std::vector<StoredTarget> untested = {};  // the targets in the request that remain to be tested
   bool prunes_now = false;
   std::vector<std::string> warnings = {};
 
@@ -75,7 +75,9 @@ struct TargetChange {
   }
 };
 
-// A target that is set again later must not be measured by what it held then, but keeps its backups as long.
+// Updates the archive records after a change of targets. A removed target's record is reset except for its
+// retention: if the target is added again, missing objects raise no alarm, and old backups are not pruned
+// early.
 Step follow_targets(BackupService& node, const TargetChange& change) {
   const auto follow = [&](std::string_view id, ArchiveRecord& record) {
     const auto found =
@@ -107,8 +109,8 @@ Step store_targets(BackupService& node, const std::shared_ptr<TargetChange>& cha
       });
 }
 
-// Adds the warnings of a target's test. A target may be full, so one that fails may still get a shorter
-// retention.
+// Adds the warnings from a target's test to `change`. A failed test is tolerated if the request reduces the
+// retention, because the target may simply be full.
 std::optional<Problem> take_test(const BackupService& node, TargetChange& change, const StoredTarget& tested,
                                  const archive::JobResult& result) {
   const backup::Target& target = tested.target;

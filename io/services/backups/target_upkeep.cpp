@@ -20,8 +20,8 @@ std::optional<Index> TargetArchiver::base_due(const ArchivedNode& node) const {
   return is_due ? std::optional(node.checkpoint) : std::nullopt;
 }
 
-// A short entry, such as ZUNIONSTORE, can take long. Under lasting load, the bases keep their minimum
-// interval.
+// A small entry, such as ZUNIONSTORE, can take long to replay, so replay work also triggers a base. Under
+// sustained load, bases are still base_interval_min apart.
 bool TargetArchiver::is_costly_to_replay(const ArchivedNode& node) const {
   const auto keeps_interval = [&](size_t count) {
     return bases_.size() < count ||
@@ -45,7 +45,8 @@ std::optional<archive::Task> TargetArchiver::next_of_bulk(const ArchivedNode& no
     return archive::Verify{2, limits::kArchiveOwnVerifyBytes};
   }
   if (!uploads(node) || ahead_since_) return std::nullopt;
-  // What another node has found may be outdated, and after a restart of all nodes nothing is known.
+  // Verify once after taking over the uploads: another node's result may be outdated, and after a restart of
+  // all nodes there is none.
   if (!verified_at_ && !bases_.empty()) verify_at_ = std::min(verify_at_, node.now + pace_.list_delay_max);
   std::optional<archive::Task> task = next_base(node);
   // The target may refuse uploads for lack of space, so pruning goes on.
@@ -135,7 +136,7 @@ void TargetArchiver::take_merged(const archive::Merged& merged, Instant now) {
     return;
   }
   merge_folder_ = merge_pass_.pending_folder.value_or(merge_folder_);
-  // With this much to spare, one pass both removes the last originals and merges the next ones.
+  // With this margin, one pass can both delete the previously merged segments and merge the next ones.
   next_merge_ = now + (std::max(merge_pass_.wait, Duration{}) + 2 * pace_.merging.settled);
   merge_pass_ = {.wait = pace_.merging.span};
 }
@@ -151,8 +152,8 @@ void TargetArchiver::take_verification(const archive::Verification& found, const
   verify_done_ = verify_running_;
   is_damaged_ = found.needs_base;
   if (found.is_corrupt && uploads_) watch_.note_loss(found.detail, node.cluster_time);
-  // What seems to be missing may only be listed late. So an inspection that is about to confirm a loss must
-  // not begin earlier.
+  // A missing object may only be a stale listing. So don't bring forward an inspection that is about to
+  // confirm a loss.
   const bool inspects_soon = next_inspection_ <= node.now + pace_.list_delay_max;
   if (!found.ok && !found.was_unreachable && !inspects_soon) next_inspection_ = node.now;
 }

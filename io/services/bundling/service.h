@@ -1,5 +1,5 @@
-// What a node's services ask of the bundled application. io/services/bundled.cpp registers it. Without one,
-// the defaults apply.
+// The interface between a node's services and the bundled application (SD-WAN), which io/services/bundled.cpp
+// registers. Without a bundled application, the default implementations apply.
 #pragma once
 
 #include <cstddef>
@@ -24,27 +24,29 @@ struct ClusterEvent;
 
 namespace patronus::api {
 
-// The application's handlers take the class that it derives from this one.
+// The application derives its own service from this class, and its handlers receive that service.
 struct BundledService : View {
   explicit BundledService(const View& view) : View(view) {}
   virtual ~BundledService() = default;
 
-  // Called in each turn.
+  // Called in each turn of the event loop.
   virtual void feed(LongPolls&, Now) {}
   [[nodiscard]] virtual Instant deadline() const { return Instant::never(); }
-  // How many rows a pass over the application looks at. With more, passes are rarer.
+  // How many rows a scan for alarms reads. With more rows, scans run less often.
   [[nodiscard]] virtual size_t rows() const { return 0; }
 
-  // Its most serious alarms, and one finding for the rest. Their severity is kOk, since the cluster is well.
+  // The most serious alarms, plus one finding that sums up the rest. Their severity is kOk, because the
+  // cluster itself is healthy.
   [[nodiscard]] virtual std::vector<findings::Finding> alarm_findings(Now) const { return {}; }
   // These two are for events::Scanner.
   [[nodiscard]] virtual events::Scan scan_alarms(const events::SubjectIds&, Now) const { return {}; }
   [[nodiscard]] virtual std::unique_ptr<events::AlarmContext> alarm_context(Now) const {
     return std::make_unique<events::AlarmContext>();
   }
-  // At most so many, for contract::OpenAccess::unencrypted.
+  // Describes unencrypted traffic, for contract::OpenAccess::unencrypted. The argument limits the number of
+  // items.
   [[nodiscard]] virtual std::vector<std::string> unencrypted_traffic(size_t) const { return {}; }
-  // Its machines that must trust a new CA: the id of each, and its name for people.
+  // Visits the id and display name of each of the application's machines that must trust a new CA.
   using AgentVisitor = std::function<void(const std::string& id, const std::string& name)>;
   virtual void for_each_agent(const AgentVisitor&) const {}
   virtual void add_to_report(contract::NodeReport&) const {}

@@ -1,5 +1,5 @@
-// The background work of members: what each records about itself, its reports to the others, and the history
-// of findings and alarms.
+// The background work of a cluster member: records its own key, zone and addresses in the state, sends its
+// report to the other nodes, and records findings and alarms as events.
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -23,7 +23,7 @@
 namespace patronus::api {
 namespace {
 
-// Every node checks the authority, because the one that has it in a file may never become the leader.
+// Every node tries to store the CA, because the node that has the CA's files may never become the leader.
 void keep_certificate_keys(ClusterService& node, DutyHost& host, Now now) {
   host.write_if_any(missing_authority(node.joins, node.state, node.crypto));
   const ProcessFigures process = node.control.process_figures();
@@ -38,7 +38,8 @@ void keep_placement(ClusterService& node, DutyHost& host) {
   if (!change) change = missing_record(node.state, kEtcdAddressNamespace, node.self, node.etcd_address);
   if (!change)
     change = missing_record(node.state, kSentinelAddressNamespace, node.self, node.sentinel_address);
-  // Without waiting for its turn: a script may add an application as soon as the node is ready.
+  // The Redis address doesn't wait for the other records: a script may add an application as soon as the node
+  // is ready.
   host.write_if_any(missing_record(node.state, kRedisAddressNamespace, node.self, node.redis_address));
   if (!change && node.core.knows_as_leader()) change = outdated_placement(node.state);
   host.write_if_any(std::move(change));

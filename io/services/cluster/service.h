@@ -1,4 +1,4 @@
-// What the handlers of the cluster's members and health use and keep.
+// The dependencies and in-memory state of the handlers for cluster membership and health.
 #pragma once
 
 #include <string>
@@ -30,16 +30,16 @@ struct ClusterService : View {
   std::string openapi = {};                      // openapi_document(), once somebody has asked for it
   const activity::Activity* activity = nullptr;  // null only in tests
   BalancerWatch balancers = {};
-  // At which clients reach this node; empty if it serves none.
+  // The addresses at which clients reach this node; empty if that port is disabled.
   std::string redis_address = {};
   std::string sentinel_address = {};
   std::string etcd_address = {};
-  Instant next_report = {};       // to the other nodes
-  Instant maintenance_ends = {};  // of an operator's drain
+  Instant next_report = {};       // when to send the next report to the other nodes
+  Instant maintenance_ends = {};  // when an operator's drain stops counting as maintenance
 };
 
 void add_duties(ClusterService& node, Duties& duties);
-// Records in the state that an operator has drained this node, or takes that back.
+// Writes or deletes the record in the state that says that an operator has drained this node.
 void keep_drain_mark(ClusterService& node, DutyHost& host, Now now);
 
 }  // namespace patronus::api

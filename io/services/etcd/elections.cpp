@@ -1,5 +1,5 @@
-// etcd's services for locks and elections. They use keys as its client libraries do, so both kinds of clients
-// exclude each other: a candidate has the key NAME/LEASE, and the oldest key wins.
+// etcd's lock and election services. They use the same keys as etcd's client libraries, so both kinds of
+// client exclude each other: each candidate writes the key NAME/LEASE, and the oldest key wins.
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -33,8 +33,8 @@ struct Queue {
   std::string end;
 };
 
-// The request for a key that is a candidate's, or that names one.
-struct Place {
+// A candidate's key in the queue, as described by a request.
+struct QueueTicket {
   std::string name;
   std::string key = {};
   Index created = {};
@@ -49,7 +49,7 @@ struct Place {
             .lease = lease};
   }
   [[nodiscard]] BatchStep deletion() const { return {StepKind::kDelete, key, Blob(), ""}; }
-  // The steps are done if the key has this revision.
+  // A batch that runs `steps` only if the key has this revision.
   [[nodiscard]] BatchOp only_if(CompareTarget target, Index revision, std::vector<BatchStep> steps) const {
     return {{},
             {{key, target, CompareRelation::kEqual, revision.value, Blob()}},
@@ -69,38 +69,40 @@ Error too_many_candidates() {
 // A client's request for a lock or for leadership, until it is answered.
 class Candidate : public std::enable_shared_from_this<Candidate> {
  public:
-  Candidate(Client client, Place ticket, bool is_lock)
-      : client_(std::move(client)), place_(std::move(ticket)), queue_(place_.name), is_lock_(is_lock) {}
+  Candidate(Client client, QueueTicket ticket, bool is_lock)
+      : client_(std::move(client)), ticket_(std::move(ticket)), queue_(ticket_.name), is_lock_(is_lock) {}
 
   api::Step begin() {
-    if (place_.lease)
-      return when_known(knows_lease(client_, place_.lease),
+    if (ticket_.lease)
+      return when_known(knows_lease(client_, ticket_.lease),
                         [self = shared_from_this()] { return self->enter(); });
-    place_.lease = new_lease(*client_.node);
+    ticket_.lease = new_lease(*client_.node);
     owns_lease_ = true;
     return api::Write{
-        write_by(client_.caller, LeaseOp{GrantLeaseOp{place_.lease, limits::kEtcdOwnLeaseSeconds * 1000}}),
+        write_by(client_.caller, LeaseOp{GrantLeaseOp{ticket_.lease, limits::kEtcdOwnLeaseSeconds * 1000}}),
         [self = shared_from_this()](const WriteResult& result, Now) {
           return result.outcome == Outcome::kOk ? self->enter() : failure_of(result);
         }};
   }
 
  private:
-  // A repeated request writes the key again, and so keeps the earlier one from deleting it.
+  // Writes the candidate's key. A retried request writes it again, so that the earlier request can no longer
+  // delete it.
   api::Step enter() {
     std::array<char, 20> digits{};
     const auto written =
-        std::to_chars(digits.begin(), digits.end(), static_cast<int64_t>(place_.lease.value), 16);
-    place_.key = queue_.prefix + std::string(digits.data(), written.ptr);
-    place_.lease = client_.numbering().stored_id(place_.lease);
-    BatchStep put = place_.put();
+        std::to_chars(digits.begin(), digits.end(), static_cast<int64_t>(ticket_.lease.value), 16);
+    ticket_.key = queue_.prefix + std::string(digits.data(), written.ptr);
+    ticket_.lease = client_.numbering().stored_id(ticket_.lease);
+    BatchStep put = ticket_.put();
     if (const std::optional<Error> fault = put_fault(put)) return error_response(*fault);
     return api::Write{client_.write({{}, {}, {std::move(put)}, std::nullopt}),
                       [self = shared_from_this()](const WriteResult& result, Now now) {
                         if (result.outcome != Outcome::kOk) return failure_of(result);
-                        self->place_.created = result.steps.front().record.value_or(Record{}).create_revision;
+                        self->ticket_.created =
+                            result.steps.front().record.value_or(Record{}).create_revision;
                         self->written_ = result.revision;
-                        return self->look(now);
+                        return self->check_queue(now);
                       }};
   }
 
@@ -109,39 +111,41 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
     return found && found->create_revision == created;
   }
   [[nodiscard]] bool is_last_writer() const {
-    const std::optional<KeyView> found = client_.store().get(client_.ns, place_.key);
+    const std::optional<KeyView> found = client_.store().get(client_.ns, ticket_.key);
     return found && found->mod_revision == written_;
   }
   [[nodiscard]] bool must_wait() const {
-    return exists(ahead_.key, ahead_.created) && exists(place_.key, place_.created);
+    return exists(ahead_.key, ahead_.created) && exists(ticket_.key, ticket_.created);
   }
 
-  api::Step look(Now now) {
-    if (!exists(place_.key, place_.created)) return lost();
+  api::Step check_queue(Now now) {
+    if (!exists(ticket_.key, ticket_.created)) return lost();
     const bool has_waited = !std::exchange(ahead_, {}).key.empty();
     const bool is_complete = client_.store().kv().for_each(
         client_.ns, queue_.range(), limits::kEtcdKeysMax, [&](const KeyView& key) {
-          if (key.create_revision < place_.created && key.create_revision > ahead_.created)
+          if (key.create_revision < ticket_.created && key.create_revision > ahead_.created)
             ahead_ = {{}, std::string(key.key), key.create_revision};
           return true;
         });
     if (!is_complete) return api::Reply{error_response(too_many_candidates()), withdrawal()};
     if (ahead_.created) return pause(now);
     if (!is_last_writer()) return take_over();
-    const bool is_news = has_waited || written_ == place_.created;
-    if (!has_waited && !client_.store().kv().is_held(client_.ns)) return won(written_, is_news);
-    // This node may lag, and the lease have ended. Or a long deletion has yet to reach the key.
-    return api::Write{client_.write(place_.only_if(CompareTarget::kModRevision, written_, {})),
-                      [self = shared_from_this(), is_news](const WriteResult& result, Now) {
+    const bool is_new_win = has_waited || written_ == ticket_.created;
+    if (!has_waited && !client_.store().kv().is_held(client_.ns)) return won(written_, is_new_win);
+    // Confirm the win with a write: this node may lag and the lease may have expired, or a long range
+    // deletion may not have reached the key yet.
+    return api::Write{client_.write(ticket_.only_if(CompareTarget::kModRevision, written_, {})),
+                      [self = shared_from_this(), is_new_win](const WriteResult& result, Now) {
                         if (result.outcome != Outcome::kOk) return failure_of(result);
-                        return result.succeeded ? self->won(result.revision, is_news) : self->take_over();
+                        return result.succeeded ? self->won(result.revision, is_new_win) : self->take_over();
                       }};
   }
 
-  // Another request with this lease has written the key. It must not withdraw what this one wins.
+  // Another request with the same lease has written the key. Write it again, so that the other request can't
+  // delete the key after this request has won.
   api::Step take_over() {
     return api::Write{
-        client_.write(place_.only_if(CompareTarget::kCreateRevision, place_.created, {place_.put()})),
+        client_.write(ticket_.only_if(CompareTarget::kCreateRevision, ticket_.created, {ticket_.put()})),
         [self = shared_from_this()](const WriteResult& result, Now) {
           if (result.outcome != Outcome::kOk) return failure_of(result);
           return result.succeeded ? self->won(result.revision, false) : self->lost();
@@ -156,7 +160,8 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
                       [self = shared_from_this()] { return !self->must_wait(); }};
   }
 
-  // A client that is sent to another node keeps its place, if it can name it by its lease.
+  // When the node drains, a client with its own lease keeps its position in the queue, and can continue on
+  // another node.
   api::Step resume(api::Pause::Reason reason, Now now) {
     api::Problem busy =
         api::Problem::unavailable("busy", "this node is draining, or too many clients are waiting");
@@ -167,29 +172,31 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
     }
     if (!client_.node->gateway.vouches(now)) return api::cannot_vouch();
     if (!client_.may(Action::kWrite)) return api::Reply{error_response(permission_denied()), withdrawal()};
-    return must_wait() ? pause(now) : look(now);
+    return must_wait() ? pause(now) : check_queue(now);
   }
 
   [[nodiscard]] WriteOp withdrawal() const {
-    BatchOp batch = MUTANT(kWithdrawRepeated)
-                        ? place_.only_if(CompareTarget::kCreateRevision, place_.created, {place_.deletion()})
-                        : place_.only_if(CompareTarget::kModRevision, written_, {place_.deletion()});
+    BatchOp batch =
+        MUTANT(kWithdrawRepeated)
+            ? ticket_.only_if(CompareTarget::kCreateRevision, ticket_.created, {ticket_.deletion()})
+            : ticket_.only_if(CompareTarget::kModRevision, written_, {ticket_.deletion()});
     batch.ns = client_.ns;
     return batch;
   }
 
-  // `is_news`: without this response, the client can't know that it has won.
-  [[nodiscard]] api::Step won(Index revision, bool is_news) const {
+  // `is_new_win` is true if the client can only learn from this response that it has won. The key is then
+  // deleted if the response can't be delivered.
+  [[nodiscard]] api::Step won(Index revision, bool is_new_win) const {
     http::Response response = client_.respond(revision, [&](Out& out) {
-      if (is_lock_) return out.bytes({2, "key"}, place_.key);
+      if (is_lock_) return out.bytes({2, "key"}, ticket_.key);
       out.message({2, "leader"}, [&] {
-        out.bytes(kElectionName, place_.name);
-        out.bytes({2, "key"}, place_.key);
-        out.revision({3, "rev"}, place_.created);
-        out.lease({4, "lease"}, place_.lease);
+        out.bytes(kElectionName, ticket_.name);
+        out.bytes({2, "key"}, ticket_.key);
+        out.revision({3, "rev"}, ticket_.created);
+        out.lease({4, "lease"}, ticket_.lease);
       });
     });
-    if (!is_news) return response;
+    if (!is_new_win) return response;
     return api::Reply{std::move(response), withdrawal(), true};
   }
 
@@ -199,39 +206,39 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
   }
 
   Client client_;
-  Place place_;
+  QueueTicket ticket_;
   Queue queue_;
   bool is_lock_;
-  bool owns_lease_ = false;  // the client has named none
-  Index written_;            // by this request
-  Place ahead_;              // the youngest of the older keys
+  bool owns_lease_ = false;  // the client sent no lease, so this request created one
+  Index written_;            // the revision at which this request wrote the key
+  QueueTicket ahead_;        // the candidate directly ahead in the queue
 };
 
 template <bool kIsLock>
 api::Step compete(api::View& node, api::Call& call, Now) {
-  Place ticket = TRY(understand<Place>(call, [](const Message& in) {
-    return Place{.name = in.bytes(kElectionName),
-                 .lease = read_lease(in, 2),
-                 .value = kIsLock ? "" : in.bytes({3, "value"})};
+  QueueTicket ticket = TRY(understand<QueueTicket>(call, [](const Message& in) {
+    return QueueTicket{.name = in.bytes(kElectionName),
+                       .lease = read_lease(in, 2),
+                       .value = kIsLock ? "" : in.bytes({3, "value"})};
   }));
   return std::make_shared<Candidate>(Client(node, call), std::move(ticket), kIsLock)->begin();
 }
 
 api::Step unlock(api::View& node, api::Call& call, Now) {
-  const Place ticket =
-      TRY(understand<Place>(call, [](const Message& in) { return Place{{}, in.bytes({1, "key"})}; }));
+  const QueueTicket ticket = TRY(
+      understand<QueueTicket>(call, [](const Message& in) { return QueueTicket{{}, in.bytes({1, "key"})}; }));
   if (const std::optional<Error> fault = put_fault(ticket.put())) return error_response(*fault);
   return Client(node, call).run({{}, {}, {ticket.deletion()}, std::nullopt}, [](Out&, const WriteResult&) {});
 }
 
-Result<Place, Error> read_leader(const Message& in) {
+Result<QueueTicket, Error> read_leader(const Message& in) {
   const std::optional<Message> leader = in.message({1, "leader"});
   if (!leader) return Error{Code::kUnknown, "\"leader\" field must be provided"};
-  Place ticket{{},
-               leader->bytes({2, "key"}),
-               Index{static_cast<uint64_t>(leader->integer({3, "rev"}))},
-               read_lease(*leader, 4),
-               in.bytes({2, "value"})};
+  QueueTicket ticket{{},
+                     leader->bytes({2, "key"}),
+                     Index{static_cast<uint64_t>(leader->integer({3, "rev"}))},
+                     read_lease(*leader, 4),
+                     in.bytes({2, "value"})};
   if (std::optional<Error> fault = put_fault(ticket.put())) return std::move(*fault);
   return ticket;
 }
@@ -245,14 +252,14 @@ api::Step write_as_leader(const Client& client, BatchOp&& batch) {
 }
 
 api::Step proclaim(api::View& node, api::Call& call, Now) {
-  const Place ticket = TRY(understand<Place>(call, read_leader));
+  const QueueTicket ticket = TRY(understand<QueueTicket>(call, read_leader));
   return run_translated(Client(node, call),
                         ticket.only_if(CompareTarget::kCreateRevision, ticket.created, {ticket.put()}),
                         write_as_leader);
 }
 
 api::Step resign(api::View& node, api::Call& call, Now) {
-  const Place ticket = TRY(understand<Place>(call, read_leader));
+  const QueueTicket ticket = TRY(understand<QueueTicket>(call, read_leader));
   return run_translated(Client(node, call),
                         ticket.only_if(CompareTarget::kCreateRevision, ticket.created, {ticket.deletion()}),
                         [](const Client& client, BatchOp&& batch) {
@@ -262,14 +269,14 @@ api::Step resign(api::View& node, api::Call& call, Now) {
 
 struct Winner {
   std::optional<KeyView> key;
-  size_t looked = 0;  // above limits::kEtcdKeysMax, the key means nothing
+  size_t scanned = 0;  // keys scanned; above limits::kEtcdKeysMax, `key` is not valid
 };
 
 Winner winner_of(const KeysAt& keys) {
   Winner winner;
   keys.scan([&](const KeyView& key, bool exists) {
     if (exists && (!winner.key || key.create_revision < winner.key->create_revision)) winner.key = key;
-    return ++winner.looked <= limits::kEtcdKeysMax;
+    return ++winner.scanned <= limits::kEtcdKeysMax;
   });
   return winner;
 }
@@ -281,9 +288,9 @@ PutFields leader_fields(const KeyView& key) {
 // A message for each revision that has given the election another leader or value.
 class LeaderMessages final : public WatchFormat {
  public:
-  // `told` is the revision of the key that the client knows.
-  LeaderMessages(Client client, Queue queue, Index told)
-      : client_(std::move(client)), queue_(std::move(queue)), told_(told) {}
+  // `last_sent` is the mod_revision of the leader key that the client already has.
+  LeaderMessages(Client client, Queue queue, Index last_sent)
+      : client_(std::move(client)), queue_(std::move(queue)), last_sent_(last_sent) {}
 
   std::string next(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) override {
     const ChangeList changes = log.to_watch(client_.ns, watched.seen);
@@ -300,7 +307,7 @@ class LeaderMessages final : public WatchFormat {
                             std::any_of(first, at, [&](const KeyChange& change) {
                               return change.key().starts_with(queue_.prefix);
                             });
-      if (concerns) compared += static_cast<size_t>(changes.end() - at) + tell(watched.seen, text);
+      if (concerns) compared += static_cast<size_t>(changes.end() - at) + append_leader(watched.seen, text);
     }
     if (at == changes.end()) watched.seen = std::max(watched.seen, changes.last(applied));
     return text;
@@ -309,21 +316,22 @@ class LeaderMessages final : public WatchFormat {
   [[nodiscard]] std::string compacted(Index) const override { return {}; }
 
  private:
-  // Returns how many keys it has looked at.
-  size_t tell(Index revision, std::string& text) {
+  // Appends a message to `text` if the leader or its value has changed at `revision`. Returns the number of
+  // keys scanned.
+  size_t append_leader(Index revision, std::string& text) {
     const std::optional<KeysAt> keys = client_.store().keys_at(client_.ns, queue_.range(), revision);
     has_skipped_ = !keys;
     const Winner winner = keys ? winner_of(*keys) : Winner();
-    if (winner.key && winner.looked <= limits::kEtcdKeysMax &&
-        std::exchange(told_, winner.key->mod_revision) != winner.key->mod_revision)
+    if (winner.key && winner.scanned <= limits::kEtcdKeysMax &&
+        std::exchange(last_sent_, winner.key->mod_revision) != winner.key->mod_revision)
       client_.append(text, Call::kStream, revision, leader_fields(*winner.key));
-    return winner.looked;
+    return winner.scanned;
   }
 
   Client client_;
   Queue queue_;
-  Index told_;
-  bool has_skipped_ = false;  // a revision that the history no longer has
+  Index last_sent_;
+  bool has_skipped_ = false;  // the last revision was skipped because it is no longer in the history
 };
 
 api::Step observe_from(const Client& client, ConnId conn, const Queue& queue,
@@ -348,7 +356,7 @@ api::Step leader(api::View& node, api::Call& call, Now) {
       Consistency::kLinearizable,
       [client = Client(node, call), conn = call.conn, queue = Queue(name)](Now now) -> api::Step {
         const Winner winner = winner_of(KeysAt(client.store().kv(), client.ns, queue.range()));
-        if (winner.looked > limits::kEtcdKeysMax) return error_response(too_many_candidates());
+        if (winner.scanned > limits::kEtcdKeysMax) return error_response(too_many_candidates());
         if (kObserves) return observe_from(client, conn, queue, winner.key, now);
         if (!winner.key) return error_response({Code::kUnknown, "election: no leader"});
         return client.respond(leader_fields(*winner.key));

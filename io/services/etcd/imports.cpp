@@ -17,7 +17,7 @@
 namespace patronus::api {
 namespace {
 
-// A page looks at so many leases of the cluster, and may have none of the namespace.
+// A page scans at most this many of the cluster's leases, so it may contain none from the namespace.
 constexpr size_t kLeasesExaminedMax = 4'096;
 
 contract::EtcdLease etcd_lease_body(const EtcdNumbering& numbering, LeaseId stored, int64_t ttl_ms) {
@@ -25,7 +25,7 @@ contract::EtcdLease etcd_lease_body(const EtcdNumbering& numbering, LeaseId stor
 }
 
 Step get_etcd_state(View& node, Call& call, Now) {
-  if (const auto fault = refuse_namespace(call.request)) return *fault;
+  if (const auto error = refuse_namespace(call.request)) return *error;
   const PageWanted page = TRY(page_wanted(call.request));
   const std::string& ns = call.request.path_param("namespace");
   const StateView& store = node.state;
@@ -66,7 +66,7 @@ Step respond_to_etcd_import(const StateView& store, const ImportEtcdOp& op, cons
 }
 
 Step import_etcd_state(View& node, Call& call, Now) {
-  if (const auto fault = refuse_namespace(call.request)) return *fault;
+  if (const auto error = refuse_namespace(call.request)) return *error;
   contract::EtcdImport request;
   if (auto problem =
           read_into(request, call, nullptr, {limits::kHttpBodyBytesMax, 4 * limits::kImportedLeasesMax}))

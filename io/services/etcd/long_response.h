@@ -1,6 +1,6 @@
-// A message whose lists of keys or events are too long for one turn of the event loop. Everything else is
-// written at once, with gaps for these lists (responses.h). Their sizes are known, since protobuf needs them
-// first.
+// A response whose lists of keys or events are too long to write in one turn of the event loop. All other
+// fields are written at once, leaving a gap for each list (responses.h). The size of each list must be known
+// in advance, because protobuf puts it first.
 #pragma once
 
 #include <cstddef>
@@ -19,9 +19,9 @@ class LongResponse {
   LongResponse(const Responder& client, Call call, Index revision, const PutFields& put);
 
   [[nodiscard]] bool has_gaps() const { return !gaps_.empty(); }
-  // The whole message, if it has none.
+  // The whole message. Only valid if there are no gaps.
   [[nodiscard]] std::string take_text() { return std::move(text_); }
-  // Appends the next piece, of about so many bytes.
+  // Appends the next chunk of about `bytes` bytes to `out`.
   [[nodiscard]] Progress write_some(size_t bytes, std::string& out);
 
  private:
@@ -30,16 +30,16 @@ class LongResponse {
   Responder client_;
   std::string text_;
   std::vector<Gap> gaps_;
-  size_t written_ = 0;  // of the text
+  size_t written_ = 0;  // bytes of text_
   size_t next_gap_ = 0;
   bool needs_comma_ = false;
 };
 
-// Sends it as fast as the client reads. If its keys are lost meanwhile, or if the node drains, it ends early:
-// JSON is then not valid, and gRPC gives an error.
+// Streams the response as fast as the client reads. It ends early if its revision is compacted or the node
+// drains: the JSON is then incomplete, and gRPC reports an error.
 [[nodiscard]] api::Step send_in_pieces(const Client& client, LongResponse&& response);
-// Puts it together in several turns, and then sends it. So it counts in the server's limit for unread
-// responses, instead of keeping deleted keys in memory for a slow reader.
+// Builds the whole response over several turns, and then sends it. It then counts towards the server's limit
+// for unread responses, and a slow reader can't keep deleted keys in memory.
 [[nodiscard]] api::Step send_whole(const Responder& client, LongResponse&& response);
 
 }  // namespace patronus::etcd

@@ -42,7 +42,7 @@ bool knows_revision(const Responder& client, uint64_t revision) {
   return revision <= client.numbering().revision_of(client.store().applied());
 }
 
-// An import gives a lease another id only if the present one isn't the namespace's own.
+// An import remaps a lease id only if the existing lease with that id belongs to another namespace.
 bool knows_lease(const Responder& client, LeaseId lease) {
   if (!lease) return true;
   const std::optional<LeaseView> found = client.store().leases().lease(client.numbering().stored_id(lease));

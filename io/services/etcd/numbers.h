@@ -11,8 +11,9 @@
 
 namespace patronus::etcd {
 
-// A node that lags may lack an import that the client has seen at another node. These return false if such an
-// import could change the meaning of a number.
+// An etcd import changes how a namespace's revisions and lease ids are mapped. A lagging node may not have
+// applied an import that the client has seen on another node. These return false if such an import could
+// change the meaning of a number.
 [[nodiscard]] bool knows_revision(const Responder& client, uint64_t revision);
 [[nodiscard]] bool knows_lease(const Responder& client, LeaseId lease);
 [[nodiscard]] bool knows_numbers(const Responder& client, const BatchOp& batch);

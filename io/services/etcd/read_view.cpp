@@ -13,7 +13,9 @@ ReadView::ReadView(const StateView& store, std::string_view ns)
   may_hide_ = !due.empty() && due.begin()->first <= lease_ms_;
 }
 
-// A lease of core/state/kv/leases/lease_ends.h lives until an entry ends it together with its keys.
+// Remembers which leases had expired when the read began. A lease with ends_by_entry
+// (core/state/kv/leases/lease_ends.h) doesn't count: it lives until a log entry deletes it together with its
+// keys.
 void ReadView::keep() {
   for (const Item& lease : store_->kv().space(kLeaseNamespace).expiring) {
     if (lease.expires_lease_ms() > lease_ms_) break;

@@ -1,5 +1,5 @@
-// A namespace as it was when a read began. The read may take many turns of the event loop: the namespace's
-// history has what later entries replace.
+// A consistent view of a namespace, as of the start of a read. The read may span many turns of the event
+// loop; values that later entries replace are read from the namespace's history.
 #pragma once
 
 #include <cstddef>
@@ -18,19 +18,19 @@ namespace patronus::etcd {
 
 class ReadView {
  public:
-  // Both must outlive it.
+  // `store` and `ns` must outlive the view.
   ReadView(const StateView& store, std::string_view ns);
 
   [[nodiscard]] Index revision() const { return revision_; }
   [[nodiscard]] WorkMeter& meter() const { return store_->meter(); }
-  // Call it in the first turn, if the read goes on in another one.
+  // Call it in the first turn if the read will continue in a later turn.
   void keep();
 
-  // A part of the request's keys, at the revision that it names or else at this one.
+  // The keys in `part`, at the request's revision, or else at the view's revision.
   Result<KeysAt, Error> keys(const RangeRequest& request, const KeyRange& part) const;
-  // True for one of these that had expired, although no entry had removed it yet.
+  // True if `key` had expired when the read began, although no log entry had deleted it yet.
   [[nodiscard]] bool hides(const RangeRequest& request, const KeyView& key) const;
-  // How many of them aren't hidden; nullopt if that takes a pass over them.
+  // The number of `keys` that aren't hidden; nullopt if counting them requires a scan.
   [[nodiscard]] std::optional<size_t> count(const RangeRequest& request, const KeysAt& keys) const;
 
  private:

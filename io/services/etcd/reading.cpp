@@ -122,7 +122,8 @@ Progress Reading::list(size_t range) {
   });
   if (kept_bytes_ > limits::kEtcdResponseBytesMax) {
     listing.kept = std::vector<Item>();
-    // Once it has written, the response must not depend on the history.
+    // The response of a writing transaction must fit in memory: after the write, it must not fail because the
+    // history was compacted.
     if (request_.kind == TxnRequest::Kind::kWrites) return {false, too_much()};
   }
   if (client_.encoding == Encoding::kProtobuf && bytes_ > INT32_MAX - limits::kEtcdResponseBytesMax)

@@ -1,8 +1,8 @@
 // The reads of one request, at one revision and in bounded steps: a range, a transaction that only reads, or
 // the earlier revisions that a transaction reads before it writes.
 //
-// It keeps the keys that it finds while they fit into a response of one turn. Of the others it only measures
-// the size, and finds them again when the response is written (long_response.h).
+// Keys are kept in memory while they fit into a response that can be written in one turn. Beyond that, only
+// their size is measured, and they are read again when the response is written (long_response.h).
 #pragma once
 
 #include <cstddef>
@@ -35,7 +35,8 @@ class Reading : public std::enable_shared_from_this<Reading> {
 
   [[nodiscard]] const Client& client() const { return client_; }
   [[nodiscard]] TxnRequest& request() { return request_; }
-  // Of a transaction that only reads: its revision, whether it has succeeded, and a step for each branch.
+  // For a read-only transaction: its revision, whether it succeeded, and one step for each nested
+  // transaction.
   [[nodiscard]] const WriteResult& result() const { return result_; }
   // The keys of one of TxnRequest::ranges, unless they are too many to be kept.
   [[nodiscard]] const std::vector<Item>& kept(size_t range) const { return listings_[range].kept; }
@@ -52,9 +53,10 @@ class Reading : public std::enable_shared_from_this<Reading> {
   // A transaction that is being read.
   struct Frame {
     const Txn* txn = nullptr;
-    std::span<const Compare> compare;                  // those that are left
-    std::optional<size_t> step;                        // in result_; none for the outermost one
-    std::optional<std::span<const Txn::Op>> ops = {};  // those that are left, once the comparisons are made
+    std::span<const Compare> compare;  // the remaining comparisons
+    std::optional<size_t> step;        // index in result_.steps; nullopt for the outermost transaction
+    // The remaining operations; nullopt until the comparisons are done.
+    std::optional<std::span<const Txn::Op>> ops = {};
   };
 
   [[nodiscard]] api::Step take_turn(Then then, Now now);
@@ -72,7 +74,7 @@ class Reading : public std::enable_shared_from_this<Reading> {
   size_t next_range_ = 0;  // for a transaction that writes
   std::optional<RangeCursor> cursor_;
   RangeRequest compared_;
-  std::optional<bool> holds_;  // for the keys of that range so far
+  std::optional<bool> holds_;  // whether the comparison holds for the keys of compared_ so far
   std::vector<Listing> listings_;
   size_t kept_bytes_ = 0;
   size_t bytes_ = 0;  // of all listings

@@ -31,7 +31,7 @@ void put_event(Out& out, const KeyChange& change, bool returns_old) {
     out.message(kEventOldKey, [&] { put_key(out, *old); });
 }
 
-// Exactly, in protobuf.
+// The event's exact size in protobuf.
 size_t event_size(const EtcdNumbering& numbering, const KeyChange& change, bool returns_old) {
   const std::optional<KeyView> old = returns_old ? change.replaced() : std::nullopt;
   return grpc::field_size(kEvents.number, (change.after ? 0 : grpc::integer_size(kEventType.number, 1)) +
@@ -63,7 +63,7 @@ size_t WatchMessages::size_of(const KeyChange& change) const {
 
 std::string WatchMessages::next(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) {
   const ChangeList changes = log.to_watch(client_.ns, watched.seen);
-  if (large_) return next_piece(watched, changes, bytes_max);
+  if (large_) return next_chunk(watched, changes, bytes_max);
   std::vector<const KeyChange*> matching;
   size_t bytes = 0;
   constexpr auto kAtOnce = static_cast<std::ptrdiff_t>(kChangesAtOnce);
@@ -83,11 +83,11 @@ std::string WatchMessages::next(WatchList& watched, const ChangeLog& log, Index 
   }
   if (at == changes.end()) watched.seen = std::max(watched.seen, changes.last(applied));
   client_.store().meter().add(matching.size() * limits::kRedisFindWork);
-  if (!matching.empty()) told_ = matching.back()->revision;
+  if (!matching.empty()) last_sent_ = matching.back()->revision;
   return events(matching, watched.seen);
 }
 
-std::string WatchMessages::next_piece(WatchList& watched, const ChangeList& changes, size_t bytes_max) {
+std::string WatchMessages::next_chunk(WatchList& watched, const ChangeList& changes, size_t bytes_max) {
   LargeRevision& large = *large_;
   const EtcdNumbering& numbering = client_.numbering();
   large.begin = changes.after(large.revision.prev());
@@ -113,7 +113,7 @@ std::string WatchMessages::next_piece(WatchList& watched, const ChangeList& chan
     const Progress written = large.message->write_some(bytes_max, text);
     turns_.is_broken = written.error.has_value();
     if (!written.is_done) return text;
-    told_ = large.revision;
+    last_sent_ = large.revision;
     large.message.reset();
     large.bytes = 0;
   }
@@ -154,17 +154,19 @@ std::string WatchMessages::events(std::span<const KeyChange* const> changes, Ind
   return text;
 }
 
-// A client resumes after the revision that it was told last, so it is told none before its own.
-// One that hasn't asked is told only if the history is about to lose its place.
+// A client resumes after the last revision that it received, so it never gets a revision before its start
+// revision. A client that didn't request progress notifications gets one only if its resume point is about to
+// be compacted.
 std::string WatchMessages::progress(const WatchList& watched, bool is_last) {
   if (large_) return {};
   const Index compacted = client_.store().change_log().of(client_.ns).compacted();
-  const bool is_at_risk = is_last || (compacted && 2 * told_.value < compacted.value + watched.seen.value);
+  const bool is_at_risk =
+      is_last || (compacted && 2 * last_sent_.value < compacted.value + watched.seen.value);
   const bool is_wanted = request_.reports_progress && !is_last && watched.seen.next() >= request_.from;
   const bool is_needed =
-      (request_.resumes || request_.reports_progress) && is_at_risk && watched.seen > told_;
+      (request_.resumes || request_.reports_progress) && is_at_risk && watched.seen > last_sent_;
   if (!is_wanted && !is_needed) return {};
-  told_ = watched.seen;
+  last_sent_ = watched.seen;
   std::string text;
   append_watch_response(text, client_, watched.seen, request_.id, [](Out&) {});
   return text;

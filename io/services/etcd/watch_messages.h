@@ -28,7 +28,7 @@ struct WatchRequest {
   bool skips_deletions = false;
   bool returns_old = false;
   bool reports_progress = false;
-  bool resumes = false;  // its client does, by itself, from the last revision that it was told
+  bool resumes = false;  // the client reconnects by itself, and resumes after the last revision it received
   bool wants_fragments = false;
   int64_t id = 0;
 
@@ -42,17 +42,17 @@ void append_watch_response(std::string& text, const Client& client, Index revisi
 
 // What the watches of one stream share.
 struct WatchTurns {
-  size_t compared = 0;  // changes that they have looked at in this turn
+  size_t compared = 0;  // changes that the watches have examined in this turn
   // The watch that sends a large revision. Nothing else may be sent between its pieces.
   std::optional<int64_t> unfinished;
-  bool is_broken = false;  // it can't finish its message
+  bool is_broken = false;  // that watch can't finish its message
 };
 
 class WatchMessages final : public WatchFormat {
  public:
   // `client` and `turns` must outlive it.
   WatchMessages(const Client& client, WatchRequest request, WatchTurns& turns)
-      : client_(client), request_(std::move(request)), turns_(turns), told_(request_.from.prev()) {}
+      : client_(client), request_(std::move(request)), turns_(turns), last_sent_(request_.from.prev()) {}
 
   std::string next(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) override;
   [[nodiscard]] std::string progress(const WatchList& watched, bool is_last) override;
@@ -64,13 +64,13 @@ class WatchMessages final : public WatchFormat {
   struct LargeRevision {
     Index revision;
     ChangeList::Iterator begin = {};  // valid for one turn
-    std::ptrdiff_t written = 0;       // changes
+    std::ptrdiff_t written = 0;       // how many of the revision's changes are written
     std::ptrdiff_t measured = 0;
-    size_t bytes = 0;  // of the events between these two
+    size_t bytes = 0;  // the size of the events that are measured but not written
     std::optional<LongResponse> message = {};
   };
 
-  [[nodiscard]] std::string next_piece(WatchList& watched, const ChangeList& changes, size_t bytes_max);
+  [[nodiscard]] std::string next_chunk(WatchList& watched, const ChangeList& changes, size_t bytes_max);
   [[nodiscard]] Progress emit_events(const EtcdNumbering& numbering, const Gap::Emit& emit);
   [[nodiscard]] size_t size_of(const KeyChange& change) const;
   [[nodiscard]] std::string events(std::span<const KeyChange* const> changes, Index revision) const;
@@ -79,7 +79,7 @@ class WatchMessages final : public WatchFormat {
   WatchRequest request_;
   WatchTurns& turns_;
   std::optional<LargeRevision> large_;
-  Index told_;  // the client would resume after it
+  Index last_sent_;  // the last revision sent; the client would resume after it
 };
 
 }  // namespace patronus::etcd

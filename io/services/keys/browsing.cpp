@@ -15,7 +15,7 @@ namespace patronus::api {
 namespace {
 
 constexpr std::string_view kFolderSeparators = ":/";
-// To search for a folder's two ends, and to count the keys between them.
+// The work to find both ends of a folder, and to count the keys between them.
 constexpr Work kFolderWork = 4 * limits::kRedisFindWork + 128;
 
 // The folder directly below the prefix that contains the key; empty if the key is in none.

@@ -21,8 +21,8 @@
 namespace patronus::api {
 namespace {
 
-// A cursor has the beginning of the next row's key, since a member may be too long for a URL, and how many
-// earlier rows begin alike.
+// A member may be too long for a URL. So a cursor has only a prefix of the next row's key, plus the number of
+// earlier rows with the same prefix.
 std::string element_cursor(const Tree& rows, size_t rank) {
   const std::string_view start = rows.at(rank).key.substr(0, kElementNameBytesMax);
   return json::base64url_encode(start) + "." + std::to_string(rank - rows.rank(start));
@@ -125,7 +125,7 @@ Step collection_response(const StateView& store, std::string_view ns, const KeyV
     size_t bytes = 0;
     auto& elements = body.elements->emplace();
     rows.for_each(next, std::min(length, next + page.limit), false, [&](const Tree::Entry& row) {
-      // All words of an entry are unpacked, also if few are shown.
+      // All fields of a stream entry are unpacked, even if only a few are returned.
       const size_t word_count = view.type == ValueType::kStream ? redis::words_of_entry(row.value) : 0;
       store.kv().meter().add(word_count);
       bytes +=

@@ -20,7 +20,8 @@ namespace patronus::api {
 [[nodiscard]] std::vector<KeyView> typed_views(const StateView& store, std::string_view ns,
                                                const ListPage& page, Index revision);
 
-// The key with a page of its elements, which are null if it has changed since.
+// Responds with the key and a page of its elements. The elements are null if the key has changed since `view`
+// was read.
 [[nodiscard]] Step collection_response(const StateView& store, std::string_view ns, const KeyView& view,
                                        const PageWanted& page, int64_t lease_ms);
 

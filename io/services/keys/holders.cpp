@@ -48,9 +48,9 @@ contract::LockOfCluster lock_of_cluster(const StateView& store, const std::strin
   const std::string ns(namespace_of_lock(lock));
   const FencingToken token = store.leases().holder(lock);
   contract::LockOfCluster body{{lock.substr(ns.size() + 1), token.value}, ns};
-  const std::string places = lock + kPlaceSeparator;
-  const std::string end = end_of_prefix(places);
-  store.kv().for_each(kLockNamespace, {places, end}, limits::kLockWaitersShown, [&](const KeyView& entry) {
+  const std::string prefix = lock + kPlaceSeparator;
+  const std::string end = end_of_prefix(prefix);
+  store.kv().for_each(kLockNamespace, {prefix, end}, limits::kLockWaitersShown, [&](const KeyView& entry) {
     if (Leases::token_of(entry) == token) {
       body.holder = holder_of(store, entry.lease, now);
     } else if (body.waiting++ < limits::kHoldingsShown) {
@@ -88,7 +88,7 @@ Step list_system_keys(const StateView& store, const http::Request& request, std:
 Step list_all_locks(View& node, Call& call, Now now) {
   const StateView& store = node.state;
   const Stamp stamp = node.cluster_stamp(now);
-  // The name of kLastTokenKey is empty, like the first cursor.
+  // kLastTokenKey is skipped: its name is empty, which equals the initial cursor.
   return list_system_keys(
       store, call.request, kLockNamespace,
       [](std::string_view key) { return key.substr(0, key.find(kPlaceSeparator)); },

@@ -46,10 +46,10 @@ std::string_view beginning_of_text(std::string_view text, size_t bytes) {
 
 std::optional<Problem> refuse_namespace(const http::Request& request) {
   const std::string& ns = request.path_param("namespace");
-  const std::optional<std::string> fault = namespace_fault(ns);
-  if (!fault) return std::nullopt;
-  return ns.starts_with('_') ? Problem::forbidden("system_namespace", *fault)
-                             : Problem::invalid("invalid_namespace", *fault);
+  const std::optional<std::string> error = namespace_fault(ns);
+  if (!error) return std::nullopt;
+  return ns.starts_with('_') ? Problem::forbidden("system_namespace", *error)
+                             : Problem::invalid("invalid_namespace", *error);
 }
 
 }  // namespace patronus::api

@@ -15,7 +15,7 @@
 namespace patronus::api {
 namespace {
 
-NamespaceFigures figures_of_namespace(const StateView& store, const std::string& name) {
+NamespaceFigures namespace_stats(const StateView& store, const std::string& name) {
   const Budget budget = store.registry().budget_of(name);
   const Space& space = store.kv().space(name);
   return {.name = name,
@@ -46,7 +46,7 @@ ApplicationSize size_of_application(const StateView& store, const std::string& n
   return size;
 }
 
-// Who reads by role alone, without being an administrator.
+// Whether any non-administrator can read namespaces by role alone, without a grant.
 struct RoleReaders {
   bool of_open = false;
   bool of_earlier = false;  // see NamespaceSettings::admits_earlier_tokens
@@ -73,24 +73,24 @@ RoleReaders role_readers(const StateView& store) {
 std::vector<NamespaceFigures> measured_namespaces(const StateView& store) {
   const auto& configured = store.registry().configured();
   std::vector<const Keys::Spaces::value_type*> others;
-  size_t looked = 0;
+  size_t scanned = 0;
   for (const auto& space : store.kv().spaces()) {
-    if (++looked > limits::kNamespacesSurveyed) break;
+    if (++scanned > limits::kNamespacesSurveyed) break;
     if (!is_system_namespace(space.first) && space.second.count() > 0 && !configured.contains(space.first))
       others.push_back(&space);
   }
-  store.meter().add((looked + configured.size()) * limits::kRedisFindWork);
+  store.meter().add((scanned + configured.size()) * limits::kRedisFindWork);
   const auto end =
       others.begin() + static_cast<ptrdiff_t>(std::min(others.size(), limits::kMeasuredNamespaces));
-  // Equal sizes go by name, so that scrapes agree.
+  // Break ties by name, so that successive scrapes select the same namespaces.
   std::partial_sort(others.begin(), end, others.end(), [](const auto* a, const auto* b) {
     const size_t first = a->second.used_bytes();
     const size_t second = b->second.used_bytes();
     return first != second ? first > second : a->first < b->first;
   });
   std::vector<NamespaceFigures> all;
-  for (const auto& [name, settings] : configured) all.push_back(figures_of_namespace(store, name));
-  for (auto at = others.begin(); at != end; ++at) all.push_back(figures_of_namespace(store, (*at)->first));
+  for (const auto& [name, settings] : configured) all.push_back(namespace_stats(store, name));
+  for (auto at = others.begin(); at != end; ++at) all.push_back(namespace_stats(store, (*at)->first));
   return all;
 }
 
@@ -101,7 +101,7 @@ std::vector<NamespaceFigures> namespaces_near_quota(const StateView& store) {
     if (found.size() == limits::kNamespacesInStatusMax) break;
     if (settings.quota_bytes && store.registry().settings(name).eviction == Eviction::kNone &&
         findings::is_quota_near(store.kv().space(name).used_bytes(), *settings.quota_bytes))
-      found.push_back(figures_of_namespace(store, name));
+      found.push_back(namespace_stats(store, name));
   }
   return found;
 }
@@ -127,7 +127,7 @@ std::vector<ApplicationSize> applications_near_quota(const StateView& store) {
 std::vector<std::string> exposed_namespaces(const StateView& store) {
   std::set<std::string> found;
   std::optional<RoleReaders> readers;
-  const auto look_at = [&](std::string name) {
+  const auto check_namespace = [&](std::string name) {
     store.meter().add(limits::kLookedKeyWork);
     const NamespaceSettings& settings = store.registry().settings(name);
     if (store.kv().count(name) == 0 || (settings.is_private && !settings.admits_earlier_tokens)) return;
@@ -135,15 +135,15 @@ std::vector<std::string> exposed_namespaces(const StateView& store) {
     const bool is_exposed = settings.is_private ? readers->of_earlier : readers->of_open;
     if (is_exposed && found.size() < limits::kNamespacesInStatusMax) found.insert(std::move(name));
   };
-  const auto look_at_databases = [&](std::string_view first) {
+  const auto check_databases = [&](std::string_view first) {
     for (int64_t number = 0; number < limits::kRedisDatabases; ++number)
-      look_at(redis_database(first, number));
+      check_namespace(redis_database(first, number));
   };
-  look_at(std::string(kSharedEtcdNamespace));
-  look_at_databases(kSharedRedisName);
+  check_namespace(std::string(kSharedEtcdNamespace));
+  check_databases(kSharedRedisName);
   for (const auto& [id, token] : store.registry().tokens()) {
-    if (!token.redis_namespace.empty()) look_at_databases(token.redis_namespace);
-    if (!token.etcd_namespace.empty()) look_at(token.etcd_namespace);
+    if (!token.redis_namespace.empty()) check_databases(token.redis_namespace);
+    if (!token.etcd_namespace.empty()) check_namespace(token.etcd_namespace);
   }
   return {found.begin(), found.end()};
 }

@@ -19,24 +19,25 @@ namespace patronus::api {
 // The namespaces that don't evict and have nearly used up their own quota.
 [[nodiscard]] std::vector<NamespaceFigures> namespaces_near_quota(const StateView& store);
 
-// Of the namespaces that share an application's quota; of all its namespaces if it has none.
+// The total size of the namespaces that share an application's quota, or of all its namespaces if it has no
+// quota.
 struct ApplicationSize {
   std::string name;
   uint64_t bytes = 0;
-  std::optional<uint64_t> quota_bytes = {};  // nullopt: only the cluster's
+  std::optional<uint64_t> quota_bytes = {};  // nullopt: only the cluster's quota applies
   bool evicts = false;
 };
-// Of the stored applications, by name.
+// The sizes of all stored applications, sorted by name.
 [[nodiscard]] std::vector<ApplicationSize> application_sizes(const StateView& store);
-// Those that don't evict and have nearly used up their quota.
+// The applications that don't evict and have nearly used up their quota.
 [[nodiscard]] std::vector<ApplicationSize> applications_near_quota(const StateView& store);
 
-// The namespaces of Redis and etcd clients that have keys which some user or unlimited token below
-// administrator can read by its role.
+// The non-empty Redis and etcd namespaces that a non-administrator (a user, or a token without a namespace
+// limit) can read by role alone.
 [[nodiscard]] std::vector<std::string> exposed_namespaces(const StateView& store);
 
-// A sentence for each application whose name is that of another one's Redis database, if the token `more`
-// existed too.
+// Returns a message for each application whose name equals the namespace of another application's Redis
+// database. The token `more` is treated as if it existed.
 [[nodiscard]] std::set<std::string> overlapping_names(const StateView& store, const ApiToken& more = {});
 
 // The names of tokens with the role member that name no hosts.

@@ -1,4 +1,4 @@
-// Namespaces as objects: their settings, grants and usage. Segment 3 of a path is the namespace.
+// The routes for the settings, grants and usage of namespaces.
 #include <algorithm>
 #include <optional>
 #include <span>
@@ -92,7 +92,7 @@ Step list_namespace_objects(View& node, Call& call, Now) {
 }
 
 Step get_namespace(View& node, Call& call, Now) {
-  if (const auto fault = refuse_namespace(call.request)) return *fault;
+  if (const auto error = refuse_namespace(call.request)) return *error;
   return read_for(
       call.request, ReachedQuery{}, Consistency::kLinearizable,
       [&node, caller = *call.caller, name = call.request.path_param("namespace")](const ReadResult&, Now) {
@@ -107,7 +107,8 @@ bool has_grantee(const NamespaceSettings& settings, const Grant& grant) {
   });
 }
 
-// Adds a grant to `wanted`. A deleted user or token that `present` still names is left out.
+// Validates `input` and adds it to `desired`. Silently drops a grant to a deleted user or token that
+// `present` still contains.
 void add_grant(json::Fields& in, const std::string& path, contract::Grant& input, const StateView& store,
                const NamespaceSettings& present, NamespaceSettings& desired) {
   if (in.is_wrong(path)) return;
@@ -122,11 +123,11 @@ void add_grant(json::Fields& in, const std::string& path, contract::Grant& input
     return in.error(path + ".group", "or user or token is required; a grant must specify exactly one");
   const std::string kind(grantee_text(grant.kind));
   const std::string field = path + "." + kind;
-  if (const auto fault = grant.kind == Grantee::kGroup ? group_name_fault(grant.name) : std::nullopt)
-    return in.error(field, "is not valid: " + *fault);
+  if (const auto error = grant.kind == Grantee::kGroup ? group_name_fault(grant.name) : std::nullopt)
+    return in.error(field, "is not valid: " + *error);
   const bool is_new_group = grant.kind == Grantee::kGroup && !has_grantee(present, grant);
-  if (const auto fault = is_new_group ? unknown_group(store, grant.name) : std::nullopt)
-    return in.error(field, "is '" + grant.name + "', which " + *fault);
+  if (const auto error = is_new_group ? unknown_group(store, grant.name) : std::nullopt)
+    return in.error(field, "is '" + grant.name + "', which " + *error);
   if (has_grantee(desired, grant))
     return in.error(field, "is a duplicate of an earlier grant for '" + grant.name + "'");
   if (is_known_grantee(store, grant)) {
@@ -145,8 +146,8 @@ void check_history_budget(json::Fields& in, const Registry& registry, uint64_t p
                format_size(others));
 }
 
-// Completes the settings that a request wants in effect, and returns those to store. What equals the
-// application's settings is not stored, so that it goes on following them.
+// Fills `desired` with the defaults from the owning application, and returns the settings to store. Values
+// that equal the application's are not stored, so that they follow later changes of the application.
 NamespaceSettings own_settings(const json::Fields& in, const Application& owner,
                                const NamespaceSettings& stored, NamespaceSettings& desired) {
   if (!in.has("eviction") && !desired.quota_bytes) desired.eviction = owner.eviction;
@@ -164,7 +165,7 @@ NamespaceSettings own_settings(const json::Fields& in, const Application& owner,
 
 Step set_namespace(View& node, Call& call, Now) {
   const StateView& store = node.state;
-  if (const auto fault = refuse_namespace(call.request)) return *fault;
+  if (const auto error = refuse_namespace(call.request)) return *error;
   const std::string& name = call.request.path_param("namespace");
   contract::Replacement<contract::Namespace> body;
   NamespaceSettings& settings = body.wanted.settings;
@@ -202,7 +203,7 @@ Step set_namespace(View& node, Call& call, Now) {
 }
 
 Step delete_namespace(View&, Call& call, Now) {
-  if (const auto fault = refuse_namespace(call.request)) return *fault;
+  if (const auto error = refuse_namespace(call.request)) return *error;
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   const Expected expected = TRY(settings_conditions(call.request));
   const std::string& name = call.request.path_param("namespace");
@@ -215,7 +216,7 @@ Step delete_namespace(View&, Call& call, Now) {
 }
 
 Step clear_namespace(View&, Call& call, Now) {
-  if (const auto fault = refuse_namespace(call.request)) return *fault;
+  if (const auto error = refuse_namespace(call.request)) return *error;
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   return write_for(
       call, ClearOp{call.request.path_param("namespace")}, [](const WriteResult& result, Now) -> Step {

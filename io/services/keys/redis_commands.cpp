@@ -1,5 +1,5 @@
 // Redis commands over HTTP, so that `patronusctl redis` needs neither the Redis port nor a token for it.
-// Segment 3 of a path is the namespace. Bodies are in version 2 of the Redis protocol.
+// Request and response bodies are in RESP2.
 #include <optional>
 #include <span>
 #include <string>
@@ -27,8 +27,8 @@ namespace {
 
 constexpr std::string_view kRespType = "application/x-resp";
 
-// Removes an array of strings. Empty if it is malformed.
-std::vector<std::string_view> take_resp_words(std::string_view& text) {
+// Consumes a RESP array of strings from the front of `text`. Empty if it is malformed.
+std::vector<std::string_view> take_resp_args(std::string_view& text) {
   std::vector<std::string_view> args;
   const resp::Token head = resp::take_token(text);
   if (std::cmp_greater(head.number, limits::kRedisCommandBytesMax)) return {};
@@ -40,7 +40,7 @@ std::vector<std::string_view> take_resp_words(std::string_view& text) {
   return args;
 }
 
-// Not those that need a connection, or that can reach another database.
+// Excludes commands that need a connection, or that can access another database.
 bool is_served_over_http(const redis::CommandInfo& command, bool writes) {
   if (command.is_internal() || (command.flags & (redis::kBlocks | redis::kShared | redis::kRunsScripts)) != 0)
     return false;
@@ -58,7 +58,7 @@ Problem too_many_commands() {
 
 Checked<std::vector<redis::Unit>> units_in(const Call& call, bool writes) {
   const http::Request& request = call.request;
-  if (std::optional<Problem> fault = refuse_namespace(request)) return std::move(*fault);
+  if (std::optional<Problem> error = refuse_namespace(request)) return std::move(*error);
   const std::string* type = request.header("content-type");
   if (type == nullptr || *type != kRespType) {
     return Problem::unsupported_media_type("unsupported_media_type",
@@ -69,7 +69,7 @@ Checked<std::vector<redis::Unit>> units_in(const Call& call, bool writes) {
   std::string_view rest = request.body;
   do {
     const std::string which = "command " + std::to_string(units.size() + 1);
-    std::vector<std::string_view> args = take_resp_words(rest);
+    std::vector<std::string_view> args = take_resp_args(rest);
     if (args.empty())
       return Problem::bad_request("malformed_commands", which + " is not a RESP array of strings");
     const bool is_extension = writes ? is_setting_key_events(args) : is_extended_read(args);
@@ -80,7 +80,7 @@ Checked<std::vector<redis::Unit>> units_in(const Call& call, bool writes) {
                               which + " is not allowed here: expected a non-blocking command that only " +
                                   (writes ? "writes" : "reads") + " keys in this namespace");
     }
-    // SCAN takes a place instead of a cursor (core/state/redis/scans.h).
+    // Here SCAN takes a key position instead of a numeric cursor (core/state/redis/scans.h).
     if (!is_extension && command->name == "scan" && args.size() > 1 && args[1] == "0") args[1] = ">";
     std::string packed;
     redis::pack(packed, args);
@@ -101,7 +101,7 @@ http::Response resp_response(std::string replies) {
   return response;
 }
 
-// The client gets the place as its cursor, so it can continue on any node.
+// The cursor in the reply is the key position itself, so the client can continue on any node.
 void append_scan(std::string& replies, std::string_view reply, const redis::ScanPlace& position) {
   (void)resp::take_token(reply);  // the array's head
   (void)resp::take_token(reply);  // the cursor
@@ -111,8 +111,8 @@ void append_scan(std::string& replies, std::string_view reply, const redis::Scan
   out.raw(reply);
 }
 
-// A client can't ask for less than one element, so large strings don't count, and neither does a single entry
-// of a stream.
+// A client can't request less than one element, so large strings and a single stream entry are exempt from
+// the limit.
 bool is_too_large_for_http(redis::Words args, std::string_view reply) {
   if (redis::is_word(args[0], "xinfo") || (redis::is_word(args[0], "xrange") && reply.starts_with("*1\r\n")))
     return false;
@@ -139,14 +139,14 @@ std::string read_units(const StateView& store, const redis::Context& context,
       work += *spent;
       continue;
     }
-    const redis::Ran ran = redis::run_unit(keys, context, unit);
-    work += ran.work;
-    if (ran.is_too_much || is_too_large_for_http(args, ran.result.reply)) {
+    const redis::Ran outcome = redis::run_unit(keys, context, unit);
+    work += outcome.work;
+    if (outcome.is_too_much || is_too_large_for_http(args, outcome.result.reply)) {
       redis::ReplyWriter(replies, 2).error("TOOLARGE the reply is too large; request less data at a time");
-    } else if (ran.scanned) {
-      append_scan(replies, ran.result.reply, *ran.scanned);
+    } else if (outcome.scanned) {
+      append_scan(replies, outcome.result.reply, *outcome.scanned);
     } else {
-      replies += ran.result.reply;
+      replies += outcome.result.reply;
     }
   }
   return replies;
@@ -170,7 +170,8 @@ Problem not_staged() {
   return Problem::unavailable("busy", "timed out staging the command; no changes were made");
 }
 
-// The response has at least one reply, so an entry whose allowance didn't suffice for that is sent again.
+// The response must contain at least one reply. If the entry's work allowance was too small for that, the
+// entry is submitted again with a larger allowance.
 Step write_units(const Caller& caller, RedisOp op, int short_entries) {
   size_t arg_count = 0;
   size_t bytes = 0;
@@ -191,8 +192,8 @@ Step write_units(const Caller& caller, RedisOp op, int short_entries) {
   return Write{std::move(write), std::move(go_on)};
 }
 
-// Stages the next piece of a single large command, or runs it after the last one.
-Step write_in_pieces(const Caller& caller, RedisOp op, UnitPieces pieces) {
+// Stages the next chunk of a single large command, or runs the command after the last chunk.
+Step write_in_chunks(const Caller& caller, RedisOp op, UnitPieces pieces) {
   if (pieces.is_done()) {
     pieces.name_in(op);
     return Write{write_by(caller, std::move(op)), [](const WriteResult& result, Now) -> Step {
@@ -204,10 +205,10 @@ Step write_in_pieces(const Caller& caller, RedisOp op, UnitPieces pieces) {
   ClientWrite write = write_by(caller, pieces.next());
   auto go_on = [caller, op = std::move(op), pieces = std::move(pieces)](const WriteResult& result,
                                                                         Now) mutable -> Step {
-    // A piece has no effect by itself.
+    // A staged chunk has no effect by itself.
     if (result.maybe_applied || result.outcome == Outcome::kNotFound) return not_staged();
     if (result.outcome != Outcome::kOk) return write_problem(result);
-    return write_in_pieces(caller, std::move(op), std::move(pieces));
+    return write_in_chunks(caller, std::move(op), std::move(pieces));
   };
   return Write{std::move(write), std::move(go_on)};
 }
@@ -217,7 +218,7 @@ Step write_by_commands(View& node, Call& call, Now) {
   RedisOp op{.application = call.request.path_param("namespace"), .units = std::move(units)};
   if (op.units.front().commands.size() > limits::kRedisCommandBytesMax) {
     UnitPieces pieces(op.application, node.gateway.random_word() | 1U, op.units.front());
-    return write_in_pieces(*call.caller, std::move(op), std::move(pieces));
+    return write_in_chunks(*call.caller, std::move(op), std::move(pieces));
   }
   return write_units(*call.caller, std::move(op), 0);
 }

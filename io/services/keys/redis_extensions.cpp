@@ -70,8 +70,9 @@ uint64_t answer_changes(const StateView& store, const redis::Context& context, r
   return limits::kRedisFindWork + bytes / limits::kRedisBytesPerWork;
 }
 
-// HSCAN and SSCAN return a collection of few elements at once, which may be more than a reply can have. This
-// returns one element at a time, with the cursors that those commands use for larger collections.
+// HSCAN and SSCAN return a small collection whole, which may exceed the reply limit if its elements are
+// large. This returns one element at a time, with the same cursors that those commands use for large
+// collections.
 std::optional<uint64_t> answer_heavy_scan(const StateView& store, const redis::Context& context,
                                           redis::Words args, redis::ReplyWriter& out) {
   const bool is_hash = redis::is_word(args[0], "hscan");
@@ -115,7 +116,7 @@ std::optional<uint64_t> answer_heavy_scan(const StateView& store, const redis::C
   for (const std::string_view name : names) {
     std::string value;
     if (is_hash) {
-      // The command knows whether the field has expired.
+      // Use HGET, which checks whether the field has expired.
       std::string packed;
       redis::pack(packed, std::array<std::string_view, 3>{"hget", args[1], name});
       redis::Overlay keys(&store.kv());

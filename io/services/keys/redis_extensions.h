@@ -1,5 +1,5 @@
-// Reads that Redis commands over HTTP have besides those of the Redis port, since they have no connection and
-// no replies in steps. `patronusctl redis` needs them.
+// Additional commands that exist only for Redis over HTTP, which has no connection state and can't stream
+// replies. `patronusctl redis` needs them.
 #pragma once
 
 #include <cstdint>

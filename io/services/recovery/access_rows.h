@@ -1,5 +1,5 @@
-// The rows of a state that decide who has access, or that hold secrets. A restore changes a copy of them,
-// which is small, and then puts that in the place of the snapshot's.
+// The rows of a state that control access or contain secrets. A restore edits a small copy of these rows, and
+// then substitutes it for the snapshot's.
 #pragma once
 
 #include <map>
@@ -24,7 +24,7 @@ class AccessRows {
 
   Index revision() const { return base_.index; }
   const auto& members() const { return base_.configuration->members; }
-  // Those of clients that have keys.
+  // The client namespaces that contain keys.
   const std::set<std::string, std::less<>>& namespaces() const { return namespaces_; }
 
   // A state that has only these rows.
@@ -33,7 +33,7 @@ class AccessRows {
 
   void put_row(const std::string& key, std::string value) { rows_[key] = std::move(value); }
   void erase_row(const std::string& key) { rows_.erase(key); }
-  // Of all rows whose key begins so.
+  // Erases all rows whose key starts with `prefix`.
   void erase_rows(std::string_view prefix);
   void put_key(std::string_view ns, std::string_view key, std::string_view value);
   void erase_key(std::string_view ns, std::string_view key);
@@ -50,10 +50,11 @@ using Secrets = std::vector<std::string>;
 
 [[nodiscard]] std::string fingerprint_of(const std::string& secret);
 [[nodiscard]] archive::KeyRing archive_keys(const Secrets& secrets);
-// They accept all secrets, and encrypt with the one that has this fingerprint, or else with the first.
+// The result decrypts with any of `secrets`. It encrypts with the secret whose fingerprint is `active`, or
+// else with the first.
 [[nodiscard]] std::unique_ptr<auth::ClusterSecrets> open_secrets(const Secrets& secrets,
                                                                  const std::string& active);
-// Encrypts all that the rows hold with the secret that has this fingerprint.
+// Re-encrypts all secrets in `rows` with the cluster secret whose fingerprint is `active`.
 Result<> rewrap_with(AccessRows& rows, const Secrets& secrets, const std::string& active);
 
 }  // namespace patronus::recovery

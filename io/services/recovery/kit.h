@@ -27,7 +27,8 @@ inline constexpr size_t kKitFileBytesMax = limits::kMiB;  // of each file in it
 struct KitTarget {
   std::string url = {};
   backup::Credentials credentials = {};  // empty: those of the machine that restores
-  std::string credentials_id = {};       // of those that the cluster had stored then
+  // Identifies the credentials that the cluster had when the kit was written.
+  std::string credentials_id = {};
 
   void serialize(auto& ar) {
     for (std::string* text : {&url, &credentials.key, &credentials.secret, &credentials_id})
@@ -50,11 +51,11 @@ struct Kit {
   int64_t made_ms = 0;
   std::string fingerprint = {};  // contract::KitStatus::fingerprint
   std::vector<KitTarget> targets = {};
-  std::vector<std::string> secrets = {};    // their bytes, the newest last
+  std::vector<std::string> secrets = {};    // the cluster secrets as raw bytes, the newest last
   std::vector<KitFile> authority = {};      // from the directory of the certificate authority
   std::vector<std::string> addresses = {};  // of the nodes' APIs
 
-  // Empty if the kit lacks it.
+  // The content of this file in `authority`; empty if it is missing.
   [[nodiscard]] std::string file(std::string_view name) const;
 
   void serialize(auto& ar) {

@@ -13,7 +13,7 @@
 namespace patronus::recovery {
 namespace {
 
-// The clocks of two clusters may differ so much.
+// The tolerated difference between the clocks of two clusters.
 constexpr int64_t kLineageSlackMs = 5'000;
 
 Result<> read_ancestors(backup::Objects& objects, const archive::KeyRing& keys, archive::ReplayHooks hooks,

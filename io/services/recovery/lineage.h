@@ -1,5 +1,6 @@
-// Finds the latest of the clusters that were restored from one another. Each has its own archive at the
-// target, and its state names its last few ancestors.
+// A restore creates a cluster with a new id, which is a descendant of the restored cluster. This file finds
+// the latest descendant. Each cluster has its own archive at the target, and its state lists its last few
+// ancestors.
 #pragma once
 
 #include <cstdint>
@@ -17,19 +18,19 @@ struct Generation {
   int64_t from_ms = 0;
   int64_t until_ms = 0;
   Index last = {};
-  bool is_readable = false;  // with the keys at hand
+  bool is_readable = false;  // the available secrets can decrypt its archive
   std::vector<ClusterId> ancestors = {};
   Index first = {};
 
-  // The id and the span, for people.
+  // The id and the time range, for messages.
   [[nodiscard]] std::string text() const;
 };
 
-// From the lists alone.
+// Uses only listings, so `is_readable` and `ancestors` are not set.
 Result<Generation> generation_at(backup::Objects& objects, const ClusterId& cluster);
 
-// All at the target that may follow `origin`, and that one, the earliest first. Without an origin, all. It
-// reads a base of each, unless there is only the origin.
+// Returns `origin` and all clusters at the target that may descend from it, the earliest first; all clusters
+// if `origin` is empty. Reads one base snapshot of each other cluster to find its ancestors.
 Result<std::vector<Generation>> generations_at(backup::Objects& objects, const archive::KeyRing& keys,
                                                const ClusterId& origin, const archive::ReplayHooks& hooks);
 

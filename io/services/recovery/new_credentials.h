@@ -15,8 +15,8 @@ struct CredentialReview {
   std::vector<std::string> to_review;
 };
 
-// `active` is the fingerprint of the secret of `rows`. Afterwards they need only `new_secret`, and have no
-// certificate authority and no signing key: the first node brings those.
+// `active` is the fingerprint of the secret that encrypts `rows`. Afterwards, `rows` need only `new_secret`,
+// and contain no CA and no signing key: the first node supplies new ones.
 Result<CredentialReview> replace_credentials(AccessRows& rows, Secrets secrets, const std::string& active,
                                              const std::string& new_secret);
 

@@ -25,7 +25,8 @@ Result<Secrets> secrets_for(const Store& state, const Secrets& secrets) {
 Result<RestoredAccess> restored_access(AccessRows rows, const std::optional<AccessRows>& later,
                                        Secrets secrets, CredentialPolicy policy,
                                        const std::string& new_secret) {
-  // Without a record of it, only the signing key shows which secret is active, and that key may be revoked.
+  // Find the active secret before applying revocations. If the state has no record of it, only the signing
+  // key identifies it, and that key may be revoked.
   const std::string active = TRY(secrets_for(TRY(rows.state()), secrets)).back();
   std::erase(secrets, active);
   secrets.push_back(active);

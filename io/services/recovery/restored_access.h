@@ -17,8 +17,8 @@ enum class CredentialPolicy : uint8_t { kApplyRevocations, kKeep, kReplace };
 
 struct RestoredAccess {
   AccessRows rows = {};
-  Secrets node_secrets = {};  // those that the state accepts, the active one last
-  // Made after the restored time. With kKeep, `rows` are without them.
+  Secrets node_secrets = {};  // the secrets that the state accepts, the active one last
+  // Describes each revocation made after the restored time. With kKeep, they are not applied to `rows`.
   std::vector<std::string> revocations = {};
   CredentialReview review = {};  // with kReplace
   // The applications that were removed after the restored time. Their tokens are empty until issue_tokens().

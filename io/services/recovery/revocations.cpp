@@ -47,7 +47,8 @@ class Revoker {
         lines.push_back("user " + user->email + " was removed");
       }
     }
-    // Applications may still have the accounts of users who were created later.
+    // Keep the usernames of later users reserved, because applications may still have accounts under those
+    // names.
     later_.kv().for_each(kUsernameNamespace, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& entry) {
       if (!then_.get(kUsernameNamespace, entry.key))
         rows_.put_key(kUsernameNamespace, entry.key, entry.value);
@@ -104,7 +105,8 @@ class Revoker {
     }
   }
 
-  // A removed application returns whole, but a host that was taken from an application doesn't.
+  // A removed application is restored with all its hosts. But a host that was removed from a surviving
+  // application stays removed.
   void logins() {
     for (auto [name, application] : then_.registry().applications()) {
       std::erase_if(application.hosts, [&](const LoginHost& host) {
@@ -218,7 +220,8 @@ class Revoker {
   std::vector<std::string> lines;
 
  private:
-  // The creator returns with no more rights than later, also if somebody has taken the token over since.
+  // If the token's creator was later demoted, disabled or removed, limit the token accordingly, even if
+  // another administrator has since taken it over.
   void follow_creator(const std::string& id, ApiToken& token) {
     const User* creator = then_.accounts().user(then_.registry().user_behind(id));
     if (creator == nullptr || token.is_limited() || then_.version() < protocol::kClosedAccess) return;
@@ -241,7 +244,8 @@ class Revoker {
       grants.push_back(std::move(grant));
     }
     settings.grants = std::move(grants);
-    // The restored cluster repeats its upgrade, which closes the namespace without stopping its programs.
+    // The restored cluster repeats its upgrade, which makes the namespace private without locking out its
+    // existing tokens.
     const bool awaits_upgrade = later.admits_earlier_tokens && then_.version() < protocol::kClosedAccess;
     if (!later.is_private || awaits_upgrade) return settings;
     settings.admits_earlier_tokens =

@@ -10,8 +10,8 @@
 
 namespace patronus::recovery {
 
-// After a break-in, a later password or secret may be the intruder's. So neither the earlier nor the later
-// one works.
+// kSuspect is for a restore after a break-in, when a later password or secret may be the intruder's. Then
+// neither the earlier nor the later one is accepted.
 enum class LaterState : uint8_t { kTrusted, kSuspect };
 
 // Changes `rows`, and returns a line for each revocation.

@@ -71,7 +71,7 @@ Step get_config(SettingsService& node, Call& call, Now) {
                   [&node](const ReadResult&, Now now) { return present_config(node, now); });
 }
 
-// A setting can always be put back.
+// True if the history contains this quota. Returning to an earlier quota skips the memory check.
 bool was_quota(const StateView& store, uint64_t quota) {
   for (const SettingsChange& change : store.registry().cluster_settings().history) {
     for (const SettingEdit& edit : change.edits) {
@@ -109,7 +109,7 @@ bool would_lack_factor(const StateView& store, const Caller& caller, const Setti
          lacks_factor(*store.accounts().user(caller.user), roles->second);
 }
 
-// Also brings the values into their usual spelling.
+// Also normalises the values in `texts`.
 std::vector<SettingError> check_settings(SettingTexts& texts, const Registry& registry) {
   std::vector<SettingError> errors = check_live_settings(texts);
   for (const contract::SharedSetting& row : contract::shared_settings()) {
@@ -166,7 +166,7 @@ Step submit_settings(SettingsService& node, const Call& call, std::string value,
   });
 }
 
-// The values were checked against the present ones, so the write counts only if those are still there.
+// The values are validated against the current settings, so the write succeeds only if those are unchanged.
 Step write_settings(SettingsService& node, const Call& call, Now now, SettingTexts desired,
                     std::optional<uint64_t> rolled_back_to) {
   const StateView& store = node.state;
@@ -201,7 +201,7 @@ Step write_settings(SettingsService& node, const Call& call, Now now, SettingTex
                          present, expected);
 }
 
-// A number is taken as it is written, and a list with commas.
+// Converts a JSON value to a setting's text. A list is joined with commas. nullopt for an unsupported type.
 std::optional<std::string> setting_text(const picojson::value& value) {
   if (value.is<std::string>()) return std::string(trimmed(value.get<std::string>()));
   if (value.is<double>()) return value.serialize();
@@ -214,7 +214,8 @@ std::optional<std::string> setting_text(const picojson::value& value) {
   return items;
 }
 
-// It takes more types than ConfigChange names, and the values are checked together with those that stay.
+// Parses the body by hand: it accepts more JSON types than ConfigChange declares, and new values must be
+// validated together with the unchanged ones.
 Step change_config(SettingsService& node, Call& call, Now now) {
   SettingTexts texts = cluster_texts(node.state);
   const auto read = [&](json::Fields& in) {

@@ -28,7 +28,7 @@ namespace {
 
 using Fingerprints = std::optional<std::vector<std::string>>;
 
-// Of all members and replicas.
+// The fingerprints of the secrets that each member and replica has; nullopt for a node that hasn't reported.
 std::map<NodeId, Fingerprints> secrets_of_nodes(const SettingsService& node, Now now) {
   const StateView& store = node.state;
   std::map<NodeId, Fingerprints> all;
@@ -144,7 +144,8 @@ Step retire_secret(SettingsService& node, Call& call, Now now) {
                              "the leader has not yet re-encrypted the cluster's keys with the new secret; "
                              "try again in a moment")
         .with_retry();
-  // One that is down had it at the switch, and must not keep a leaked secret alive.
+  // Ignore nodes that are down: they had the new secret at the switch, and must not delay retiring a leaked
+  // secret.
   for (const auto& [id, secrets] : secrets_of_nodes(node, now)) {
     if (secrets && std::ranges::count(*secrets, node.crypto.record().active) == 0)
       return lacks_secret(id, node.crypto.record().active);

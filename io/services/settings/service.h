@@ -1,4 +1,4 @@
-// What the handlers of the cluster's settings and secret use and keep.
+// The dependencies of the handlers for the cluster's settings and secret.
 #pragma once
 
 #include "io/node/operations/view.h"

@@ -1,5 +1,5 @@
-// What the state has encrypted with the cluster secret, besides the signing key. After a switch of the secret
-// the leader encrypts each of these again, and the previous secret can't be retired until it has.
+// The values in the state that are encrypted (wrapped) with the cluster secret, apart from the signing key.
+// After a switch of the secret, the leader re-encrypts them. The previous secret can't be retired until then.
 #pragma once
 
 #include <vector>
@@ -9,7 +9,7 @@
 
 namespace patronus::api {
 
-// A write for each that the active secret doesn't open yet.
+// Returns a write for each value that isn't encrypted with the active secret yet.
 [[nodiscard]] std::vector<BatchOp> rewrapped_secrets(const StateView& state, auth::ClusterSecrets& secrets);
 
 }  // namespace patronus::api

@@ -1,4 +1,4 @@
-// What the handlers of the dashboard use and keep.
+// The dependencies and in-memory state of the dashboard's handlers.
 #pragma once
 
 #include "io/node/operations/view.h"

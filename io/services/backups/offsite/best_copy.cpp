@@ -24,8 +24,8 @@
 namespace patronus::backup {
 namespace {
 
-// Fetches files of a generation, and lays chosen ones out as a target in a local directory. So Litestream
-// restores exactly these, whatever their times are.
+// Downloads files of a Litestream generation, and presents a chosen subset as a target in a local directory.
+// Litestream then restores exactly those files, regardless of their timestamps.
 class StagedFiles {
  public:
   // `what` must outlive it.
@@ -34,9 +34,9 @@ class StagedFiles {
   StagedFiles(const StagedFiles&) = delete;
   StagedFiles& operator=(const StagedFiles&) = delete;
 
-  // Replaces what is laid out by these files. Each is fetched only once.
+  // Makes the local target contain exactly these files. Each file is downloaded only once.
   Result<> lay_out(const std::vector<std::string>& names);
-  // Where Litestream finds them.
+  // The local target, for Litestream.
   [[nodiscard]] Shipped place() const;
 
  private:
@@ -74,7 +74,7 @@ Shipped StagedFiles::place() const {
   return local;
 }
 
-// Several at a time: there is a segment for every second with a write.
+// Downloads in parallel, because there is a WAL segment for every second with a write.
 Result<> StagedFiles::fetch(const std::vector<std::string>& names) {
   std::vector<std::string> missing;
   std::ranges::copy_if(names, std::back_inserter(missing),
@@ -98,12 +98,13 @@ Result<> StagedFiles::fetch(const std::vector<std::string>& names) {
   for (const std::unique_ptr<Objects>& objects : connections_)
     workers.push_back(std::async(std::launch::async, work, objects.get()));
   Result<> done;
-  auto told = std::chrono::steady_clock::now();
+  auto reported_at = std::chrono::steady_clock::now();
   for (std::future<Result<>>& worker : workers) {
     while (worker.wait_for(std::chrono::milliseconds(10)) != std::future_status::ready) {
       if (what_.meanwhile) what_.meanwhile();
-      if (!what_.progress || std::chrono::steady_clock::now() - told < std::chrono::seconds(5)) continue;
-      told = std::chrono::steady_clock::now();
+      if (!what_.progress || std::chrono::steady_clock::now() - reported_at < std::chrono::seconds(5))
+        continue;
+      reported_at = std::chrono::steady_clock::now();
       what_.progress("fetching file " + std::to_string(std::min(next.load(), missing.size())) + " of " +
                      std::to_string(missing.size()) + " in " + folder);
     }
@@ -132,7 +133,7 @@ Result<DatabaseMeta> checked_meta(const std::string& path) {
 
 class CopySearch {
  public:
-  CopySearch(const Shipped& what, const CopyWish& criteria) : what_(what), wish_(criteria) {}
+  CopySearch(const Shipped& what, const CopyCriteria& criteria) : what_(what), criteria_(criteria) {}
 
   BestCopy run() {
     if (const auto failed = check_litestream(what_.program, what_.meanwhile).failure()) {
@@ -153,11 +154,11 @@ class CopySearch {
   enum class Tried : uint8_t { kGood, kTooLate, kDamaged, kUnread };
 
   bool is_wanted(const std::string& generation) const {
-    return wish_.generation.empty() || wish_.generation == generation;
+    return criteria_.generation.empty() || criteria_.generation == generation;
   }
 
-  std::optional<Listing> list(Objects& objects, const std::string& below) {
-    Result<Listing> listed = objects.list(what_.path + "/generations" + below);
+  std::optional<Listing> list(Objects& objects, const std::string& subfolder) {
+    Result<Listing> listed = objects.list(what_.path + "/generations" + subfolder);
     if (listed.ok()) return std::move(*listed);
     best_.unread.push_back(listed.message());
     return std::nullopt;
@@ -181,7 +182,7 @@ class CopySearch {
     const Result<DatabaseMeta> read = checked_meta(path);
     if (!read.ok()) return note(Tried::kDamaged, ask.generation, read.message());
     const auto& meta = *read;
-    if (wish_.at_ms && meta.stamp.wall_ms > *wish_.at_ms) return Tried::kTooLate;
+    if (criteria_.at_ms && meta.stamp.wall_ms > *criteria_.at_ms) return Tried::kTooLate;
     if (!best_.path.empty() && best_.meta.applied >= meta.applied) return Tried::kGood;
     const std::string kept = what_.scratch + "/chosen.db";
     if (std::rename(path.c_str(), kept.c_str()) != 0)
@@ -201,13 +202,13 @@ class CopySearch {
     return attempt(files.place(), {generation, std::nullopt});
   }
 
-  // Begins at the latest snapshot that is sound and early enough.
+  // Starts from the latest snapshot that is valid and not later than the requested time.
   void search_files(Objects& objects, const std::string& generation) {
     const std::optional<Listing> snapshots = list(objects, "/" + generation + "/snapshots");
     const std::optional<Listing> wal = list(objects, "/" + generation + "/wal");
     if (!snapshots || !wal) return;
     StagedFiles files(what_, generation);
-    uint64_t last_index = UINT64_MAX;  // what comes after it is too late
+    uint64_t last_index = UINT64_MAX;  // WAL indexes after this one are later than the requested time
     for (Chain& chain : chains_of(*snapshots, *wal)) {
       const Tried alone = attempt(files, generation, chain, 0);
       if (alone == Tried::kUnread) return;
@@ -240,21 +241,21 @@ class CopySearch {
     for (const Generation& generation : *listed) {
       if (!is_wanted(generation.name)) continue;
       const Tried whole = attempt(what_, {generation.name, std::nullopt});
-      if (whole != Tried::kTooLate || !wish_.at_ms) continue;
-      for (const Ask& ask : asks_for({generation}, *wish_.at_ms)) {
+      if (whole != Tried::kTooLate || !criteria_.at_ms) continue;
+      for (const Ask& ask : asks_for({generation}, *criteria_.at_ms)) {
         if (ask.at_ms && attempt(what_, ask) != Tried::kTooLate) break;
       }
     }
   }
 
   const Shipped& what_;
-  const CopyWish& wish_;
+  const CopyCriteria& criteria_;
   BestCopy best_;
 };
 
 }  // namespace
 
-BestCopy restore_best(const Shipped& what, const CopyWish& criteria) {
+BestCopy restore_best(const Shipped& what, const CopyCriteria& criteria) {
   return CopySearch(what, criteria).run();
 }
 

@@ -11,8 +11,8 @@
 
 namespace patronus::backup {
 
-struct CopyWish {
-  std::optional<int64_t> at_ms;  // its last entry is not later, by the cluster's clock
+struct CopyCriteria {
+  std::optional<int64_t> at_ms;  // the copy's last entry must not be later, by the cluster's clock
   std::string generation;        // empty: any
 };
 
@@ -20,11 +20,11 @@ struct BestCopy {
   // The restored and checked database, in the scratch directory. It replaces an earlier one there.
   std::string path;  // empty if there is none
   DatabaseMeta meta;
-  // What was passed over; a better copy may be among it. One line each.
+  // One line for each copy that was skipped. A better copy may be among them.
   std::vector<std::string> damaged;
-  std::vector<std::string> unread;  // it may be readable later
+  std::vector<std::string> unread;  // could not be read now; a retry may succeed
 };
 
-[[nodiscard]] BestCopy restore_best(const Shipped& what, const CopyWish& criteria);
+[[nodiscard]] BestCopy restore_best(const Shipped& what, const CopyCriteria& criteria);
 
 }  // namespace patronus::backup

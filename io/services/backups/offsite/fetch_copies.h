@@ -28,7 +28,7 @@ struct CopyRequest {
   std::function<void(const std::string& line)> say = {};  // gets progress lines
 };
 
-// As of when a state is.
+// How recent the fetched state is. The keys come from a separate copy, and may be older than the rest.
 struct StateOrigin {
   Index index;
   int64_t wall_ms = 0;

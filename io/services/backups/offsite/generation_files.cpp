@@ -12,7 +12,7 @@ namespace {
 
 using SegmentNames = std::map<std::pair<uint64_t, uint64_t>, std::string>;  // by index and offset
 
-// Removes a hexadecimal number and the text that must follow it.
+// Consumes a hexadecimal number and the suffix `then` from the front of `name`.
 std::optional<uint64_t> take_hex(std::string_view& name, std::string_view then) {
   uint64_t number = 0;
   const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), number, 16);

@@ -28,7 +28,7 @@ std::optional<Address> recorded_address(const StateView& state, std::string_view
   return stored ? parse_address(stored->value) : std::nullopt;
 }
 
-// One of the two ports.
+// The Redis port or the etcd port.
 struct ClientPort {
   std::string name;  // as in the names of its settings
   std::string_view records;
@@ -61,13 +61,15 @@ std::string url_of(const ClusterService& node, const ClientPort& port, const Add
   return (address.is_loopback() ? "redis://" : "rediss://") + address.text();
 }
 
-// HAProxy passes the TLS of etcd's clients on to the nodes, whose certificates rarely have its name. Those
-// clients take the addresses of all nodes anyway.
+// The load balancer's URL for this port; empty if there is none. For etcd, only a configured URL counts:
+// HAProxy passes TLS through to the nodes, whose certificates rarely include its name, and etcd clients
+// accept a list of nodes anyway.
 std::string balancer_url(const ClusterService& node, const ClientPort& port, Now now) {
   if (!port.public_url.empty() || port.name == "etcd") return port.public_url;
   const std::string shared_host = front_settings(node.state).entrance();
   if (!shared_host.empty() && port.wanted_port != 0 && !stored_balancers(node.state).empty()) {
-    // Agents open the cluster's port within seconds, unless their operator has named another.
+    // Load balancer agents open the cluster's port within seconds, unless their operator has configured
+    // another port.
     const contract::BalancerList known = known_balancers(node, now);
     const auto serving =
         std::ranges::find_if(known.items, [](const auto& balancer) { return balancer.redis_port != 0; });
@@ -117,7 +119,7 @@ contract::AccessPoint access_point(const ClusterService& node, const ClientPort&
   return point;
 }
 
-// A script may ask right after it has turned a port on.
+// Waits briefly for the listeners, because a script may call this right after enabling a port.
 Step get_access_points(ClusterService& node, Call&, Now now) {
   const auto all_listen = [&node] {
     return missing_listeners(node, redis_port(node.settings.values())).empty() &&
@@ -135,7 +137,8 @@ Step get_access_points(ClusterService& node, Call&, Now now) {
   return Pause{now.mono + kListenerTimeout, respond, all_listen};
 }
 
-// A node's own setting may name another port. An address on its loopback interface is of no use elsewhere.
+// The address at which a load balancer reaches this port of a node. The node's own setting may override the
+// port. A loopback address is ignored unless the node's HTTPS address is one too.
 std::string address_for_balancer(const StateView& state, const ClientPort& port,
                                  const contract::Machine& node) {
   const std::optional<Address> https = parse_address(node.address);
@@ -159,7 +162,7 @@ const Operation kAccessPointOperations[] = {
 }  // namespace
 
 void add_client_ports(const StateView& state, contract::JoinAnswer& answer) {
-  // Without the settings of this node, since the answer must not depend on the node that is asked.
+  // Ignore this node's own settings, so that every node gives the same response.
   SettingTexts shared;
   for (const char* name : {"redis_listener", "etcd_listener"}) {
     if (const std::string* text = state.registry().cluster_settings().find(name)) shared.emplace(name, *text);

@@ -37,7 +37,7 @@ Problem balancer_removed() {
                                   "using a new key, by running patronusctl balancer setup");
 }
 
-// The first one is the certificate's subject.
+// The names for a load balancer's own certificate. The first name is the subject.
 std::vector<std::string> names_for_agent(const FrontSettings& settings, const StoredBalancer& balancer) {
   std::vector<std::string> all = settings.all_names();
   std::vector<std::string> more = balancer.names;
@@ -68,7 +68,8 @@ contract::BalancerConfiguration configuration_for(const ClusterService& node, co
       .shared_certificate = shared.info.fingerprint,
       .acme_thumbprint = shared.acme && acme_dns_provider(node.state).empty() ? shared.acme->thumbprint : "",
       .acme_due = may_begin_acme(node.state, shared, node.cluster_stamp(now).wall_ms)};
-  // Not this node's own setting, or an agent would alternate between the responses of different nodes.
+  // Use the cluster's setting, not this node's override. Otherwise an agent would get different values from
+  // different nodes.
   const std::string* failover = node.state.registry().cluster_settings().find(kFailoverSetting);
   out.fast_failover = failover != nullptr && *failover == "fast";
   out.authority_change = unfinished_authority_change(node.state);
@@ -80,7 +81,7 @@ contract::BalancerConfiguration configuration_for(const ClusterService& node, co
 // An enrolment whose fields are valid.
 struct CheckedEnrolment {
   contract::BalancerEnrolment wanted;
-  std::optional<std::string> invitation;  // nullopt: it has proved the cluster secret
+  std::optional<std::string> invitation;  // nullopt: the agent authenticated with the cluster secret
   std::string credential_hash;
   std::string key_name;
 };
@@ -105,7 +106,8 @@ std::optional<Problem> refuse_balancer_name(const ClusterService& node, const Ch
       .with_retry_after(in_ms(noticed) / 1000 + 1);
 }
 
-// Makes way for the new record: the earlier one of this name, and this machine's under another name.
+// Removes or revokes what the enrolment replaces: the load balancer with the same name, and this machine's
+// record under another name.
 std::optional<Problem> replace_earlier_balancers(const ClusterService& node,
                                                  const CheckedEnrolment& enrolment, JoinChange& change,
                                                  Now now) {
@@ -136,8 +138,8 @@ std::optional<Problem> replace_earlier_balancers(const ClusterService& node,
   return is_other_machine ? replace_acme_keys(node, change) : std::nullopt;
 }
 
-// Fills in the shared settings that are blank. Users' links lead to the host, or without one to the virtual
-// address, so an invitation decides that only for the first load balancer.
+// Fills in the shared settings that are still empty. Users' links point to the host, or else to the virtual
+// IP address, so an invited machine may set that only if it is the first load balancer.
 std::optional<Problem> adopt_front_settings(const ClusterService& node, const CheckedEnrolment& enrolment,
                                             FrontSettings& settings) {
   const contract::BalancerEnrolment& request = enrolment.wanted;
@@ -179,7 +181,7 @@ Checked<JoinResponder> plan_enrolment(ClusterService& node, const CheckedEnrolme
   StoredBalancer stored{request.address, request.node, request.names, enrolment.credential_hash,
                         enrolment.key_name};
   if (!request.host.empty() && request.host != settings.host) stored.names.push_back(request.host);
-  // Before the write, so that a failure doesn't use the invitation up.
+  // Sign before the write, so that a failure doesn't consume the invitation.
   auto issued = TRY(sign_for_machine(
       node, {{}, {}, request.certificate_request, {}, names_for_agent(settings, stored), 0}, now));
   // A repeated request gets no second audit record.
@@ -234,7 +236,7 @@ Step enrol_balancer(ClusterService& node, Call& call, Now now) {
 
 bool shows_current_certificate(const ClusterService& node, const contract::BalancerReport& report, Now now) {
   if (!report.certificate) return false;
-  // A node that lags can't tell.
+  // This node's state is older than the agent's, so assume that the certificate is current.
   if (report.revision > node.state.applied()) return true;
   const FrontCertificate shared = front_certificate(node.state);
   if (!shared.chain.empty()) return report.certificate->fingerprint == shared.info.fingerprint;
@@ -260,7 +262,7 @@ Step take_balancer_report(ClusterService& node, Call& call, Now now) {
       [configuration](Now) -> Step { return respond_with(configuration); }, now);
 }
 
-// Only for the key of its enrolment, so that a removal revokes all that it has.
+// Signs only the key that the agent enrolled with, so that revoking that key covers all its certificates.
 Step renew_agent_certificate(ClusterService& node, Call& call, Now now) {
   const auto agent = TRY(agent_of(node, call));
   contract::OwnCertificateRequest request;

@@ -16,9 +16,10 @@ struct BalancerAgent {
   std::string name;
   StoredBalancer stored;
 };
-// Who has sent the request, according to this node's state. Plain HTTP is refused.
+// Authenticates the agent that sent the request, using this node's state. Plain HTTP is refused.
 Checked<BalancerAgent> agent_of(const View& node, const Call& call);
-// For a change that is planned again: a refusal if the agent has been removed or replaced since its request.
+// Fails if the agent was removed or replaced after it was authenticated. Call it in each attempt of
+// write_planned().
 [[nodiscard]] std::optional<Problem> check_still_enrolled(const View& node, const BalancerAgent& agent);
 
 }  // namespace patronus::api

@@ -119,7 +119,8 @@ bool follow_balancers(ClusterService& node, SettingsInUse& settings, Now now) {
 void note_health_check(ClusterService& node, const Call& call, Now now) {
   const std::string* name = call.request.header("x-patronus-balancer");
   const std::string* host = call.request.header("host");
-  // The checks of some backends send only that host. A client's request has X-Forwarded-For.
+  // The health checks of some backends send only "Host: patronus". A forwarded client request has
+  // X-Forwarded-For.
   const bool is_check = (name != nullptr || (host != nullptr && *host == "patronus")) &&
                         call.request.header("x-forwarded-for") == nullptr;
   if (is_check && !call.remote.ip.empty())
@@ -137,12 +138,13 @@ contract::BalancerList known_balancers(const ClusterService& node, Now now) {
 
 std::optional<contract::BalancerList> reported_balancers(const ClusterService& node, Now now) {
   contract::BalancerList view = own_balancer_view(node, now);
-  // An empty list outweighs another node's older one, which still has the last load balancer.
+  // Once load balancers were configured, report even an empty list. It overrides another node's older list,
+  // which may still include a removed load balancer.
   if (view.items.empty() && !view.certificate && !node.state.get(kJoinNamespace, kFrontSettingsKey))
     return std::nullopt;
   view.names.clear();
   if (view.certificate) view.certificate->names.clear();
-  // A report that is too long isn't sent at all.
+  // Shorten the list if necessary, because an oversized node report isn't sent at all.
   if (contract::to_json(view).size() > kReportedBalancersBytesMax) {
     constexpr size_t kShortErrorBytes = 40;
     for (contract::BalancerView& balancer : view.items) {

@@ -16,14 +16,14 @@ namespace patronus::api {
 // Notes a request for /health/ready if it is a health check of HAProxy.
 void note_health_check(ClusterService& node, const Call& call, Now now);
 
-// With what the other nodes have heard.
+// This node's view of the load balancers, merged with the reports of the other nodes.
 [[nodiscard]] contract::BalancerList known_balancers(const ClusterService& node, Now now);
 // For this node's report; nullopt if it knows of no load balancer.
 [[nodiscard]] std::optional<contract::BalancerList> reported_balancers(const ClusterService& node, Now now);
 // In Prometheus's text format.
 [[nodiscard]] std::string balancer_metrics(const ClusterService& node, Now now);
 
-// Why the load balancers can't have these settings instead of the present ones.
+// Fails if `desired` conflicts with an application's host or with a machine's address.
 [[nodiscard]] std::optional<Problem> check_front_settings(const ClusterService& node,
                                                           const FrontSettings& desired);
 

@@ -26,7 +26,7 @@ using contract::InvitationKind;
 
 std::string join_token_key(const std::string& id) { return std::string(kTokenPrefix) + id; }
 
-// An id is short enough to type, and the record has the whole code of the secret.
+// Derives an id that is short enough to type. The record stores the full code, a hash of the secret.
 std::string short_token_id(const std::string& code) {
   return to_hex(Reader(json::base64url_decode(code).value_or("")).u64());
 }
@@ -46,10 +46,10 @@ std::optional<std::pair<std::string, StoredToken>> find_join_token(const View& n
   return std::nullopt;
 }
 
-// With a certificate for a node's name, a load balancer could pose as that node, and receive the invitation
-// of a joining one.
+// With a certificate for a node's name, a load balancer could impersonate that node, and steal the invitation
+// of a joining node.
 std::optional<Problem> refuse_names_of_nodes(const View& node, std::vector<std::string> names) {
-  // What is no valid name stays as it is.
+  // An invalid name is left unchanged.
   const auto normalize = [](std::string& name) { (void)normalize_front_host(name); };
   std::vector<std::string> of_nodes{"localhost", "127.0.0.1", "::1"};
   for (const Member& member : node.gateway.configuration().members) {

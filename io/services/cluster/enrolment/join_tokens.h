@@ -1,4 +1,5 @@
-// Invitations: the tokens with which machines join, each for a kind of machine, a number of them, and a time.
+// Invitations (join tokens) let machines join the cluster. Each has a kind of machine, a maximum number of
+// uses and an expiry time.
 #pragma once
 
 #include <optional>
@@ -22,9 +23,10 @@ struct InvitedMachine {
   contract::InvitationKind kind = contract::InvitationKind::kNode;
   std::string name;
   std::string request;             // equal only if the same machine repeats its request
-  std::vector<std::string> names;  // that it wants in its certificate
+  std::vector<std::string> names;  // the names that it requests for its certificate
 };
-// Adds to `change` that the machine uses the invitation, unless it has done so before. Returns why it can't.
+// Adds the use of the invitation to `change`, unless the machine is repeating its request. Fails if the
+// machine may not use the invitation.
 [[nodiscard]] std::optional<Problem> use_invitation(const View& node, const InvitedMachine& machine,
                                                     JoinChange& change, Now now);
 

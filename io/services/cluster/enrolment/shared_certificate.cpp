@@ -40,7 +40,7 @@ Problem no_shared_certificate() {
   return Problem::not_found("no_shared_certificate", "the load balancers have no shared certificate");
 }
 
-// HAProxy chooses the shared certificate by the name that a client asks for, and clients send no addresses.
+// HAProxy selects the shared certificate by SNI, and clients don't send SNI for an IP address.
 std::optional<Problem> check_host_is_name(const FrontSettings& settings) {
   if (!settings.host.empty() && !parse_ip(settings.host)) return std::nullopt;
   return Problem::conflict(
@@ -119,7 +119,8 @@ Step delete_shared_certificate(ClusterService& node, Call& call, Now now) {
   return write_planned(node.state, call.caller, plan, now);
 }
 
-// Agents pass the address and the URL to a program, so they have no character that needs quoting.
+// Agents pass the email address and the URL to the ACME client, so these must not contain characters that
+// need quoting.
 void check_acme_fields(json::Fields& in, contract::AcmeRequest& request) {
   const auto has_only = [](const std::string& text, const std::string& signs) {
     return std::ranges::all_of(text, [&](char c) {
@@ -142,7 +143,7 @@ void check_acme_fields(json::Fields& in, contract::AcmeRequest& request) {
     in.error("ca", "must contain PEM certificates and no private key");
 }
 
-// The same request again orders no certificate, since authorities limit their number.
+// Repeating a request doesn't order another certificate, because CAs have rate limits.
 CertificatePlan plan_acme(ClusterService& node, const contract::AcmeRequest& request, JoinChange& change,
                           Now now) {
   if (auto refusal = check_host_is_name(front_settings(node.state))) return std::move(*refusal);
@@ -165,7 +166,7 @@ CertificatePlan plan_acme(ClusterService& node, const contract::AcmeRequest& req
       TRY(changed_acme_options(node.state, request, is_other_authority, node.crypto));
   const bool lacks_names =
       !names_not_covered(front_settings(node.state).host_names(), shared.info.names).empty();
-  // Ends a pause after failures, but not an attempt that may still succeed.
+  // Ends the backoff after failures, but doesn't cancel an order that may still succeed.
   if (is_other_authority || request.renew || options)
     acme.start_afresh(0);
   else if (!acme.is_locked(node.cluster_stamp(now).wall_ms) || ca != acme.ca || !acme.error.empty())
@@ -201,8 +202,8 @@ Step fetch_shared_certificate(ClusterService& node, Call& call, Now) {
       .fingerprint = shared.info.fingerprint, .chain = shared.chain, .key = std::move(*key)});
 }
 
-// Says which names an order may leave out when they fail. A name may fail only for a moment, so a renewal
-// that no operator has asked for keeps those of the present certificate at first.
+// Sets which names an order must keep if the validation of some names fails. A failure may be temporary, so
+// the first attempts of an automatic renewal must keep all names of the current certificate.
 void limit_omissions(const FrontCertificate& shared, const StoredAcme& acme, int64_t now_ms,
                      contract::AcmeTask& task) {
   const std::vector<std::string> missing = names_not_covered(task.names, shared.info.names);
@@ -228,7 +229,7 @@ CertificatePlan plan_acme_lock(ClusterService& node, const BalancerAgent& agent,
     if (!may_begin_acme(node.state, shared, now_ms))
       return Problem::conflict("acme_not_due", "no certificate is due to be issued or renewed");
     acme.lock_holder = agent.name;
-    // Unlike a counter, this doesn't begin again when ACME is turned off and on.
+    // Unlike a counter, the applied index doesn't restart when ACME is disabled and enabled again.
     acme.order = node.state.applied().value;
   }
   acme.lock_until_ms = now_ms + in_ms(limits::kAcmeLockLife);

@@ -11,12 +11,12 @@ namespace patronus::api {
 
 struct ClusterService;
 
-// With ACME, adds to `change` that a certificate for the names in `wanted` is obtained. A shared certificate
-// must keep a host name.
+// Call it when the load balancers' names change. With ACME, adds a new order for the names in `desired` to
+// `change`. Fails if a shared certificate would be left without a host name.
 [[nodiscard]] std::optional<Problem> follow_front_names(const StateView& state, const FrontSettings& desired,
                                                         JoinChange& change);
-// With ACME, adds to `change` that the account gets another key, and the certificate is renewed. The load
-// balancers answer every challenge for the account's key, so a removed one could get certificates with it.
+// With ACME, adds a new account key and a renewal to `change`. The load balancers respond to every challenge
+// for the account key, so a removed load balancer could obtain certificates with the old key.
 [[nodiscard]] std::optional<Problem> replace_acme_keys(const ClusterService& node, JoinChange& change);
 
 }  // namespace patronus::api

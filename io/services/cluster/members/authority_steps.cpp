@@ -1,4 +1,5 @@
-// Replaces the CA while the cluster serves: all trust both, all get new certificates, all drop the old one.
+// Replaces the CA without downtime, in steps: all machines trust both CAs, then all get new certificates,
+// then all stop trusting the old CA.
 #include <optional>
 #include <span>
 #include <string>
@@ -43,7 +44,8 @@ contract::AuthorityProgress authority_progress(const ClusterService& node, Now n
     if (!has_completed(node.state, std::string(kBalancerStepPrefix) + name, step))
       add({"load balancer " + name});
   }
-  // An agent has no certificate, and drops the old CA whenever it next connects.
+  // Site agents matter only in the first step: they have no certificate, and drop the old CA whenever they
+  // next connect.
   if (progress.change->step != AuthorityStep::kTrust) return progress;
   node.bundled.for_each_agent([&](const std::string& id, const std::string& name) {
     if (!has_completed(node.state, std::string(kSiteStepPrefix) + id, step)) add({name});

@@ -11,11 +11,12 @@ namespace patronus::api {
 
 struct ClusterService;
 
-// The quota that should be in effect. `memory`: of the smallest voter. It never falls below the size of the
-// state, so that the reserve for logins, leases and administration remains.
+// The quota that should be in effect if the smallest voter has `memory` bytes. It is never lowered below the
+// size of the state, so that the reserve for logins, leases and administration remains usable.
 [[nodiscard]] uint64_t quota_for_memory(const StateView& store, uint64_t memory);
 
-// The write that brings kCapacityNamespace up to date; nullopt if it is, or if this node doesn't lead.
+// Returns the write that updates kCapacityNamespace; nullopt if that is up to date, or if this node is not
+// the leader.
 [[nodiscard]] std::optional<BatchOp> missing_capacity(const ClusterService& node, Now now);
 
 }  // namespace patronus::api

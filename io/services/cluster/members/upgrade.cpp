@@ -1,4 +1,5 @@
-// The cluster's version: how far an upgrade is, and the hold that lets an operator undo it.
+// The routes for rolling upgrades: the progress of the cluster version, and the hold that keeps a downgrade
+// possible.
 #include <algorithm>
 #include <optional>
 #include <span>
@@ -34,7 +35,8 @@ std::vector<Speaker> speakers_of(const NodeContext& node) {
   return all;
 }
 
-// A node that PATRONUS_PROTOCOL_MAX holds back still knows that there is more.
+// The highest version that any node supports. It includes this binary's newest version, even if
+// PATRONUS_PROTOCOL_MAX limits this node.
 protocol::Version highest_of(const std::vector<Speaker>& all) {
   protocol::Version highest = protocol::kNewest;
   for (const Speaker& speaker : all) highest = std::max(highest, speaker.speaks);

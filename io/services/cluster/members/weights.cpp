@@ -1,4 +1,4 @@
-// A member's share of the clients. Load balancers ask the nodes for it.
+// The routes for a node's weight: its share of the clients. Load balancers poll the nodes for it.
 #include <algorithm>
 #include <optional>
 #include <span>
@@ -23,7 +23,7 @@ Step get_weight(ClusterService& node, Call& call, Now) {
   const uint8_t weight = weight_of(node.state, id);
   const bool for_agent = TRY(flag(call.request, "agent"));
   if (!for_agent) return respond_with(contract::NodeWeight{.node = id, .weight = weight});
-  // With the weight 0 alone, HAProxy would still send the clients that stick to the node.
+  // Report "down" for weight 0, or HAProxy would keep sending sticky clients to the node.
   http::Response line;
   line.body = weight == 0 ? "down #its weight is 0\n" : "up " + std::to_string(weight) + "%\n";
   line.close = true;

@@ -1,5 +1,5 @@
-// DNS-01 and external account binding: what the state holds about them, from cluster version 4 on. The record
-// is separate from the certificate's, so that one keeps its format.
+// The stored ACME options for DNS-01 and external account binding, from cluster version 4 on. They have their
+// own record, so that the certificate's record keeps its format.
 #pragma once
 
 #include <optional>
@@ -24,17 +24,17 @@ inline constexpr std::string_view kAcmeOptionsKey = "front.acme";
 
 // Normalizes these fields of a request, and reports those that are invalid.
 void check_acme_options(json::Fields& in, contract::AcmeRequest& request);
-// The record with the wanted options; nullopt if it has them already. New options order a certificate at
-// once, so that wrong credentials don't stay unnoticed until the next renewal.
+// The serialized record with the requested options; nullopt if nothing changes. The caller then orders a
+// certificate immediately, so that wrong credentials are noticed before the next renewal.
 Checked<std::optional<std::string>> changed_acme_options(const StateView& state,
                                                          const contract::AcmeRequest& request,
                                                          bool is_other_authority, auth::Crypto& crypto);
 void erase_acme_options(const StateView& state, JoinChange& change);
-// Returns false if this node can't decrypt them.
+// Copies the options into `task`. Returns false if this node can't decrypt them.
 [[nodiscard]] bool add_acme_options(const StateView& state, auth::Crypto& crypto, contract::AcmeTask& task);
 
-// The record with its secrets encrypted by the active cluster secret, if the state has them under another
-// one.
+// Returns the write that re-encrypts the record's secrets with the active cluster secret; nullopt if none is
+// needed.
 [[nodiscard]] std::optional<BatchOp> rewrapped_acme_options(const StateView& state,
                                                             auth::ClusterSecrets& secrets);
 

@@ -15,7 +15,8 @@
 namespace patronus::api {
 namespace {
 
-// As certificates need it: labels of letters, digits and inner hyphens, and the last one no number.
+// True for a host name that is valid in a certificate: labels consist of letters, digits and inner hyphens,
+// and the last label is not a number.
 bool is_front_host_name(std::string_view name) {
   constexpr size_t kLabelBytesMax = 63;
   for (;;) {

@@ -1,5 +1,5 @@
-// Names and addresses of load balancers, as people type them. Each normalize function gives the text its
-// stored form, or returns why it is invalid.
+// Validates the names and addresses of load balancers ("front" in identifiers). Each normalize function
+// converts its argument to the stored form in place, or returns why it is invalid.
 #pragma once
 
 #include <cstddef>
@@ -16,16 +16,16 @@ namespace patronus::api {
 [[nodiscard]] std::optional<std::string> normalize_front_host(std::string& host);
 // The address of one machine.
 [[nodiscard]] std::optional<std::string> normalize_machine_address(std::string& address);
-// The same, optionally with a prefix length, and not on the loopback interface.
+// Like normalize_machine_address(), but allows a prefix length and refuses loopback addresses.
 [[nodiscard]] std::optional<std::string> normalize_virtual_address(std::string& address);
 
 // Normalizes a field of a request unless it is empty, and adds an error for the field if that fails.
 void check_front_field(json::Fields& in, const char* field, std::string& text,
                        std::optional<std::string> (*normalize)(std::string&));
-// The same for the field "names": hosts that may begin with "*.". Removes repeated ones.
+// Normalizes the field "names", whose hosts may begin with "*.", and removes duplicates.
 void check_front_names(json::Fields& in, std::vector<std::string>& names);
 
-// Those of `wanted` for which clients refuse a certificate with the names `present`.
+// The items of `names` that a certificate for the names `present` doesn't cover.
 [[nodiscard]] std::vector<std::string> names_not_covered(const std::vector<std::string>& names,
                                                          const std::vector<std::string>& present);
 

@@ -64,7 +64,8 @@ void revoke_balancer_ids(const StateView& state, const std::vector<std::string>&
     if (std::ranges::count(ids, id) == 0) earlier.emplace_back(revoked.until_ms, id);
   }
   std::ranges::sort(earlier);
-  // Each load balancer has two ids. At the limit the oldest go early, since a removal must never be refused.
+  // Each load balancer has two ids. At the limit, the oldest revocations are dropped early, because removing
+  // a load balancer must never fail.
   for (size_t i = 0; i < std::min(earlier.size(), kRevocationsForgottenAtOnce); ++i) {
     if (earlier[i].first <= now_ms || earlier.size() + ids.size() - i > 2 * limits::kRemovedBalancersMax)
       change.erase(prefix + earlier[i].second);

@@ -1,4 +1,5 @@
-// What the state holds about load balancers, in kJoinNamespace, from cluster version 3 on.
+// The records about load balancers in kJoinNamespace, from cluster version 3 on. The "front" is all load
+// balancers together, as clients see them: their shared host name, virtual IP address and certificate.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +18,8 @@
 namespace patronus::api {
 
 inline constexpr std::string_view kBalancerPrefix = "balancer.";
-// Every enrolment and removal writes it too, so its revision stands for all of them.
+// Every enrolment and removal also writes this key, so its revision changes whenever the set of load
+// balancers does.
 inline constexpr std::string_view kFrontSettingsKey = "front.settings";
 inline constexpr std::string_view kFrontCertificateKey = "front.certificate";
 inline constexpr std::string_view kRevokedBalancerPrefix = "removed-balancer.";
@@ -28,9 +30,9 @@ inline constexpr std::string_view kAccountKeyPlace = "balancer-acme-account";
 struct StoredBalancer {
   std::string address;
   NodeId node;
-  std::vector<std::string> names;  // besides those that all share
+  std::vector<std::string> names;  // in addition to the shared names in FrontSettings
   std::string credential_hash;
-  std::string key_name;  // of its own certificate
+  std::string key_name;  // identifies the key of the load balancer's own certificate
 
   void serialize(auto& ar) {
     ar(address, limits::kBalancerAddressBytesMax);
@@ -42,12 +44,12 @@ struct StoredBalancer {
 };
 // By name.
 [[nodiscard]] std::map<std::string, StoredBalancer> stored_balancers(const StateView& state);
-// It doesn't depend on the cluster secret, which may be replaced.
+// The hash doesn't depend on the cluster secret, so it stays valid when that is replaced.
 [[nodiscard]] std::string balancer_credential_hash(std::string_view credential, auth::Crypto& crypto);
 
 // `id` is a credential's hash or a key's name.
 [[nodiscard]] bool is_revoked_balancer(const StateView& state, const std::string& id);
-// Also forgets those whose certificates have expired.
+// Adds the revocations to `change`, and deletes old revocations whose certificates have expired.
 void revoke_balancer_ids(const StateView& state, const std::vector<std::string>& ids, int64_t now_ms,
                          JoinChange& change);
 
@@ -59,11 +61,11 @@ struct FrontSettings {
   [[nodiscard]] std::string virtual_ip() const {
     return virtual_address.substr(0, virtual_address.find('/'));
   }
-  // Where clients connect; empty if nothing says so.
+  // The host that clients connect to, or else the virtual IP address; empty if neither is set.
   [[nodiscard]] std::string entrance() const { return host.empty() ? virtual_ip() : host; }
   // The host, and then the other names.
   [[nodiscard]] std::vector<std::string> all_names() const;
-  // Those that an authority can validate by HTTP-01: no addresses and no wildcards.
+  // The names that a CA can validate by HTTP-01: no IP addresses and no wildcards.
   [[nodiscard]] std::vector<std::string> host_names() const;
 
   void serialize(auto& ar) {
@@ -92,7 +94,7 @@ struct StoredAcme {
   [[nodiscard]] bool is_locked(int64_t now_ms) const {
     return !lock_holder.empty() && now_ms < lock_until_ms;
   }
-  // Forgets earlier failures, and the attempt that is under way.
+  // Clears earlier failures, cancels the order in progress, and sets the time of the next renewal.
   void start_afresh(int64_t renewal_ms);
 
   void serialize(auto& ar) {
@@ -129,10 +131,11 @@ struct FrontCertificate {
   }
 };
 [[nodiscard]] FrontCertificate front_certificate(const StateView& state);
-// Whether a load balancer may order a certificate: it is due or lacks a name, and nobody else is ordering
-// one.
+// True if a load balancer may order a certificate: the current one is due for renewal or lacks a name, no
+// order is in progress, and the backoff has ended.
 [[nodiscard]] bool may_begin_acme(const StateView& state, const FrontCertificate& shared, int64_t now_ms);
-// The record with its keys encrypted by the active secret, if the state has them under another one.
+// Returns the write that re-encrypts the record's keys with the active cluster secret; nullopt if none is
+// needed.
 [[nodiscard]] std::optional<BatchOp> rewrapped_shared_certificate(const StateView& state,
                                                                   auth::ClusterSecrets& secrets);
 

@@ -11,9 +11,9 @@ namespace patronus::api {
 using auth::NodeAuthority;
 
 struct JoinSettings {
-  std::optional<NodeAuthority> authority;    // nullopt if this node has no files of it
+  std::optional<NodeAuthority> authority;    // nullopt if this node doesn't have the CA's files
   std::shared_ptr<auth::NodeIssuer> issuer;  // null: no node can join with a token
-  bool is_first_node = false;  // it has read such files, so the authority was created on its machine
+  bool is_first_node = false;  // this node has the CA's files, so the CA was created on its machine
 };
 
 }  // namespace patronus::api

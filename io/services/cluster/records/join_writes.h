@@ -1,5 +1,6 @@
-// Changes of the records in kJoinNamespace. Each is planned from this node's state, and takes effect only if
-// what it has read is unchanged. Otherwise it is planned again.
+// Optimistic transactions on the records in kJoinNamespace. A planner reads this node's state and builds a
+// change. The change takes effect only if the keys that it depends on are unchanged; otherwise the planner
+// runs again.
 #pragma once
 
 #include <functional>
@@ -18,9 +19,9 @@ class JoinChange {
  public:
   explicit JoinChange(const StateView& state) : state_(&state) {}
 
-  // The change depends on this key, which may be missing.
+  // Makes the change conditional on this key staying unchanged, or staying absent.
   void depend_on(std::string_view key);
-  // The first of these steps decides about the audit record (core/state/audit/audit.cpp).
+  // The first put or erase determines the audit record (core/state/audit/audit.cpp).
   void put(std::string_view key, std::string value);
   void erase(std::string_view key);
   [[nodiscard]] const BatchOp& batch() const { return batch_; }
@@ -31,10 +32,11 @@ class JoinChange {
 };
 
 using JoinResponder = std::function<Step(Now)>;
-// Fills in the change, which may stay empty. Returns a refusal, or what responds after the write.
+// Fills in the change, which may stay empty. Returns an error, or the function that builds the response after
+// the write.
 using JoinPlanner = std::function<Checked<JoinResponder>(JoinChange& change, Now now)>;
 
-// Without a caller, the node writes by its own authority.
+// Without a caller, the write has no permission check.
 [[nodiscard]] Step write_planned(const StateView& state, const std::optional<Caller>& caller,
                                  JoinPlanner plan, Now now);
 

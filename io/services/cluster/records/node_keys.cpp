@@ -27,7 +27,7 @@ struct UsedKey {
 };
 struct RevokedKey {
   NodeId node;
-  Incarnation incarnation;  // that was being removed; 0 if the node had left
+  Incarnation incarnation;  // the incarnation that was being removed; 0 if the node had already left
 
   void serialize(auto& ar) {
     ar(node, limits::kNodeIdBytesMax);

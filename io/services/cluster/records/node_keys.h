@@ -19,7 +19,7 @@ struct Configuration;
 
 namespace patronus::api {
 
-// Of the deny list, in kJoinNamespace. The node's id, a slash and the key follow.
+// The key prefix of the deny list in kJoinNamespace, followed by NODE_ID/KEY.
 inline constexpr std::string_view kRevokedNodeKeyPrefix = "revoked.";
 
 // A write that records this key of the node, and forgets expired ones; nullopt if it is recorded. Times are
@@ -32,11 +32,11 @@ inline constexpr std::string_view kRevokedNodeKeyPrefix = "revoked.";
 // A write that puts all recorded keys of the node on the deny list. A node without a certificate has the
 // empty key, which is refused until an administrator adds the node again.
 [[nodiscard]] BatchOp revoke_node_keys(const StateView& store, const NodeId& id);
-// One that takes them off it. It has no steps if none is there.
+// A write that removes the node's keys from the deny list. It has no steps if none are listed.
 [[nodiscard]] BatchOp allow_node_keys(const StateView& store, const NodeId& id);
 
-// A key stays usable while its node's removal is under way, since that may need the node's vote. `latest`:
-// the last configuration in the log.
+// A key stays usable while its node is still being removed, because the removal may need that node's vote.
+// `latest` is the last configuration in the log.
 [[nodiscard]] bool is_revoked_key(const StateView& store, const Configuration& latest, const NodeId& id,
                                   const std::string& key);
 

@@ -14,7 +14,7 @@
 namespace patronus::api {
 namespace {
 
-// Empty if this node has no link to the member.
+// The release that the member runs; empty if this node has no connection to it.
 std::string_view program_of(const NodeContext& node, const Member& member) {
   if (member.id == node.boot.id) return node.version;
   return node.reaches(member.id, member.incarnation) ? std::string_view(node.links.at(member.id).version)
@@ -89,7 +89,7 @@ void fill_zones(const Configuration& configuration, const OutcomeWith& outcome_w
   }
   if (voters.empty()) return;
   for (const auto& [name, count] : voters) status.zones.push_back({name, count, IfLost::kStops});
-  // A set of zones has a bit for each. A voter without a zone may be in any of them.
+  // `lost` is a bit mask of zones. A voter without a zone may be in any of them, so it always counts as lost.
   const auto loss_of = [&](unsigned lost) {
     return outcome_with([&](const Member& member) {
       const auto zone = std::ranges::find(status.zones, zone_of_member(member), &ZoneView::name);

@@ -1,5 +1,5 @@
-// What the state says about each member besides its membership: its zone, its address for gRPC, and its share
-// of the clients. And what follows for leadership, and for the loss of a zone.
+// The placement of each member, as recorded in the state: its zone, its client addresses, and its weight
+// (share of the clients). Also derives which members should avoid leading, and what happens if a zone fails.
 #pragma once
 
 #include <cstdint>
@@ -15,10 +15,11 @@
 
 namespace patronus::api {
 
-// Empty if it has none.
+// Empty if nothing is recorded for the node.
 [[nodiscard]] std::string zone_of(const StateView& store, const NodeId& id);
 [[nodiscard]] std::string etcd_address_of(const StateView& store, const NodeId& id);
-// A write that records this text of the member in one of the two namespaces; nullopt if it is recorded.
+// Returns the write that stores `text` under the member's id in `ns`, or deletes the key if `text` is empty.
+// nullopt if the state is up to date or has no space left.
 [[nodiscard]] std::optional<BatchOp> missing_record(const StateView& store, std::string_view ns,
                                                     const NodeId& id, const std::string& text);
 // A write that deletes a record or the weight of a node that was removed; nullopt if there is none.
@@ -26,8 +27,8 @@ namespace patronus::api {
 
 [[nodiscard]] uint8_t weight_of(const StateView& store, const NodeId& id);
 
-// While an upgrade is held, a voter with a reduced weight or another program than most is a canary, and
-// leaves leadership to the others. Unless those are no majority.
+// While an upgrade is held, a voter is a canary if it has a reduced weight or runs another release than the
+// majority. Canaries avoid the leadership. No voter is a canary unless the remaining voters form a majority.
 [[nodiscard]] bool is_canary(const NodeContext& node, const NodeId& id);
 
 // Sets Status::zones and zone_tolerance. `status.nodes` begins with the members, in their order.

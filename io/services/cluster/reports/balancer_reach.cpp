@@ -60,8 +60,9 @@ BalancerReach::PortEvidence BalancerReach::evidence(const ProbingBalancer& owner
   return found;
 }
 
-// A firewall may admit clients but no other load balancer. Only the holder of the virtual IP address gets
-// clients, so what is seen there explains the same port of the others.
+// Decides whether a closed port is a failure, or a firewall that admits clients but not other load balancers.
+// Only the holder of the virtual IP address gets clients, so its evidence also applies to the same port of
+// the others.
 bool BalancerReach::is_fault(uint64_t port, const PortEvidence& found) const {
   if (!found.is_closed || found.has_clients) return false;
   bool is_open_elsewhere = false;
@@ -89,7 +90,8 @@ contract::Reach BalancerReach::judged(const ProbingBalancer& owner, const std::s
     const PortEvidence found = evidence(owner, target, port);
     are_all_open = are_all_open && found.is_open;
     if (!found.is_closed) continue;
-    // Probes of the holder's own address look like clients, so only a change proves something then.
+    // Probes of the holder's own address look like client connections. In that case, only a port that was
+    // open before proves a failure.
     const bool is_faulty = target.empty() && evidence(owner, owner.name, port).is_open
                                ? found.were_admitted > 0
                                : is_fault(port.port, found);
@@ -130,7 +132,7 @@ bool BalancerReach::must_yield(const std::string& name) const {
     return own.is_closed && !own.has_clients && own.were_admitted == all_.size() - 1 &&
            evidence(*self, "", port).is_closed;
   };
-  // The others must hear that this one's priority has fallen.
+  // A successor must receive VRRP packets, or it won't notice that the holder has lowered its priority.
   const auto can_succeed = [&](const ProbingBalancer& other) {
     return other.has_ready_node && of_balancer(other.name).state == ReachState::kReached &&
            without_vrrp(other.name).empty();

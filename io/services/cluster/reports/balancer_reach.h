@@ -1,5 +1,6 @@
-// Judges by the load balancers' probes whether clients reach each of them, and the virtual IP address. The
-// agents keep the history, so a node that has just started comes to the same result as the others.
+// Decides whether clients can reach each load balancer and the virtual IP address, from the probes that the
+// load balancers send to each other. The agents keep the history, so a node that has just started reaches the
+// same result as the other nodes.
 #pragma once
 
 #include <cstddef>
@@ -31,22 +32,22 @@ class BalancerReach {
                                                                const std::string& virtual_ip) const;
   [[nodiscard]] contract::Reach of_balancer(const std::string& name) const;
   [[nodiscard]] contract::Reach of_virtual_address() const;
-  // The load balancers whose VRRP probes don't get to this one, or don't get its probes.
+  // The load balancers with which `name` can't exchange VRRP probes, in either direction.
   [[nodiscard]] std::vector<std::string> without_vrrp(const std::string& name) const;
   // True if this load balancer holds the virtual IP address, and should let another one take it.
   [[nodiscard]] bool must_yield(const std::string& name) const;
 
  private:
-  // What the others have found at one port of a load balancer, or of the address that it holds.
+  // The other load balancers' probe results for one port of a load balancer, or of the virtual IP address.
   struct PortEvidence {
-    bool is_closed = false;    // for all of them, and for long enough
-    bool is_open = false;      // for one of them
-    size_t were_admitted = 0;  // so many have reached it earlier
-    bool has_clients = false;  // HAProxy has accepted a connection since it is closed for them
+    bool is_closed = false;    // closed for all probers, for long enough
+    bool is_open = false;      // open for at least one prober
+    size_t were_admitted = 0;  // how many probers could connect earlier
+    bool has_clients = false;  // HAProxy has accepted a connection since the probes began to fail
   };
 
   [[nodiscard]] const ProbingBalancer* named(const std::string& name) const;
-  // Null unless exactly one holds it.
+  // The load balancer that holds the virtual IP address; null unless there is exactly one.
   [[nodiscard]] const ProbingBalancer* holder() const;
   [[nodiscard]] PortEvidence evidence(const ProbingBalancer& owner, const std::string& target,
                                       const contract::ServedPort& port) const;

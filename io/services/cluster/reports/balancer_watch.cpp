@@ -47,7 +47,8 @@ bool BalancerWatch::follow(const StateView& state, Instant now) {
   const Index revision = revision_of_key(state, kJoinNamespace, kFrontSettingsKey);
   if (std::exchange(settings_revision_, revision) == revision) return false;
   changed_at_ = now;
-  // This is how an operator removes one that isn't enrolled.
+  // Forget silent load balancers that aren't enrolled: `balancer remove` removes one by rewriting the
+  // settings.
   std::erase_if(others_, [&](const auto& other) { return now - other.second > limits::kBalancerSilence; });
   std::map<std::string, Enrolled> before = std::exchange(enrolled_, {});
   for (const auto& [name, stored] : stored_balancers(state)) {
@@ -70,20 +71,20 @@ void BalancerWatch::heard(const std::string& name, const std::string& source,
   balancer.heard_at = now;
   balancer.source = source;
   balancer.probes = report.probes;
-  balancer.said = {.haproxy_runs = report.haproxy_runs,
-                   .ready_nodes = report.ready_nodes,
-                   .holds_address = report.holds_address,
-                   .redis_port = report.redis_port,
-                   .version = agent_text(report.version, report.version.size()),
-                   .error = agent_text(report.error, limits::kBalancerErrorBytesMax)};
+  balancer.reported = {.haproxy_runs = report.haproxy_runs,
+                       .ready_nodes = report.ready_nodes,
+                       .holds_address = report.holds_address,
+                       .redis_port = report.redis_port,
+                       .version = agent_text(report.version, report.version.size()),
+                       .error = agent_text(report.error, limits::kBalancerErrorBytesMax)};
   if (const std::optional<contract::CertificateView>& served = report.certificate) {
-    balancer.said.certificate = {agent_text(served->fingerprint, served->fingerprint.size()),
-                                 agent_text(served->issuer, kShownIssuerBytesMax),
-                                 {},
-                                 served->not_before,
-                                 served->not_after};
-    balancer.said.certificate_current = shows_current;
-    balancer.said.certificate_overdue = now - balancer.current_at > limits::kBalancerGrace;
+    balancer.reported.certificate = {agent_text(served->fingerprint, served->fingerprint.size()),
+                                     agent_text(served->issuer, kShownIssuerBytesMax),
+                                     {},
+                                     served->not_before,
+                                     served->not_after};
+    balancer.reported.certificate_current = shows_current;
+    balancer.reported.certificate_overdue = now - balancer.current_at > limits::kBalancerGrace;
   }
 }
 
@@ -107,10 +108,10 @@ BalancerReach BalancerWatch::reach(Instant now) const {
   std::vector<ProbingBalancer> all;
   for (const auto& [name, balancer] : enrolled_) {
     if (!balancer.probes || now - *balancer.heard_at > limits::kBalancerSilence ||
-        balancer.said.haproxy_runs != true)
+        balancer.reported.haproxy_runs != true)
       continue;
-    all.push_back({name, balancer.address, balancer.said.holds_address == true,
-                   balancer.said.ready_nodes > 0U, *balancer.probes});
+    all.push_back({name, balancer.address, balancer.reported.holds_address == true,
+                   balancer.reported.ready_nodes > 0U, *balancer.probes});
   }
   return BalancerReach(std::move(all));
 }
@@ -126,7 +127,7 @@ contract::BalancerList BalancerWatch::view(const StateView& state, Instant now, 
     if (const auto known = enrolled_.find(name); known != enrolled_.end()) {
       const Enrolled& balancer = known->second;
       if (balancer.heard_at && now - *balancer.heard_at <= limits::kBalancerSilence) {
-        view = balancer.said;
+        view = balancer.reported;
         view.state = BalancerState::kUp;
       } else if (balancer.heard_at || now - balancer.since > limits::kBalancerGrace) {
         view.state = BalancerState::kDown;

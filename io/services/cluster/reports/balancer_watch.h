@@ -1,5 +1,5 @@
-// What this node has heard of load balancers: their agents' reports and their health checks. It is kept in
-// memory only, for at most limits::kBalancersMax enrolled ones and as many others.
+// Tracks the agent reports and health checks that this node receives from load balancers. The data is in
+// memory only, for at most limits::kBalancersMax enrolled load balancers and as many others.
 #pragma once
 
 #include <map>
@@ -22,27 +22,28 @@ class BalancerWatch {
  public:
   // Call it after each event. Returns true if the enrolled load balancers or their settings have changed.
   [[nodiscard]] bool follow(const StateView& state, Instant now);
-  // `source` is the address that the report came from. `shows_current`: its certificate is the right one.
+  // Records an agent's report. `source` is the sender's address. `shows_current` is true if the load balancer
+  // serves the expected certificate.
   void heard(const std::string& name, const std::string& source, const contract::BalancerReport& report,
              bool shows_current, Instant now);
-  // A health check of HAProxy. `name` is what it calls itself, and may be empty.
+  // Records a health check from HAProxy. `name` is the name that HAProxy sent, and may be empty.
   void checked_from(const std::string& address, const std::string& name, Instant now);
 
   [[nodiscard]] BalancerReach reach(Instant now) const;
 
-  // Without what other nodes have heard. `wall_ms` is the cluster's time.
+  // This node's own view, without the reports of other nodes. `wall_ms` is the cluster's time.
   [[nodiscard]] contract::BalancerList view(const StateView& state, Instant now, int64_t wall_ms) const;
 
  private:
   struct Enrolled {
     std::string credential_hash;
     std::string address;
-    Instant since;  // when this node began to listen for it
+    Instant since;  // when this node learned of the enrolment
     std::optional<Instant> heard_at = {};
     std::string source = {};
-    Instant current_at = {};  // when it last showed the right certificate, or came up
+    Instant current_at = {};  // when it last served the expected certificate, or came up
     std::optional<Instant> checked_at = {};
-    contract::BalancerView said = {};
+    contract::BalancerView reported = {};
     std::optional<contract::BalancerProbes> probes = {};
   };
 

@@ -19,7 +19,7 @@
 namespace patronus::api {
 namespace {
 
-// Of the other nodes, only their problems are known.
+// Other nodes report only their backup problem, not their full backup status.
 void gather_backups(findings::Installation& all, const ClusterService& node, const ReportsById& reports,
                     Now now) {
   const contract::BackupStatus own = backup_status(node.backup, node.self, now.wall.unix_ms);

@@ -10,15 +10,16 @@
 namespace patronus::api {
 namespace {
 
-// The first follows from another finding, the second is an operator's choice, and the third is recorded
-// afterwards.
+// These findings create no event: no_spare follows from another finding, reduced_weight is an operator's
+// choice, and no_quorum is recorded after the quorum is back.
 constexpr std::array<std::string_view, 3> kFindingsWithoutEvent{"no_spare", "reduced_weight", "no_quorum"};
-// The cluster works, so this is only advice. But somebody must learn of it.
+// This finding is only advice, because the cluster still works. It creates an event anyway, so that an
+// operator notices it.
 constexpr std::string_view kAdviceWithEvent = "memory_full";
 
 contract::EventSubject subject_of_finding(const findings::Finding& finding) {
   contract::EventSubject subject = finding.subject;
-  // All nodes report a target that fails.
+  // All nodes report the same failing backup target, so that finding has no node as its subject.
   if (subject.id.empty() && !finding.node.empty() && finding.code != "backup")
     subject = {contract::SubjectKind::kNode, finding.node};
   if (subject.name.empty()) subject.name = subject.id;

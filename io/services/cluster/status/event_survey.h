@@ -1,4 +1,4 @@
-// What the recorder of events learns from the leader.
+// Supplies the leader's current findings and alarms to the event recorder.
 #pragma once
 
 #include "core/base/time.h"
@@ -7,7 +7,7 @@
 
 namespace patronus::api {
 
-// It refers to `node`.
+// The result refers to `node`, which must outlive it.
 [[nodiscard]] events::Scanner scanner_of(const ClusterService& node, Now now);
 
 }  // namespace patronus::api

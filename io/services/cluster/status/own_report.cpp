@@ -1,4 +1,4 @@
-// What this node says about itself to the others, and what it makes of their reports.
+// Builds the report that this node sends to the other nodes, and combines it with their reports.
 #include <algorithm>
 #include <cmath>
 #include <utility>
@@ -32,24 +32,23 @@ contract::NodeTraffic traffic_of(const Metrics& metrics) {
   return traffic;
 }
 
-void add_machine(contract::NodeReport& report, const ProcessFigures& figures, int64_t cluster_ms) {
-  for (const auto& [name, end] : figures.certificates_end)
-    report.certificate_ends.push_back(std::llround(end));
-  if (const auto& end = figures.authority_end)
+void add_machine(contract::NodeReport& report, const ProcessFigures& stats, int64_t cluster_ms) {
+  for (const auto& [name, end] : stats.certificates_end) report.certificate_ends.push_back(std::llround(end));
+  if (const auto& end = stats.authority_end)
     report.authority = {end->first, findings::days_until_first({end->second}, cluster_ms / 1000).value_or(0)};
-  if (figures.authority_step) report.authority_step = figures.authority_step;
-  report.authority_problem = figures.authority_problem;
-  report.lost_files = figures.lost_files;
-  report.rebuilt_files = figures.rebuilt_files;
-  report.missing_files = figures.missing_files;
-  if (figures.revocations_end) report.revocations_end = std::llround(*figures.revocations_end);
-  if (figures.disk) {
-    report.disk_free_bytes = std::llround(figures.disk->free_bytes);
-    report.disk_size_bytes = std::llround(figures.disk->size_bytes);
-    report.file_system = figures.disk->file_system;
+  if (stats.authority_step) report.authority_step = stats.authority_step;
+  report.authority_problem = stats.authority_problem;
+  report.lost_files = stats.lost_files;
+  report.rebuilt_files = stats.rebuilt_files;
+  report.missing_files = stats.missing_files;
+  if (stats.revocations_end) report.revocations_end = std::llround(*stats.revocations_end);
+  if (stats.disk) {
+    report.disk_free_bytes = std::llround(stats.disk->free_bytes);
+    report.disk_size_bytes = std::llround(stats.disk->size_bytes);
+    report.file_system = stats.disk->file_system;
   }
-  report.memory_bytes = figures.memory_bytes;
-  report.addresses_limited = figures.is_address_space_limited;
+  report.memory_bytes = stats.memory_bytes;
+  report.addresses_limited = stats.is_address_space_limited;
 }
 
 contract::MemoryUse use_of(const MemoryBudget& budget) {
@@ -59,7 +58,7 @@ contract::MemoryUse use_of(const MemoryBudget& budget) {
 }
 
 void add_replicas(contract::NodeReport& report, const ClusterService& node, Now now) {
-  constexpr size_t kBytesMax = 160 + limits::kNodeIdBytesMax;  // of each
+  constexpr size_t kBytesMax = 160 + limits::kNodeIdBytesMax;  // per replica
   const auto& replicas = node.state.replicas().all();
   if (replicas.size() < 2 || node.control.leader_id() != node.self) return;
   for (const auto& [id, heard] : node.reports.valid(now.mono)) {
@@ -72,12 +71,12 @@ void add_replicas(contract::NodeReport& report, const ClusterService& node, Now 
 
 contract::NodeReport own_report(const ClusterService& node, Now now) {
   const Index applied = node.state.applied();
-  const ProcessFigures figures = node.control.process_figures();
+  const ProcessFigures stats = node.control.process_figures();
   contract::NodeReport report;
   for (ComponentView& component : components_of(node.core, now))
     report.components.push_back({std::move(component)});
-  add_machine(report, figures, node.cluster_stamp(now).wall_ms);
-  if (figures.memory_bytes > 0) report.memory = use_of(node.core.memory());
+  add_machine(report, stats, node.cluster_stamp(now).wall_ms);
+  if (stats.memory_bytes > 0) report.memory = use_of(node.core.memory());
   add_backups(report, node.backup, now.wall.unix_ms, node.cluster_stamp(now).wall_ms);
   // The finding no_backup requires that all nodes report false.
   if (report.has_backups == false && node.backup.archiver->are_backups_optional()) report.has_backups.reset();
@@ -88,9 +87,9 @@ contract::NodeReport own_report(const ClusterService& node, Now now) {
   report.lag_entries = std::max(node.core.raft().leader_commit(), applied).value - applied.value;
   report.compared_index = node.core.comparison().standing(node.self).at;
   report.process = to_hex(hash64("process", node.core.context().boot.seed));
-  if (figures.start_time_seconds > 0)
+  if (stats.start_time_seconds > 0)
     report.uptime_seconds =
-        std::max<int64_t>(now.wall.unix_ms / 1000 - std::llround(figures.start_time_seconds), 0);
+        std::max<int64_t>(now.wall.unix_ms / 1000 - std::llround(stats.start_time_seconds), 0);
   report.traffic = traffic_of(node.metrics);
   add_replicas(report, node, now);
   node.bundled.add_to_report(report);

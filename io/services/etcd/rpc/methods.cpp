@@ -36,7 +36,7 @@ constexpr Method kMethods[] = {
     {"/grpc.health.v1.Health/Watch", "/health/ready", Method::Kind::kFollowed},
 };
 
-// By the beginning of a method's name; the first that fits counts.
+// Advice for unimplemented methods, by prefix of the method's name. The first match wins.
 constexpr std::pair<std::string_view, std::string_view> kInstead[] = {
     {"/etcdserverpb.Auth/",
      "authentication is always enabled; use patronusctl token and patronusctl namespace grant"},

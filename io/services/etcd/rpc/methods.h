@@ -1,4 +1,4 @@
-// The methods of gRPC, and the operations that serve them.
+// Maps gRPC methods to the HTTP operations that serve them.
 #pragma once
 
 #include <cstdint>
@@ -14,15 +14,15 @@ namespace patronus::etcd {
 struct Method {
   enum class Kind : uint8_t {
     kSingle,    // one request, one response
-    kFollowed,  // one request, whose response goes on
-    kRepeated,  // each message is a request
-    kDialogue,  // the operation begins at once, and its stream gets the messages
+    kFollowed,  // one request, a stream of responses
+    kRepeated,  // a stream of requests, each handled separately
+    kDialogue,  // bidirectional: one operation receives all messages
   };
   std::string_view name;
   std::string_view path;  // of the operation
   Kind kind = Kind::kSingle;
 
-  // The operation's status is the response.
+  // For a health check, the operation's HTTP status determines the gRPC response.
   [[nodiscard]] bool is_health_check() const { return path.starts_with("/health"); }
   [[nodiscard]] bool watches_health() const { return is_health_check() && kind != Kind::kSingle; }
 };
@@ -32,7 +32,7 @@ struct Method {
 [[nodiscard]] const Method* find_method(std::string_view name);
 // The method's operation.
 [[nodiscard]] const api::Target& target_of(const Method& method);
-// Says what to use instead.
+// The UNIMPLEMENTED status for this method, with advice on what to use instead.
 [[nodiscard]] grpc::Status unimplemented(std::string_view name);
 
 }  // namespace patronus::etcd

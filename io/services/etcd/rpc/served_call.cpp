@@ -33,7 +33,7 @@ void ServedCall::advance(Now now, const TurnBudget& budget) {
     return has_asked_ ? dispatcher_.streams().wake(number_) : ask({}, now);
   if (std::exchange(is_health_due_, false) && !has_ended_) return ask({}, now);
   const bool repeats = method_.kind == Method::Kind::kRepeated;
-  while (!has_ended_ && (repeats || !has_asked_) && under_way_ < limits::kGrpcRequestsOfCallMax &&
+  while (!has_ended_ && (repeats || !has_asked_) && in_flight_ < limits::kGrpcRequestsOfCallMax &&
          unwritten() < limits::kStreamUnwrittenMax) {
     if (budget.is_spent()) return owner_.schedule(id_);
     std::optional<std::string> message = owner_.grpc().take_message(id_);
@@ -41,13 +41,13 @@ void ServedCall::advance(Now now, const TurnBudget& budget) {
     method_.is_health_check() ? ask_for_health(*message, now) : ask(std::move(*message), now);
   }
   if (!owner_.grpc().is_input_done(id_)) return;
-  if (repeats && under_way_ == 0) end({});
+  if (repeats && in_flight_ == 0) end({});
   if (!repeats && !has_asked_) end({Code::kInvalidArgument, "missing request message"});
 }
 
 void ServedCall::ask(std::string&& message, Now now) {
   has_asked_ = true;
-  ++under_way_;
+  ++in_flight_;
   dispatcher_.begin(number_, target_of(method_), {std::move(message), head_.token, head_.is_of_python},
                     head_.request_id, now);
 }
@@ -60,7 +60,7 @@ void ServedCall::ask_for_health(std::string_view message, Now now) {
 }
 
 void ServedCall::answer(http::Response&& response, const std::string&, Now) {
-  --under_way_;
+  --in_flight_;
   if (method_.is_health_check()) return report_health(response.status == 200);
   if (response.status != 200) return end(error_in(response));
   send(std::move(response.body));
@@ -99,7 +99,7 @@ void ServedCall::check(Now now, bool has_leader) {
   if (!has_asked_ && method_.kind != Method::Kind::kRepeated) {
     if (age > limits::kGrpcTimeout) end({Code::kDeadlineExceeded, "timed out waiting for the request"});
   } else if (method_.is_health_check()) {
-    if (age < limits::kEtcdWaitCheck || under_way_ > 0 || unwritten() > 0) return;
+    if (age < limits::kEtcdWaitCheck || in_flight_ > 0 || unwritten() > 0) return;
     since_ = now.mono;
     is_health_due_ = true;
     owner_.schedule(id_);

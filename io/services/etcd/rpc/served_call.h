@@ -23,13 +23,13 @@ class ServedCall final : public CallingClient, public http::Outlet {
     [[nodiscard]] virtual const Remote& remote() const = 0;
     [[nodiscard]] virtual bool claim(std::string_view application, Now now) = 0;
     [[nodiscard]] virtual activity::Client& figures() = 0;
-    // There is output or an event.
+    // Asks for a flush of the connection, because it has output or an event.
     virtual void touch() = 0;
-    // advance() is to follow.
+    // Asks the connection to call advance() for this call soon.
     virtual void schedule(grpc::CallId id) = 0;
   };
 
-  // All must outlive it.
+  // All reference arguments must outlive the call.
   ServedCall(Dispatcher& dispatcher, Owner& owner, grpc::CallId id, const Method& method, grpc::Head&& head,
              Instant now);
   ~ServedCall() override { dispatcher_.detach(number_); }
@@ -38,11 +38,11 @@ class ServedCall final : public CallingClient, public http::Outlet {
 
   // Begins the requests that have arrived.
   void advance(Now now, const TurnBudget& budget);
-  // The client has taken some output.
+  // Call it after some output was sent to the client.
   void sent();
-  // Called several times a second.
+  // Enforces timeouts and repeats health checks. Call it several times a second.
   void check(Now now, bool has_leader);
-  // A stream without an end of its own is ended, so that the client resumes it at another node.
+  // Ends an open-ended stream, such as a watch, so that the client resumes it on another node.
   void send_away(Now now);
 
   [[nodiscard]] const Method& method() const { return method_; }
@@ -73,14 +73,14 @@ class ServedCall final : public CallingClient, public http::Outlet {
   grpc::CallId id_;
   const Method& method_;
   grpc::Head head_;
-  ConnId number_;  // for the dispatcher
+  ConnId number_;  // identifies this call to the dispatcher
   Instant since_;
   Instant deadline_;
   bool has_asked_ = false;
   bool has_ended_ = false;
   bool is_health_due_ = false;
-  size_t under_way_ = 0;
-  std::optional<bool> was_ready_;  // as a watch of the health was told
+  size_t in_flight_ = 0;
+  std::optional<bool> was_ready_;  // the last status sent to a health watch
 };
 
 }  // namespace patronus::etcd

@@ -10,10 +10,11 @@
 
 namespace patronus::etcd {
 
-// Of HTTP/2's "PRI * HTTP/2.0".
+// The first bytes of HTTP/2's connection preface, "PRI * HTTP/2.0".
 constexpr std::string_view kPrefaceBegin = "PR";
 
-// The call that is refused says why, so it isn't ended here.
+// Returns false if the application has too many connections. The connection is closed only after a delay, so
+// that the refused call can report the reason.
 bool Server::Conn::claim(std::string_view application, Now now) {
   if (server.table_.claim(place, application)) return true;
   if (farewell == Instant::never()) connection.announce_end();
@@ -54,7 +55,7 @@ void Server::received(ConnId conn, std::string_view bytes, Now now) {
   peer.touch();
   peer.heard_at = now.mono;
   recount(peer);
-  // At once, since much more may be read before the flush.
+  // Pause now, because much more input may arrive before the next flush.
   if (peer.place.input > limits::kCrowdedInputBytes) pace_reading(peer, now);
   table_.enforce();
 }
@@ -130,7 +131,7 @@ void Server::advance_calls(Now now) {
     Conn& peer = *at->second;
     peer.is_queued = false;
     peer.touch();
-    // One call each, since the others of its connection are behind those of other clients.
+    // Advance only one call per connection, then serve the other connections.
     if (peer.scheduled.empty()) continue;
     const TurnBudget::Piece piece(for_calls_);
     const grpc::CallId id = peer.scheduled.extract(peer.scheduled.begin()).value();
@@ -189,7 +190,7 @@ void Server::recount(Conn& peer) {
 
 void Server::scan(Now now) {
   next_scan_ = now.mono + limits::kHttpScanInterval;
-  // Kubernetes lists everything again after `no leader`, so an election gets its time.
+  // Allow time for an election before reporting `no leader`, because Kubernetes then lists all keys again.
   if (gateway_.vouches(now)) leader_expected_ = now.mono + 2 * gateway_.contact_timeout();
   const bool has_leader = now.mono < leader_expected_;
   std::vector<ConnId> silent;
@@ -223,7 +224,8 @@ void Server::send_away(Conn& peer, Now now) {
   peer.touch();
 }
 
-// A client that is sent away connects again at once, so the listener can't wait for load balancers to notice.
+// Close the listener without waiting for load balancers to notice, because a disconnected client reconnects
+// immediately.
 void Server::close_listener(Now now) {
   if (std::exchange(is_closed_, true)) return;
   ports_.stop_listening(ListenPort::kEtcd);

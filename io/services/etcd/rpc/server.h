@@ -23,12 +23,13 @@ namespace patronus::etcd {
 
 class Server final : public ClientServer {
  public:
-  // All must outlive the server. `http` gets the clients that begin with HTTP/1.
+  // All arguments must outlive the server. Connections that turn out to be HTTP/1 are handed over to `http`.
   Server(Gateway& gateway, Ports& ports, ConnectionTable& table, Dispatcher& dispatcher, ClientServer& http);
 
   void accept(ConnId conn, const Remote& remote, Now now) override;
   void received(ConnId conn, std::string_view bytes, Now now) override;
-  // A client that sends no more can't take responses either, since HTTP/2 needs it to permit them.
+  // Closes a half-closed connection: without the client's flow control frames, HTTP/2 can't send responses
+  // either.
   void end_of_input(ConnId conn, Now) override { close(conn); }
   void written(ConnId conn, size_t bytes, Now now) override;
   void ended(ConnId conn) override;
@@ -36,15 +37,15 @@ class Server final : public ClientServer {
   void reconsider(ConnId conn) override { conns_.at(conn)->touch(); }
   [[nodiscard]] bool owns(ConnId conn) const { return conns_.contains(conn); }
 
-  // Before Dispatcher::serve(): begins calls that have waited, and acts on times and on a drain.
+  // Call it before Dispatcher::serve(). It starts queued calls, and handles timeouts and draining.
   void prepare(Now now);
-  // After it: writes.
+  // Call it after Dispatcher::serve(). It writes pending output.
   void flush(Now now);
   [[nodiscard]] Instant deadline() const;
 
-  // The process will end: accepts no more connections, and sends all clients away.
+  // For shutdown: stops accepting connections, and asks all clients to disconnect.
   void close_listener(Now now);
-  // Takes no more calls either.
+  // Also refuses new calls on the open connections.
   void refuse_calls();
   [[nodiscard]] bool may_end() const;
 
@@ -71,11 +72,11 @@ class Server final : public ClientServer {
     Remote from;
     activity::Client client;
     grpc::Connection connection;
-    std::string first_bytes;  // up to two, which tell the protocol. Nothing is sent before
+    std::string first_bytes;  // up to two bytes, which identify the protocol; nothing is sent until then
     std::map<grpc::CallId, ServedCall> calls;
     std::set<grpc::CallId> scheduled;
-    Instant progress;  // when it was accepted, or began to have unwritten bytes, or read some
-    Instant farewell = Instant::never();  // when it takes no more calls, once it was sent away
+    Instant progress;  // when the connection was accepted, or output last began to wait or was written
+    Instant farewell = Instant::never();  // when new calls are refused, after the client was told to leave
     size_t unwritten = 0;                 // bytes given to the port that are not sent yet
     bool is_touched = false;              // it is in touched_
     bool is_queued = false;               // it is in queue_
@@ -101,10 +102,10 @@ class Server final : public ClientServer {
   ClientServer& http_;
   std::map<ConnId, std::unique_ptr<Conn>> conns_;
   std::vector<ConnId> touched_;
-  RoundRobin<ConnId> queue_;  // they have scheduled calls, and take turns
+  RoundRobin<ConnId> queue_;  // connections with scheduled calls
   TurnBudget for_calls_{gateway_.meter()};
   Instant next_scan_;
-  Instant leader_expected_;  // until then, streams that need one go on
+  Instant leader_expected_;  // until then, streams that require a leader stay open
   bool drains_ = false;
   bool is_closed_ = false;
 };
