@@ -1,5 +1,6 @@
-// The keys of the system that decide who has access. They are copied to the dashboard's database with the
-// users, so that backups have them as soon: a restore must not bring back a token that was revoked or used.
+// Access keys are the system keys that decide who has access, such as API tokens. They are copied to the
+// dashboard's database together with the users, so that backups of both are equally recent: a restore must
+// not bring back a token that was revoked or used.
 #pragma once
 
 #include <array>
@@ -17,10 +18,10 @@ namespace patronus {
 class Keys;
 
 [[nodiscard]] bool decides_access(std::string_view ns);
-// True if the row is such a key.
+// True if the row stores an access key.
 [[nodiscard]] bool is_access_row(std::string_view row_key);
 
-// These keys as a table, for RowFeed.
+// Presents the access keys as a table, which RowFeed copies.
 class AccessKeys {
  public:
   explicit AccessKeys(const Keys& keys) : keys_(keys) {}

@@ -1,4 +1,4 @@
-// What the comparisons of batches mean. Transactions of etcd that only read make them without an entry.
+// Evaluates the comparisons of batches. Read-only etcd transactions evaluate them too, without a log entry.
 #pragma once
 
 #include <optional>
@@ -23,7 +23,8 @@ bool relates(CompareRelation relation, const T& left, const T& right) {
   return false;
 }
 
-// Whether it holds for one key of its range, or without `found` for a key that doesn't exist. Not for kLock.
+// True if the comparison holds for one key of its range. `found` is nullopt for a missing key. It doesn't
+// handle kLock.
 [[nodiscard]] bool holds_for(const Compare& compare, const std::optional<KeyView>& found);
 
 }  // namespace patronus

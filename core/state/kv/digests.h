@@ -1,6 +1,6 @@
-// A few bytes of each key of a sorted array, side by side. A search reads them instead of the keys, each of
-// which would miss the processor's cache. Real keys begin alike, so the bytes are those after the prefix that
-// all keys of the array have.
+// Speeds up searches in a sorted array of keys. A key's lead is its first sort criterion, as bytes. Its
+// digest is a few bytes of the lead, taken after the prefix that all keys in the array share. Digests are
+// stored contiguously, so a search reads them instead of the keys, each of which would cause a cache miss.
 #pragma once
 
 #include <algorithm>
@@ -14,7 +14,8 @@
 
 namespace patronus {
 
-// What a key begins with, as bytes. Of two keys, the lesser one never has the greater lead.
+// The first sort criterion of a key, as bytes. If key a is less than key b, the lead of a is not greater than
+// the lead of b.
 class Lead {
  public:
   explicit Lead(std::string_view text) : bytes_(text) {}
@@ -35,8 +36,8 @@ class Lead {
   std::string_view bytes_;
 };
 
-// Makes room for one more. Doubling would leave a third of the places empty; smaller steps would pass through
-// more of the allocator's sizes, and leave half-used pages in each.
+// Reserves capacity for one more element. Doubling would leave a third of the capacity unused. Smaller steps
+// would pass through more of the allocator's size classes, and leave half-used pages in each.
 template <typename T>
 void grow_tightly(std::vector<T>& all) {
   constexpr size_t kGrowthStep = 32;
@@ -49,8 +50,8 @@ class Digests {
   [[nodiscard]] bool empty() const { return all_.empty(); }
   [[nodiscard]] std::string_view prefix() const { return prefix_; }
 
-  // From where to where the keys are that only a comparison can tell from one with this lead. Those before
-  // are less, and those after are greater.
+  // The range [first, second) of keys that have the same digest as this lead, so that only a full comparison
+  // can order them. Keys before the range are less, and keys after it are greater.
   [[nodiscard]] std::pair<size_t, size_t> ties(const Lead& lead) const {
     if (const int order = lead.bytes().substr(0, prefix_.size()).compare(prefix_); order != 0)
       return order < 0 ? std::pair<size_t, size_t>() : std::pair(all_.size(), all_.size());
@@ -61,17 +62,18 @@ class Digests {
     return {first, static_cast<size_t>(std::upper_bound(nth(first), all_.end(), digest) - all_.begin())};
   }
 
-  // Each of the keys must be set() then.
+  // Afterwards, the caller must call set() for each of the `count` keys.
   void reset(std::string_view prefix, size_t count) {
     prefix_ = prefix;
     all_.resize(count);
   }
   void clear() { *this = Digests(); }
   [[nodiscard]] bool fits(const Lead& lead) const { return lead.bytes().starts_with(prefix_); }
-  // The lead must fit.
+  // The lead must begin with prefix().
   void set(size_t at, const Lead& lead) { all_[at] = digest_of(lead); }
 
-  // These follow the array, and do nothing while there are no digests. A new key must be set() then.
+  // These mirror changes of the key array, and do nothing while there are no digests. Call set() after
+  // insert().
   void insert(size_t at) {
     if (empty()) return;
     grow_tightly(all_);
@@ -80,7 +82,7 @@ class Digests {
   void erase(size_t at, size_t count) {
     if (!empty()) all_.erase(nth(at), nth(at + count));
   }
-  // Returns those from `at` on.
+  // Removes and returns the digests from position `at` on.
   [[nodiscard]] Digests split(size_t at) {
     Digests upper;
     if (empty()) return upper;

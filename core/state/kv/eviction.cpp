@@ -1,4 +1,4 @@
-// Chooses the keys that make way for others, from all namespaces that share a budget.
+// Chooses the keys to evict, from all namespaces that share a budget.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -22,7 +22,7 @@ enum class Ttls : uint8_t { kAll, kLongOrNone, kShort };
 struct EvictionGoal {
   size_t bytes = 0;  // that are still to be freed
   size_t count_max = 0;
-  Index spared;  // the keys of this entry stay
+  Index spared;  // keys with this revision are not evicted
 };
 
 // These two return the position after the keys with a short TTL at the beginning of a list.
@@ -55,7 +55,7 @@ void choose_victims(const Keys& keys, const Budget& budget, SortedList<Item, Ord
     SortedList<Item, Order>::Position at;
   };
   std::vector<Cursor> cursors;
-  // Its changes have an earlier revision, which only the histories of its own namespaces can take.
+  // A long write's changes have an earlier revision, so it may evict only in the namespaces that it holds.
   const bool is_long_write = std::ranges::any_of(
       keys.holds(), [&](const auto& held) { return held.second.revision == goal.spared; });
   keys.for_each_space(budget, [&](std::string_view ns, const Space& space) {
@@ -91,7 +91,7 @@ void choose_victims(const Keys& keys, const Budget& budget, SortedList<Item, Ord
 
 size_t Transaction::evict(const Budget& budget, size_t bytes, size_t count_max) {
   if (bytes == 0 || budget.eviction == Eviction::kNone) return 0;
-  // A node has done this between the entries.
+  // Usually the node has finished the age index between log entries.
   while (keys_.is_unordered()) keys_.order_some(keys_.meter());
   EvictionGoal goal{bytes, count_max, terms_.at};
   std::vector<Victim> chosen;

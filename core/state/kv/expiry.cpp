@@ -1,4 +1,4 @@
-// Removes keys and fields that nobody sees any more, a limited number in each entry.
+// Removes expired keys and hash fields, a limited number in each log entry.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -15,7 +15,7 @@
 namespace patronus {
 namespace {
 
-// To remove so many bytes of a field counts as much as to remove a key.
+// Removing this many bytes of a field counts like removing one key.
 constexpr size_t kFieldBytesPerKey = 4 * limits::kKiB;
 
 // The first of the namespace's keys that have expired, but no more than `count_max`.
@@ -28,7 +28,7 @@ std::vector<Item> expired_in(const std::string& ns, size_t count_max, const Keys
   return expired;
 }
 
-// Null if all keys that the lease has left are in namespaces that a long write holds.
+// The lease's first key outside the namespaces that a long write holds; null if there is none.
 const Attachment* first_unheld(LeaseId lease, const Keys& keys) {
   const Keys::Attachments& all = keys.attachments();
   for (auto at = all.lower_bound({lease, "", ""}); at != all.end() && at->item.lease() == lease;
@@ -38,8 +38,8 @@ const Attachment* first_unheld(LeaseId lease, const Keys& keys) {
   return nullptr;
 }
 
-// Removes a key that has expired. A lease goes after all its keys, so that none is forgotten; that may take
-// more than `count_max`. Returns how many keys it has removed.
+// Removes an expired key. For a lease, it first removes the attached keys, which may take several calls.
+// Returns the number of removed keys, at most `count_max`.
 size_t remove_key(const std::string& ns, std::string_view key, size_t count_max, Transaction& keys) {
   if (ns == kHoldersNamespace) return keys.terms().remove_holder(key, count_max, keys);
   const LeaseId lease =
@@ -66,8 +66,9 @@ std::vector<std::string> due_namespaces(const Keys& keys, size_t count_max) {
   return names;
 }
 
-// Ends a lease of lease_ends.h if it can. Returns how many of `left` that takes. One that has more keys is
-// passed over, so that it delays no other; but an entry that has no other purpose ends one of those too.
+// Ends an expired lease together with its keys (lease_ends.h), and returns how many of the `left` removals
+// that has used. A lease with too many keys is skipped, so that it doesn't delay other leases. If
+// `may_exceed` is set, one such lease is ended anyway.
 size_t end_expired_lease(LeaseId id, size_t left, bool& may_exceed, Transaction& keys) {
   const size_t count = Leases(keys.keys()).count_keys(id);
   const bool fits = count < left && count <= deleted_per_step();
@@ -88,14 +89,14 @@ size_t remove_fields(const std::string& ns, const Item& item, size_t count_max, 
   CollectionHead head = CollectionHead::of(entry.head);
   const Collection before = keys.keys().elements().of(head.id);
   const size_t ended = before.ended_by(keys.keys().lease_ms() - head.epoch_ms);
-  const auto tell = [&](char group, const char* event) {
+  const auto notify = [&](char group, const char* event) {
     if (keys.terms().news != nullptr && wants_key_events(keys.keys()))
       keys.terms().news->push_back({News::Kind::kKeyEvent, ns, std::string(entry.key), event, group});
   };
-  if (ended > 0) tell('h', "hexpired");
+  if (ended > 0) notify('h', "hexpired");
   if (ended == before.size()) {
     keys.remove(ns, entry.key);
-    tell('g', "del");
+    notify('g', "del");
     return 1;
   }
   Collection after = before;
@@ -117,7 +118,8 @@ size_t remove_fields(const std::string& ns, const Item& item, size_t count_max, 
   return std::clamp<size_t>(taken, 1, count_max);
 }
 
-// Leases that end in steps get equal parts. Returns how many of `count_max` are left.
+// Removes expired keys and fields of one namespace. Leases that end in steps get equal shares of `count_max`.
+// Returns the unused part of `count_max`.
 size_t remove_some(const std::string& ns, size_t count_max, Transaction& keys, bool may_exceed = false) {
   const std::vector<Item> expired = expired_in(ns, count_max, keys.keys());
   size_t left = count_max;
@@ -138,8 +140,8 @@ size_t remove_some(const std::string& ns, size_t count_max, Transaction& keys, b
 
 }  // namespace
 
-// Namespaces get equal parts, so that a million keys of one don't delay the events of another. Version 1 goes
-// by the time of expiry alone.
+// Namespaces get equal shares, so that a million expired keys in one namespace don't delay the events of
+// another. Version 1 removes keys strictly in order of expiry.
 void remove_expired(Transaction& keys) {
   if (keys.terms().version >= protocol::kNamespaces) {
     const std::vector<std::string> due = due_namespaces(keys.keys(), limits::kKeysExpiredPerApplyMax);
@@ -167,7 +169,7 @@ void tidy_up(Transaction& keys) {
   keys.reap(limits::kElementsReapedPerApplyMax);
   const std::vector<std::string> due = due_namespaces(keys.keys(), limits::kKeysExpiredPerApplyMax);
   for (const std::string& ns : due) {
-    if (keys.keys().is_held(ns)) continue;  // by a lease that has just ended
+    if (keys.keys().is_held(ns)) continue;  // a lease that has just ended holds it
     const size_t left = remove_some(ns, limits::kKeysSweptPerApplyMax / due.size(), keys, true);
     keys.commit();
     if (keys.keys().space(ns).clearing) {

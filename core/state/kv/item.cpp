@@ -12,14 +12,13 @@
 namespace patronus {
 namespace {
 
-// These take one byte.
-// The first ones are those of the ValueTypes.
+// Common content types, which are stored as a one-byte index. The first entries are indexed by ValueType.
 constexpr std::array<std::string_view, 9> kUsualTypes{
     "application/octet-stream",   "application/x-redis-hash",  "application/x-redis-set",
     "application/x-redis-list",   "application/x-redis-zset",  "application/x-redis-stream",
     "application/x-redis-string", "text/plain; charset=utf-8", "application/json"};
 
-// Like Writer::varint(), in memory that is known to have room.
+// Like Writer::varint(), without a bounds check. Returns the end of the encoded number.
 char* put_number(char* at, uint64_t number) {
   for (; number > 0x7f; number >>= 7U) *at++ = static_cast<char>(0x80U | (number & 0x7fU));
   *at++ = static_cast<char>(number);
@@ -130,11 +129,11 @@ std::string_view Item::content() const {
 
 void Item::pack(const std::vector<Item*>& items) {
   const uint8_t key_at = sizeof(Head) + sizeof(Packed);
-  const auto room_for = [](std::string_view content) {
+  const auto packed_size = [](std::string_view content) {
     return (key_at + content.size() + alignof(Packed) - 1) / alignof(Packed) * alignof(Packed);
   };
   size_t size = 0;
-  for (const Item* item : items) size += item->can_be_packed() ? room_for(item->content()) : 0;
+  for (const Item* item : items) size += item->can_be_packed() ? packed_size(item->content()) : 0;
   if (size == 0) return;
   size_t* alive = std::construct_at(static_cast<size_t*>(::operator new(sizeof(size_t) + size)), 0);
   char* bytes = reinterpret_cast<char*>(alive + 1);
@@ -146,7 +145,7 @@ void Item::pack(const std::vector<Item*>& items) {
                                    Head{1, item->head_->key_size, key_at, item->head_->type, 0});
     std::construct_at(reinterpret_cast<Packed*>(copy.head_ + 1), Packed{alive});
     std::copy_n(content.data(), content.size(), bytes + key_at);
-    bytes += room_for(content);
+    bytes += packed_size(content);
     ++*alive;
     *item = std::move(copy);
   }

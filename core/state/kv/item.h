@@ -16,7 +16,7 @@
 
 namespace patronus {
 
-// What the value of a key is. The numbers are permanent, and rows have room for 16.
+// The type of a key's value. The numbers are stored, so they must not change. A row can encode 16 types.
 enum class ValueType : uint8_t {
   kBytes = 0,
   kHash = 1,
@@ -27,7 +27,7 @@ enum class ValueType : uint8_t {
   kLongString = 6,  // a collection of its parts (long_string.h)
 };
 inline constexpr ValueType kLastValueType = ValueType::kLongString;
-// What clients of HTTP see as the type of a collection; for kBytes, of a value that was given none.
+// The content type that HTTP clients see for a collection. For kBytes, it is the default content type.
 [[nodiscard]] std::string_view content_type_of(ValueType type);
 
 // A key as readers see it, and as writers describe it. It owns nothing: what the state returns is valid until
@@ -43,7 +43,7 @@ struct KeyView {
   uint64_t version = 0;
   ValueType type = ValueType::kBytes;
   std::string_view head = {};  // of a collection, whose value is empty (collection.h)
-  // If they are set, a large value is neither copied nor hashed again.
+  // Optional. With these two, a large value is neither copied nor hashed again.
   const Blob* blob = nullptr;
   std::optional<uint64_t> known_hash = {};
 
@@ -51,9 +51,9 @@ struct KeyView {
   void set_value(const Blob& bytes);
   void share_value_of(const KeyView& other);
   [[nodiscard]] bool is_collection() const { return type != ValueType::kBytes; }
-  // To Redis clients.
+  // True if Redis clients see the value as a string.
   [[nodiscard]] bool is_string() const { return type == ValueType::kBytes || type == ValueType::kLongString; }
-  // What is stored: the value, or the head. The type is set before.
+  // The stored bytes: the value, or a collection's head. `type` must be set first.
   [[nodiscard]] std::string_view stored() const { return is_collection() ? head : value; }
   void set_stored(std::string_view bytes) { (is_collection() ? head : value) = bytes; }
   [[nodiscard]] bool is_temporary() const { return expires_lease_ms != 0 || lease; }
@@ -64,17 +64,19 @@ struct KeyView {
   [[nodiscard]] Record numbers() const;
 };
 
-// Valid as long as both.
+// The view points into both arguments.
 [[nodiscard]] KeyView view_of(std::string_view key, const Record& record);
 
-// When the keys of a restore take effect.
+// The revision and lease time at which the keys of a restore take effect. The keys are prepared before these
+// are known.
 struct Moment {
-  static constexpr Index kUnknown{UINT64_MAX};  // the revision until they do
+  static constexpr Index kUnknown{UINT64_MAX};  // the revision until the restore takes effect
 
   Index revision;
   int64_t lease_ms = 0;
 
-  // Of a key that was written then: what doesn't depend on when that is. Its revision becomes 0.
+  // For a key that the restore has written: a view whose revisions and expiry are relative to this moment.
+  // Its mod_revision becomes 0.
   [[nodiscard]] KeyView relative(KeyView entry) const;
   void serialize(auto& ar) {
     ar(revision);
@@ -83,7 +85,7 @@ struct Moment {
   }
 };
 
-// Copies share the allocation, and must stay on one thread.
+// A reference-counted pointer to a key's allocation. All copies must stay on one thread.
 class Item {
  public:
   // A larger value has an allocation of its own, which the key keeps when only its expiry changes.
@@ -91,7 +93,7 @@ class Item {
 
   Item() = default;
   explicit Item(const KeyView& content) : Item(content, false) {}
-  // For a key that is written at that moment. If the moment is changed, its revisions and expiry follow.
+  // For a key that a restore writes. Its revisions and expiry are relative to `shared`, and change with it.
   Item(const KeyView& content, std::shared_ptr<const Moment> shared);
   Item(const Item& other) : head_(other.head_) {
     if (head_ != nullptr) ++head_->holders;
@@ -107,7 +109,7 @@ class Item {
   }
 
   explicit operator bool() const { return head_ != nullptr; }
-  // Lets the processor fetch it while it does other things.
+  // Starts loading the item into the CPU cache.
   void prefetch() const { __builtin_prefetch(head_); }
   // These need an item that isn't empty.
   [[nodiscard]] std::string_view key() const {
@@ -117,20 +119,22 @@ class Item {
   [[nodiscard]] LeaseId lease() const;
   [[nodiscard]] Index mod_revision() const;
   [[nodiscard]] KeyView view() const;
-  // True if its revisions and expiry will change with its moment.
+  // True if the item belongs to a restore that hasn't taken effect, so its revisions and expiry will still
+  // change.
   [[nodiscard]] bool awaits_moment() const {
     return head_->has_moment != 0 && (*moment())->revision == Moment::kUnknown;
   }
 
-  // Replaces those with a small value by copies in one allocation, which lasts as long as any of them.
+  // Moves the items that have small values into one shared allocation, which is freed with the last of them.
   static void pack(const std::vector<Item*>& items);
 
  private:
-  // Then come a Large or a Packed if it is such, the key, the numbers, the content type, and a small value.
+  // The header. It is followed by an optional Large or Packed, the key, the numbers (varints), the content
+  // type, and a small value.
   struct Head {
     uint32_t holders;
     uint16_t key_size;
-    uint8_t key_at;  // from the beginning
+    uint8_t key_at;  // offset of the key from the start of the header
     uint8_t type : 7;
     uint8_t has_moment : 1;  // a SharedMoment comes before the head
   };
@@ -140,7 +144,7 @@ class Item {
     uint64_t hash = 0;
   };
   struct Packed {
-    size_t* alive;  // how many of the allocation's items are; it begins with this number
+    size_t* alive;  // counts the live items of the shared allocation, and is at its start
   };
 
   Item(const KeyView& content, bool has_moment);
@@ -150,7 +154,7 @@ class Item {
   [[nodiscard]] const char* numbers() const { return key().data() + head_->key_size; }
   // Null if the value is small.
   [[nodiscard]] Large* large() const;
-  // From the key to the end of a small value.
+  // The bytes from the start of the key to the end of a small value.
   [[nodiscard]] std::string_view content() const;
   void destroy();
 

@@ -14,13 +14,14 @@ class KeyRanges {
  public:
   void add(const KeyRange& range);
   void add(const KeyRanges& others);
-  // True if it has all keys that the range can have.
+  // True if the union covers the whole range.
   [[nodiscard]] bool contains(const KeyRange& range) const;
-  // The parts of the range that it doesn't have, in order. They are valid as long as both.
+  // The parts of the range that the union doesn't cover, in order. They point into this object and into
+  // `range`.
   [[nodiscard]] std::vector<KeyRange> outside(const KeyRange& range) const;
 
  private:
-  // The end of each by its first key, as in KeyRange. They neither overlap nor touch.
+  // Maps the first key of each range to its end (as in KeyRange). The ranges neither overlap nor touch.
   std::map<std::string, std::string, std::less<>> ends_;
 };
 

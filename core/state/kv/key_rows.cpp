@@ -10,7 +10,7 @@ namespace {
 
 // The type of the value is in the version, below the bits of put_version().
 constexpr uint64_t kTypeShift = 58;
-// With the sizes of texts.
+// An upper bound for a row's numbers, including the length prefixes of its strings.
 constexpr size_t kRowNumbersBytesMax = 48;
 
 void put_numbers(BufferWriter& out, const KeyView& entry) {

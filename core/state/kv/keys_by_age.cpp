@@ -1,5 +1,5 @@
-// The order in which Eviction::kOldest removes keys. It follows from the keys, and would slow all writes, so
-// only the namespaces that need it have it.
+// Builds or drops Space::by_age, the index by which Eviction::kOldest chooses keys. The index slows down all
+// writes, so only namespaces with that policy have it.
 #include <utility>
 
 #include "core/state/kv/keys.h"

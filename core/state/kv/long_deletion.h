@@ -25,11 +25,11 @@ class LongDeletion final : public LongJob {
  public:
   explicit LongDeletion(std::string ns) : ns_(std::move(ns)) {}
 
-  // `step` is the position of its result.
+  // Adds a range to delete. `step` is the index of its StepResult in the batch's result.
   void add(size_t step, const KeyRange& range, bool returns_old);
-  // False if the keys that it would return are more than a response may have.
+  // False if the deleted keys that must be returned exceed the size limit of a response.
   [[nodiscard]] bool fits_response(const Keys& keys) const;
-  // The result of the batch, which lacks those of the deletions.
+  // Sets the result of the batch's other steps. The results of the deletions are filled in later.
   void set_result(WriteResult result) { result_ = std::move(result); }
   // Like step(), but it doesn't commit.
   [[nodiscard]] std::optional<WriteResult> delete_some(Transaction& keys);
@@ -42,7 +42,7 @@ class LongDeletion final : public LongJob {
  private:
   struct Deletion {
     size_t step = 0;
-    std::string first;  // of the keys that are left
+    std::string first;  // start of the range that remains to be deleted
     std::string end;
     bool returns_old = false;
   };
@@ -50,7 +50,7 @@ class LongDeletion final : public LongJob {
   std::string ns_;
   std::vector<Deletion> deletions_;
   size_t next_ = 0;
-  std::vector<Item> returned_;  // by that deletion, so far
+  std::vector<Item> returned_;  // keys that deletions_[next_] has deleted so far
   WriteResult result_;
 };
 

@@ -21,7 +21,7 @@ class SortedList {
  public:
   using Key = decltype(Order::of(std::declval<const T&>()));
 
-  // Any change but replace() makes it invalid.
+  // An iterator. Any change of the list except replace() invalidates it.
   class Position {
    public:
     const T& operator*() const { return element_at(*top_, path_); }
@@ -69,7 +69,7 @@ class SortedList {
   [[nodiscard]] size_t size() const { return top_.count(); }
   [[nodiscard]] const T& back() const { return top_.back().back().back(); }
 
-  // The position after so many elements, or the end.
+  // The position of the element with index `count`, or end() if there is none.
   [[nodiscard]] Position after(size_t count) const {
     if (count >= size()) return end();
     const auto skip_in = [&](const auto& node) {
@@ -103,7 +103,7 @@ class SortedList {
     return found.exists ? &*found.at : nullptr;
   }
 
-  // `before` is the lower_bound() of the element, which is new.
+  // The list must not contain the element's key, and `before` must be the lower_bound() of that key.
   void insert(Position before, T element) { top_.insert(before.path_, std::move(element)); }
   // Elements that come in order need no search.
   void insert(T element) {
@@ -122,7 +122,7 @@ class SortedList {
   void erase(const Key& key) {
     if (const Found found = search(key); found.exists) erase(found.at);
   }
-  // Removes the first elements, at most so many, and returns how many.
+  // Removes at most `count_max` elements from the front, and returns their number.
   size_t drop_some(size_t count_max = kEntriesMax) {
     const size_t count = std::min(count_max, size());
     for (size_t left = count; left > 0;) {

@@ -1,5 +1,5 @@
-// A node of a SortedList: a short sorted array of elements, or of nodes of the level below. A node stands for
-// its first element, so there are no copies of keys to separate nodes.
+// A node of a SortedList: a short sorted array of elements, or of child nodes. A child is sorted by its first
+// element, so no separator keys are stored.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,7 @@
 
 namespace patronus {
 
-// The way to an element: which entry it is in on each level, the leaf's first.
+// The path to an element: its index on each level, starting with the leaf.
 using SortedPath = std::array<size_t, 3>;
 
 template <typename T, typename Order, size_t kEntriesMax, size_t kLevel>
@@ -26,18 +26,18 @@ class SortedNode {
 
  public:
   [[nodiscard]] size_t size() const { return entries_.size(); }
-  // Of the elements on all levels below.
+  // The number of elements in this subtree.
   [[nodiscard]] size_t count() const { return count_; }
   const Entry& operator[](size_t at) const { return entries_[at]; }
   // The entry must keep its key.
   Entry& operator[](size_t at) { return entries_[at]; }
   [[nodiscard]] const Entry& back() const { return entries_.back(); }
 
-  // Leads a path of zeros to the key's element, and returns true; or else to where that would be in its leaf,
-  // which may be the end. The node must not be empty.
+  // Fills in `path`, which must be all zeros. Returns true if the key exists. Otherwise the path is the
+  // insert position in a leaf, which may be the leaf's end. The node must not be empty.
   bool search(const auto& key, const Lead& lead, SortedPath& path) const {
     auto [first, end] = digests_.empty() ? std::pair<size_t, size_t>(0, size()) : digests_.ties(lead);
-    // The first node also has the keys that are less than its own.
+    // Keys that are less than all elements belong to the first child.
     if (!kIsLeaf && first == 0) first = 1;
     while (first < end) {
       const size_t middle = (first + end) / 2;
@@ -131,20 +131,21 @@ class SortedNode {
     digests_.erase(at, count);
     if (digests_.empty()) digest_all();
   }
-  // The entry is new, or has another first element.
+  // Updates the digest of an entry that is new, or whose first element has changed.
   void follow(size_t at) {
     const Lead lead = lead_of(entries_[at]);
     if (digests_.empty() || !digests_.fits(lead) || may_change(entries_[at])) return digest_all();
     digests_.set(at, lead);
   }
-  // A single key doesn't show which prefix the next ones will share.
+  // Recomputes all digests. A node with one entry has none, since one key doesn't show which prefix later
+  // keys will share.
   void digest_all() {
     if (size() < 2 || std::any_of(entries_.rbegin(), entries_.rend(), may_change)) return digests_.clear();
     digests_.reset(lead_of(entries_.front()).shared_with(lead_of(entries_.back())), size());
     for (size_t at = 0; at < size(); ++at) digests_.set(at, lead_of(entries_[at]));
   }
 
-  // Returns the entries from `at` on.
+  // Moves the entries from `at` on to a new node, and returns it.
   SortedNode split(size_t at) {
     SortedNode upper;
     upper.entries_.assign(std::make_move_iterator(nth(at)), std::make_move_iterator(entries_.end()));
@@ -175,8 +176,9 @@ class SortedNode {
     return true;
   }
 
-  std::vector<Entry> entries_;  // no node among them is empty
-  // Of all entries or of none. Most of the memory is in the leaves, so theirs are shorter.
+  std::vector<Entry> entries_;  // child nodes are never empty
+  // Either empty, or one digest for each entry. Leaves use shorter digests, since they take most of the
+  // memory.
   Digests<std::conditional_t<kIsLeaf, uint32_t, uint64_t>> digests_;
   size_t count_ = 0;
 };

@@ -30,7 +30,8 @@ KeyView Transaction::put(std::string_view ns, KeyView content) {
   content.mod_revision = terms_.at;
   content.version = old.version + 1;
   if (has_same_large_value(old, content)) content.share_value_of(old);
-  // The other key is in the namespace, so slot_of() has not left an empty one.
+  // Another long key has the same row name. That key is in this namespace, so slot_of() has not created an
+  // empty namespace.
   if (keys_.is_row_taken(ns, content.key)) {
     has_clash_ = true;
     return content;
@@ -52,7 +53,7 @@ void Transaction::remove(std::string_view ns, std::string_view key) {
   const Keys::Slot slot = keys_.slot_of(ns, key);
   PATRONUS_ASSERT(slot.item, "only a key that is stored is removed");
   const KeyView& old = slot.content;
-  // Both names may belong to what is removed.
+  // Copy first: `ns` and `key` may point into the data that is removed.
   Step step{std::string(ns), slot.item, {}, old.known_hash, !slot.space->second.is_cleared(old)};
   if (old.expires_lease_ms != 0 && old.expires_lease_ms <= keys_.lease_ms()) step.event = kExpiredEvent;
   keys_.exchange(slot, old.key, {}, {}, terms_.at);
@@ -94,7 +95,7 @@ std::optional<WriteResult> Transaction::make_room(std::string_view ns, Share sha
   const auto cluster_lacks = [&] {
     return growth(room().left_for(share), growth(bytes_before_, keys_bytes()));
   };
-  // One that is above its quota, which was lowered, must only not grow.
+  // A namespace may be above its quota after the quota was lowered. Then it only must not grow.
   const auto namespace_lacks = [&]() -> size_t {
     if (!quota || MUTANT(kIgnoreNamespaceQuota)) return 0;
     const Share own = share == Share::kEdits        ? Share::kOrdinary
@@ -108,7 +109,8 @@ std::optional<WriteResult> Transaction::make_room(std::string_view ns, Share sha
     evict(budget, std::max(cluster_lacks(), namespace_lacks()), limits::kEvictedPerWriteMax);
   if (has_clash_) return refused(Outcome::kRefused);
   if (namespace_lacks() == 0 && cluster_lacks() == 0) return std::nullopt;
-  // TTLs are a remedy for a full quota, and each key takes only one.
+  // Allow setting TTLs when the quota is full: they free space later, and their overhead is paid once per
+  // key.
   if (terms_.version >= protocol::kCountedMemory && !is_system_namespace(ns) && only_adds_ttls()) {
     share = Share::kLeased;
   } else if (namespace_lacks() > 0) {

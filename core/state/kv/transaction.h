@@ -25,19 +25,21 @@ namespace patronus {
 
 class Transaction;
 
-// The entry that a transaction belongs to.
+// The context of a transaction: properties of the log entry that is being applied. `at` is its index, which
+// becomes the revision of changed keys.
 struct Terms {
   Index at;
   protocol::Version version = protocol::kOldest;
   int64_t wall_ms = 0;
-  size_t others_bytes = 0;  // what the state has in its quota besides keys
+  size_t others_bytes = 0;  // quota used by everything except keys
   size_t returned_max = 0;  // an operation that would return more bytes does nothing
-  // For whom it is done; nullopt for the system, and in version 1.
+  // Who has sent the operation; nullopt for the system, and in version 1.
   std::optional<Principal> caller = {};
-  std::vector<News>* news = nullptr;  // gets what subscribers are told
-  // Removes an expired key of kHoldersNamespace with what it has held. Returns how many steps it has taken.
+  std::vector<News>* news = nullptr;  // receives the notifications for Redis subscribers
+  // redis::remove_holder(): cleans up after a node whose key in kHoldersNamespace has expired. Returns the
+  // number of steps used.
   size_t (*remove_holder)(std::string_view key, size_t count_max, Transaction& keys) = nullptr;
-  BegunJob* begun = nullptr;  // for continue_with(); only a command has it
+  BegunJob* begun = nullptr;  // receives the job of continue_with(); null unless the entry is a command
 };
 
 class Transaction {
@@ -55,11 +57,11 @@ class Transaction {
   [[nodiscard]] const Keys& keys() const { return keys_; }
   [[nodiscard]] const Terms& terms() const { return terms_; }
   [[nodiscard]] const KeyFeed& feed() const { return log_.feed(); }
-  // When something ends that lasts so long; 0 for 0, which is never.
+  // The lease time at which a TTL that starts now runs out. A TTL of 0 gives 0, which means never.
   [[nodiscard]] int64_t expiry_after(int64_t ttl_ms) const {
     return ttl_ms == 0 ? 0 : keys_.lease_ms() + ttl_ms;
   }
-  // What was left of the cluster's quota before the changes that aren't committed.
+  // The free space in the cluster's quota, not counting the uncommitted changes.
   [[nodiscard]] Room room() const;
   // What is left of the quota of a namespace's budget; nullopt if it has none.
   [[nodiscard]] std::optional<Room> room_of(std::string_view ns) const;
@@ -67,11 +69,12 @@ class Transaction {
   // Sets the key's value, types and lifetime, and returns it with its revisions. The views that a transaction
   // has seen stay valid until it commits or rolls back.
   KeyView put(std::string_view ns, KeyView content);
-  // False if nobody could see the key.
+  // Removes the key if it is visible. Returns false if it is missing, expired or cleared.
   bool erase(std::string_view ns, std::string_view key);
   // The key must be stored, but needn't be visible.
   void remove(std::string_view ns, std::string_view key);
-  // Replaces the elements of a collection. Before the commit, a key gets a head that describes them.
+  // Replaces the elements of a collection. Before the commit, the caller must put() a key whose head
+  // describes them.
   void put_elements(uint64_t id, Collection after);
 
   // The same as put() for a hash that has lost expired fields (Keys::shortened()).
@@ -86,38 +89,40 @@ class Transaction {
     return commit({&ns, 1}, share);
   }
   [[nodiscard]] std::optional<WriteResult> commit(std::span<const std::string_view> grown, Share share);
-  // For changes whose room is checked in another way.
+  // Commits without checking quotas.
   void commit();
   void roll_back();
   // True if committed changes are in a namespace of clients.
   [[nodiscard]] bool has_changed_keys() const { return has_changed_keys_; }
 
-  // Makes the operation a long write: the job goes on in later entries, and holds these namespaces meanwhile.
-  // None of them may be held already, so the operation must be one that Store::holds_back() knows.
+  // Makes the operation a long write: the job continues in later log entries, and holds these namespaces
+  // exclusively meanwhile. None of them may be held already, so Store::holds_back() must cover the operation.
   void continue_with(std::vector<std::string> namespaces, std::unique_ptr<LongJob> job);
   // False while no further long write may begin.
   [[nodiscard]] bool may_continue() const { return terms_.begun != nullptr && !terms_.begun->job; }
-  // For a long write, before it commits: watches get all its changes there, also if the history doesn't hold
-  // them.
+  // A long write calls this before it commits. Watches then get all its changes in `ns`, even if they don't
+  // fit into the history.
   void keep_changes(std::string_view ns) { log_.kept().begin(ns, terms_.at, log_.of(ns), keys_.meter()); }
   void release(std::span<const std::string> namespaces);
 
   // Removes keys by the budget's rule until `bytes` are free, but at most `count_max`, and none that this
   // entry has written. Returns how many.
   size_t evict(const Budget& budget, size_t bytes, size_t count_max);
-  // These can't be undone. All changes before them must be committed.
+  // The methods from here on can't be rolled back, and all earlier changes must be committed. clear() deletes
+  // all keys of the namespace.
   void clear(std::string_view ns);
-  // The same for the keys of earlier entries. `later` has all that this entry has written there.
+  // Like clear(), but keeps the keys that this log entry has written. `later` must list all of those.
   void clear_earlier(std::string_view ns, const std::vector<KeyView>& later);
   // As ChangeLog::end().
   void end_history(std::string_view ns);
   // As ChangeLog::compact().
   [[nodiscard]] bool compact(std::string_view ns, Index oldest);
-  // Removes at most so many elements of collections that no key names. Each commit removes some too.
+  // Removes at most `count_max` elements of collections that no key refers to. Each commit removes some too.
   void reap(size_t count_max);
   // Removes keys of a namespace that is being cleared; it looks at no more than `count_max`.
   void sweep(std::string_view ns, size_t count_max);
-  // Stores or removes a key and tells no history, for a restore that ends all of them.
+  // Stores or removes a key without recording it in the history. It is for restores, which discard all
+  // histories.
   void overwrite(std::string_view ns, std::string_view key, const Item& item);
   void overwrite_elements(uint64_t id, Collection after) {
     keys_.elements_.exchange(id, std::move(after), keys_.meter());
@@ -127,19 +132,20 @@ class Transaction {
   static constexpr std::string_view kExpiredEvent = "expired";
   static constexpr std::string_view kEvictedEvent = "evicted";
 
+  // An uncommitted change of one key. An empty item means that the key doesn't exist.
   struct Step {
     std::string ns;
     Item before;
     Item after;
-    std::optional<uint64_t> before_hash = {};  // of its value
+    std::optional<uint64_t> before_hash = {};  // hash of the old value
     bool is_news = true;                       // false: the key was deleted when its namespace was cleared
-    std::string_view event = {};               // for subscribers, if no command has told them
+    std::string_view event = {};               // keyspace event, for removals that no command has caused
   };
 
-  // Evicts. Returns the refusal if the changes still don't fit.
+  // Evicts keys if necessary. Returns the refusal if the changes still don't fit.
   [[nodiscard]] std::optional<WriteResult> make_room(std::string_view ns, Share share);
 
-  // In the cluster's quota.
+  // What all keys count in the cluster's quota.
   [[nodiscard]] size_t keys_bytes() const {
     return keys_.quota_bytes() + keys_.namespace_bytes(terms_.version);
   }
@@ -152,11 +158,11 @@ class Transaction {
   Keys& keys_;
   ChangeLog& log_;
   Terms terms_;
-  std::vector<Step> steps_;                                // that aren't committed
-  std::vector<std::pair<uint64_t, Collection>> replaced_;  // by put_elements()
-  size_t bytes_before_;                                    // of all keys, without these steps
-  // Twice as much garbage is removed as elements are changed, so that no client can pile it up.
-  uint64_t reaped_for_;     // Elements::changed() up to which that is done
+  std::vector<Step> steps_;                                // not committed yet
+  std::vector<std::pair<uint64_t, Collection>> replaced_;  // old elements, to undo put_elements()
+  size_t bytes_before_;                                    // keys_bytes() before these steps
+  // A commit removes two garbage elements for each changed element, so garbage can't pile up.
+  uint64_t reaped_for_;     // Elements::changed() at the last removal
   bool has_clash_ = false;  // a long key would get the row of another one
   bool has_changed_keys_ = false;
 };

@@ -33,13 +33,14 @@ WriteResult run(const EditOp& op, Transaction& keys);
 WriteResult run(const ImportEtcdOp& op, Transaction& keys);
 // lease_writes.cpp
 WriteResult run(const LeaseOp& op, Transaction& keys);
-// Creates a lease for all who may write the namespace, or renews it if the namespace has it. kExists if the
-// id is taken by another lease. It doesn't commit.
+// Creates a lease that all writers of the namespace may use, or renews it if it already belongs to the
+// namespace. Returns kExists if another lease has the id. It doesn't commit.
 WriteResult adopt_lease(const GrantLeaseOp& op, std::string_view ns, Transaction& keys);
 // Removes at most `count_max` places from the queues of the namespace's locks, and returns how many. It
 // doesn't commit.
 size_t drop_locks(std::string_view ns, size_t count_max, Transaction& keys);
-// This cluster continues a lost one. So it may lack the latest locks, and must not use their tokens again.
+// Call it after the cluster was recovered from an older state. That state may lack the latest locks, so this
+// skips the fencing tokens that they may have used.
 void skip_lost_tokens(Transaction& keys);
 
 // expiry.cpp: removes some of the keys that have expired, or whose lease has ended.

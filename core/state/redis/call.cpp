@@ -19,7 +19,7 @@ struct CommandFailure {
 
 // The letters of notify-keyspace-events, by ValueType.
 constexpr std::string_view kEventGroups = "$hslzt";
-// To store a key, to copy the nodes of a tree that lead to an element, and to throw an exception.
+// The work of storing a key, and of throwing an exception.
 constexpr uint64_t kStoreWork = 60;
 constexpr uint64_t kFailureWork = 200;
 
@@ -51,7 +51,8 @@ Call::Call(Overlay& overlay, const Context& its_context, std::string& reply)
       out(reply, context.protocol),
       reply_(reply),
       meter_(keys.has_state() ? &keys.state().meter() : nullptr) {
-  // A read shows a key until an entry is past its time, since a later read on another node may.
+  // A read must show an expired key until a log entry has passed its expiry time, because a later read on
+  // another node may still show it.
   keys.set_horizon(context.is_in_log && !MUTANT(kKeepExpired) ? context.now.lease_ms : 0);
   out.set_short_reals(is_redis_74());
 }

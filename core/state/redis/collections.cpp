@@ -20,8 +20,9 @@ void check_element(const Call& c, size_t bytes, size_t bytes_max) {
        std::to_string(std::min(bytes_max, limits::kRedisValueBytesMax)) + " bytes)");
 }
 
-// True if it is more work to copy the elements of these ranks, or all others, than to remove the rest.
-bool is_dearer_to_keep(const Tree& all, Ranks ranks, bool keeps_ranks) {
+// True if copying the kept elements to a new collection is more work than removing the others. `keeps_ranks`:
+// the elements in `ranks` are kept, otherwise those outside.
+bool costs_more_to_keep(const Tree& all, Ranks ranks, bool keeps_ranks) {
   Work kept = 0;
   const auto add = [&](const Tree::Entry& entry) {
     kept += limits::kRedisChangeWork + work_of_bytes(entry.key.size() + entry.value.size());
@@ -33,8 +34,8 @@ bool is_dearer_to_keep(const Tree& all, Ranks ranks, bool keeps_ranks) {
   return 2 * kept > all.size() * limits::kRedisChangeWork + work_of_bytes(all.bytes());
 }
 
-// An estimate from the mean size of an entry. In a collection that is too large for one reply, it is exact
-// enough to keep that limit.
+// Estimates the work of replying with these elements, from their mean size. If the whole collection exceeds
+// the work limit, it adds up the real sizes, so that the limit holds.
 Work work_to_list(const Call& c, const Tree& tree, Ranks ranks) {
   const Work visits = ranks.size() * limits::kRedisVisitWork;
   if (visits > c.context.work_max || work_of_bytes(tree.bytes()) <= c.context.work_max)
@@ -135,7 +136,7 @@ void remove_ranks(Call& c, Object& object, Ranks ranks, bool removes_others) {
   bool is_rebuilt = removed > all.size() - removed;
   c.expect_changes(is_rebuilt ? all.size() - removed : removed);
   if (is_rebuilt && c.context.version >= protocol::kLargeElements)
-    is_rebuilt = !is_dearer_to_keep(all, ranks, removes_others);
+    is_rebuilt = !costs_more_to_keep(all, ranks, removes_others);
   if (is_rebuilt) {
     object.elements = {};
     object.head.id = 0;
@@ -168,7 +169,7 @@ std::vector<Named> random_named(Call& c, const Object& object, int64_t count) {
   std::vector<Named> drawn;
   std::set<size_t> taken;
   for (size_t i = 0; i < draws; ++i) {
-    // Floyd's sampling, which never draws in vain.
+    // Floyd's sampling algorithm, which needs exactly one random number for each element.
     const size_t bound = count < 0 ? object.size() : object.size() - draws + i + 1;
     size_t rank = c.random_below(bound);
     if (count > 0 && !taken.insert(rank).second) taken.insert(rank = bound - 1);

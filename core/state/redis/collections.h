@@ -1,4 +1,5 @@
-// What the commands for several types of collections share.
+// Helpers that the commands for several collection types share. "Named" elements are hash fields and set
+// members, which are found by name. A rank is an element's position in its tree.
 #pragma once
 
 #include <cstddef>
@@ -13,8 +14,8 @@
 namespace patronus::redis {
 
 using Named = Collection::Named;
-// Up to this size, Redis keeps a hash in the order of arrival and a set of numbers in their order. Programs
-// have come to rely on it.
+// Up to this size, Redis returns hash fields in insertion order, and a set of integers in numeric order.
+// Programs rely on that.
 inline constexpr size_t kSmallCollection = 512;
 
 // These count their work. Views are valid as long as an unchanged copy of the collection.
@@ -29,18 +30,21 @@ void put_named(Call& c, Object& object, std::string_view name, std::string_view 
 bool erase_named(Call& c, Object& object, std::string_view name);
 // For lists and streams.
 void put_row(Call& c, Object& object, std::string_view name, std::string_view value);
-// Removes the elements of these ranks, in the order of a list, stream or sorted set, or all others. It takes
-// time for the smaller part.
+// Removes the elements in `ranks` from a list, stream or sorted set. With `removes_others`, it keeps only
+// those. The time depends on the smaller of the removed and the kept part.
 void remove_ranks(Call& c, Object& object, Ranks ranks, bool removes_others = false);
 
-// As SRANDMEMBER draws them: different ones, or with a negative count perhaps the same several times.
+// Draws random elements like SRANDMEMBER: distinct ones for a positive count, and possibly repeated ones for
+// a negative count.
 [[nodiscard]] std::vector<Named> random_named(Call& c, const Object& object, int64_t count);
-// A number that can be negated.
+// Parses argument `at` as an integer other than INT64_MIN, so that it can be negated.
 [[nodiscard]] int64_t read_signed_count(const Call& c, size_t at);
-// The count of such a command, which is the third word. `with_payloads`: the last word may be this option.
+// Parses the count of SRANDMEMBER, HRANDFIELD or ZRANDMEMBER. `with_payloads` is the option that may follow
+// it, such as "withvalues".
 [[nodiscard]] int64_t read_random_count(const Call& c, std::string_view with_payloads = {});
 
-// The commands that pop from the first of several keys, from their number of keys on.
+// The arguments of a command that pops from the first non-empty key, such as LMPOP or BZPOPMIN.
+// `is_first_end` means LEFT or MIN.
 struct MultiPop {
   Words keys;
   bool is_first_end = false;
@@ -48,14 +52,14 @@ struct MultiPop {
 };
 [[nodiscard]] MultiPop read_multi_pop(const Call& c, size_t at, std::string_view first_end,
                                       std::string_view last_end);
-// How many elements such a command pops: for a waiter, one, or as many as a single row could hold.
+// The number of elements to pop. A blocking client gets at least one, but no more than fit into a single row.
 [[nodiscard]] size_t count_to_pop(Call& c, const Object& object, const MultiPop& pop);
-// In milliseconds; 0: for ever.
+// Parses a timeout in seconds, and returns milliseconds; 0: no timeout.
 [[nodiscard]] int64_t read_timeout(const Call& c, size_t at);
-// For SINTERCARD and ZINTERCARD: the options from this word on. SIZE_MAX if there is no limit.
+// Parses the LIMIT option of SINTERCARD and ZINTERCARD, from argument `at` on. SIZE_MAX if there is no limit.
 [[nodiscard]] size_t read_count_limit(const Call& c, size_t at);
 
-// These fail if there is no such result.
+// These fail the command if an operand is invalid or the sum overflows.
 [[nodiscard]] int64_t checked_sum(int64_t a, int64_t b);
 [[nodiscard]] std::string decimal_sum(Call& c, std::string_view stored, std::string_view step,
                                       std::string_view not_a_number);

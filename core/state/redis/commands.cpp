@@ -13,10 +13,10 @@
 namespace patronus::redis {
 namespace {
 
-constexpr size_t kShownBytesMax = 128;  // of what an unknown command was given
+constexpr size_t kQuotedBytesMax = 128;  // of the arguments that an error message quotes
 
-// What Redis has and Patronus leaves out, with the commands between blanks. One that is added later stays
-// here, since earlier versions must give the same error.
+// Redis commands that Patronus doesn't support, separated by spaces. A command stays in this list after it is
+// implemented, since earlier cluster versions must return the same error.
 constexpr std::pair<std::string_view, std::string_view> kLeftOut[] = {
     {"geospatial commands",
      " geoadd geodist geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch "
@@ -51,7 +51,7 @@ bool has_subcommands(const std::string& name, protocol::Version version) {
   return false;
 }
 
-// A command with the words that name it.
+// A command, with its name split into command and subcommand.
 struct NamedCommand {
   std::string_view first;
   std::string_view second;  // empty unless it is a subcommand
@@ -59,10 +59,10 @@ struct NamedCommand {
 };
 using CommandBuckets = std::array<std::vector<NamedCommand>, 1'024>;
 
-// The same for upper and lower case.
+// A case-insensitive hash.
 size_t bucket_of(std::string_view word) {
   size_t hash = 0;
-  for (const char c : word.substr(0, kShownBytesMax)) hash = hash * 37 + (static_cast<uint8_t>(c) | 0x20U);
+  for (const char c : word.substr(0, kQuotedBytesMax)) hash = hash * 37 + (static_cast<uint8_t>(c) | 0x20U);
   return hash % std::tuple_size_v<CommandBuckets>;
 }
 
@@ -89,7 +89,7 @@ void select(Call& c) {
   c.out.ok();
 }
 
-void tell_time(Call& c) {
+void reply_time(Call& c) {
   c.out.array(2);
   c.out.text(std::to_string(c.context.now.wall_ms / 1'000));
   c.out.text(std::to_string(c.context.now.wall_ms % 1'000 * 1'000));
@@ -101,7 +101,7 @@ std::string_view summary_in(const CommandInfo& command, protocol::Version versio
   return lacks_groups ? "Says that there are no consumer groups" : command.summary;
 }
 
-// Errors about subcommands refer to it.
+// The HELP subcommand, to which errors about unknown subcommands refer.
 void list_subcommands(Call& c) {
   const std::string_view prefix = c.name().substr(0, c.name().find('|') + 1);
   std::vector<std::string> lines;
@@ -125,10 +125,10 @@ constexpr CommandInfo kConnectionCommands[] = {
     {"echo", [](Call& c) { c.text(c[1]); }, 2, 0, kNoKeys, "Returns its argument", kSince2},
     {"ping", ping, -1, 0, kNoKeys, "Returns PONG, or its argument", kSince2},
     {"select", select, 2, 0, kNoKeys, "Chooses the database", kSince2},
-    {"time", tell_time, 1, 0, kNoKeys, "Returns the cluster's time", kSince2},
-    // For a command in a transaction that the client's node has answered.
+    {"time", reply_time, 1, 0, kNoKeys, "Returns the cluster's time", kSince2},
+    // Inserts the reply to a transaction's command that the client's node has already answered.
     {"@reply", [](Call& c) { c.out.raw(c[1]); }, 2, 0, kNoKeys, "", kSince2},
-    // A script's calls have their own version of the protocol.
+    // Sets the RESP version of a script's calls, which may differ from the client's.
     {"@protocol", [](Call& c) { c.out.set_protocol(c[1] == "3" ? 3 : 2); }, 2, 0, kNoKeys, "", kSince2},
 };
 
@@ -182,22 +182,22 @@ const CommandInfo* find_command(Words args) {
 }
 
 std::string unknown_command(Words args, protocol::Version version) {
-  const std::string name = ascii_lower(args[0].substr(0, kShownBytesMax));
+  const std::string name = ascii_lower(args[0].substr(0, kQuotedBytesMax));
   if (has_subcommands(name, version))
     return args.size() == 1 ? wrong_word_count(name) : unknown_subcommand(args);
-  const std::string unknown = "ERR unknown command '" + std::string(args[0].substr(0, kShownBytesMax)) + "'";
+  const std::string unknown = "ERR unknown command '" + std::string(args[0].substr(0, kQuotedBytesMax)) + "'";
   for (const auto& [what, names] : kLeftOut) {
     if (!name.contains(' ') && names.contains(' ' + name + ' '))
       return unknown + ": Patronus doesn't support " + std::string(what);
   }
   std::string arguments;
-  for (size_t i = 1; i < args.size() && arguments.size() < kShownBytesMax; ++i)
-    arguments += "'" + std::string(args[i].substr(0, kShownBytesMax - arguments.size())) + "' ";
+  for (size_t i = 1; i < args.size() && arguments.size() < kQuotedBytesMax; ++i)
+    arguments += "'" + std::string(args[i].substr(0, kQuotedBytesMax - arguments.size())) + "' ";
   return unknown + ", with args beginning with: " + arguments;
 }
 
 std::string unknown_subcommand(Words args) {
-  return "ERR unknown subcommand '" + std::string(args[1].substr(0, kShownBytesMax)) + "'. Try " +
+  return "ERR unknown subcommand '" + std::string(args[1].substr(0, kQuotedBytesMax)) + "'. Try " +
          ascii_upper(args[0]) + " HELP.";
 }
 

@@ -16,19 +16,19 @@ namespace patronus::redis {
 
 class Call;
 
-// Flags of a command. One without any needs no state.
+// Flags of a command. A command without flags doesn't use the state.
 inline constexpr uint8_t kReads = 1;
 inline constexpr uint8_t kWrites = 2;
-inline constexpr uint8_t kAdds = 4 | kWrites;  // it leaves the last part of the quota to others
+inline constexpr uint8_t kAdds = 4 | kWrites;  // may add data, so it can't use the quota's reserve
 inline constexpr uint8_t kBlocks = 8;
-inline constexpr uint8_t kShared = 16;       // all databases share it, so it needs the right to database 0
+inline constexpr uint8_t kShared = 16;       // concerns all databases; needs permission for database 0
 inline constexpr uint8_t kRunsScripts = 32;  // in the leader's process for scripts
 inline constexpr uint8_t kNotInScripts = 64;
 inline constexpr uint8_t kReadsShared = kReads | kShared;
 
-// Positions of keys among the words, as COMMAND reports them.
+// Positions of keys among the arguments, as COMMAND reports them.
 struct KeyPositions {
-  int first = 0;  // 0: it has none, or they have no fixed positions
+  int first = 0;  // 0: the command has no keys, or none at fixed positions
   int last = 0;   // if negative, counted from the end
   int step = 0;
 };
@@ -43,15 +43,15 @@ struct CommandInfo {
   // In lower case; a subcommand follows after '|'. Those that begin with '@' are not for clients.
   std::string_view name;
   void (*run)(Call& call);
-  int words;  // with the name; if negative, at least as many
+  int words;  // the arity, including the name; -n means at least n
   uint8_t flags;
   KeyPositions keys;
   std::string_view summary;
-  // In a cluster of an earlier version it is unknown, as it is to that version's nodes. 0 for the commands
+  // The cluster version that introduced the command. Earlier clusters treat it as unknown. 0 for the commands
   // that a node answers by itself, which are never in the log.
   protocol::Version since = 0;
-  // All words that it takes for options, with blanks between them. One that came after the command has its
-  // version, as in "nx xx gt@3".
+  // The command's options, separated by spaces. An option that was added later has its cluster version as a
+  // suffix, as in "nx xx gt@3".
   std::string_view options = {};
 
   [[nodiscard]] bool has(uint8_t flag) const { return (flags & flag) == flag; }
@@ -68,9 +68,9 @@ struct Family {
 };
 [[nodiscard]] std::span<const Family> families();
 
-// Null if there is no such command. The words may be in upper or lower case.
+// Null if there is no such command. The lookup ignores case.
 [[nodiscard]] const CommandInfo* find_command(Words args);
-// The error for such words. It says so if Redis has the command.
+// The error for an unknown command. It says if Redis has the command and Patronus doesn't support it.
 [[nodiscard]] std::string unknown_command(Words args, protocol::Version version = protocol::kNewest);
 [[nodiscard]] std::string unknown_subcommand(Words args);
 [[nodiscard]] std::string wrong_word_count(std::string_view name);

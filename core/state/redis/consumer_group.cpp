@@ -16,7 +16,8 @@ namespace {
 constexpr std::string_view kNumberedGroupRows = "\xf1";
 constexpr size_t kGroupNumberBytes = 8;
 constexpr int64_t kPollsNotedEveryMs = 5'000;
-// That one command removes with their group or consumer. Each has two rows.
+// The most pending entries that one command removes together with their group or consumer. Each entry has two
+// rows.
 constexpr size_t kPendingRemovedMax = 50'000;
 static_assert(2 * kPendingRemovedMax * limits::kRedisChangeWork < limits::kRedisWorkMax);
 
@@ -237,7 +238,7 @@ size_t ConsumerGroup::remove_consumer(std::string_view consumer) {
   return count;
 }
 
-// With the size of the name, so that no consumer's prefix begins with that of another.
+// The prefix includes the length of the name, so that no consumer's prefix begins with that of another.
 std::string ConsumerGroup::pending_prefix(std::optional<std::string_view> consumer) const {
   std::string prefix = prefix_ + (consumer ? 'o' : 'p');
   if (!consumer) return prefix;

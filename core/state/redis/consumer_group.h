@@ -27,7 +27,7 @@
 
 namespace patronus::redis {
 
-// Of a group or a consumer. With the rest of a row's name it fits kElementNameBytesMax.
+// The size limit of a group or consumer name. The whole row name then fits kElementNameBytesMax.
 inline constexpr size_t kGroupNameBytesMax = 384;
 inline constexpr uint64_t kUnknownReads = UINT64_MAX;
 
@@ -40,7 +40,7 @@ struct GroupPosition {
 struct Consumer {
   std::string_view name;
   int64_t seen_ms = 0;
-  int64_t active_ms = 0;  // -1: it has never got an entry
+  int64_t active_ms = 0;  // when it last received an entry; -1: never
 };
 struct PendingEntry {
   StreamId id;
@@ -49,7 +49,8 @@ struct PendingEntry {
   uint64_t deliveries = 1;
 };
 
-// It changes the command's copy of the stream, which the command then saves. All methods count their work.
+// Operates on the command's copy of the stream, which the command must then save. All methods count their
+// work.
 class ConsumerGroup {
  public:
   using PendingVisitor = std::function<bool(const PendingEntry& pending)>;
@@ -58,7 +59,7 @@ class ConsumerGroup {
   // In the order of their names.
   [[nodiscard]] static std::vector<ConsumerGroup> all(Call& c, Object& stream);
   [[nodiscard]] static size_t count(const Call& c, const Object& stream);
-  // The stream has no group of this name.
+  // The stream must not have a group with this name yet.
   static void create(Call& c, Object& stream, std::string_view name, const GroupPosition& position);
   // How many entries the group has yet to deliver; nullopt if the stream has no such group.
   [[nodiscard]] static std::optional<size_t> undelivered(const Collection& stream, std::string_view name);
@@ -77,22 +78,24 @@ class ConsumerGroup {
   // In the order of their names.
   [[nodiscard]] std::vector<Consumer> consumers() const;
   [[nodiscard]] bool has_consumer(std::string_view consumer) const;
-  // Records that it has asked now, and whether it has got entries. A new consumer is created, and announced
-  // to subscribers.
+  // Updates the consumer's seen time, and also its active time if `is_served`. A new consumer is created,
+  // with a keyspace event.
   void touch_consumer(std::string_view consumer, bool is_served);
-  // For a consumer that has asked in vain. True if that has changed the stream: the consumer is new, or was
-  // last seen some seconds ago. So most such polls need no entry of the log.
+  // Records a poll that has returned nothing. It changes the stream, and returns true, only if the consumer
+  // is new or was last seen several seconds ago. So most empty polls need no log entry.
   [[nodiscard]] bool note_poll(std::string_view consumer);
-  // With its pending entries. Returns how many those were.
+  // Removes the consumer and its pending entries. Returns the number of those entries.
   size_t remove_consumer(std::string_view consumer);
 
   // Without a consumer, these cover the whole group.
   [[nodiscard]] size_t pending_count(std::optional<std::string_view> consumer = {}) const;
-  // In the order of their ids, until `visit` returns false. It must not change the stream.
+  // Visits pending entries in the order of their ids, until `visit` returns false. `visit` must not change
+  // the stream.
   void for_each_pending(std::optional<std::string_view> consumer, const IdRange& range,
                         const PendingVisitor& visit, bool backwards = false) const;
   [[nodiscard]] std::optional<PendingEntry> pending(StreamId id) const;
-  // An earlier owner loses the entry. The consumer's name is no view of the stream.
+  // Makes the entry pending for its consumer, and takes it from a previous owner. `entry.consumer` must not
+  // point into the stream.
   void set_pending(const PendingEntry& entry);
   // False if the entry wasn't pending.
   bool remove_pending(StreamId id);
@@ -103,7 +106,8 @@ class ConsumerGroup {
 
   [[nodiscard]] const Tree& rows() const { return stream_->elements.rows; }
   [[nodiscard]] Ranks ranks_of(const std::string& prefix) const;
-  // Of the rows that end with an entry's id: those of the consumer's index, or the pending entries.
+  // The prefix of the rows that end with an entry id: the consumer's index, or without a consumer the group's
+  // pending entries.
   [[nodiscard]] std::string pending_prefix(std::optional<std::string_view> consumer = {}) const;
   void erase_row(const std::string& name);
   // Whether an entry was deleted at this id or later.
@@ -114,18 +118,18 @@ class ConsumerGroup {
   Call* c_;
   Object* stream_;
   std::string name_;
-  std::string prefix_;  // of the rows that have its number
+  std::string prefix_;  // common prefix of this group's numbered rows
 };
 
 // Fails if a group or consumer can't have this name.
 void check_group_name(std::string_view name);
-// The time since then; never negative.
+// Milliseconds since `wall_ms`; never negative.
 [[nodiscard]] int64_t idle_since(const Call& c, int64_t wall_ms);
-// The group that the third word names. Fails if there is none.
+// The group named by c[2], the argument after the key. Fails if it doesn't exist.
 [[nodiscard]] ConsumerGroup group_after_key(Call& c, Object& stream);
 
-// group_commands.cpp: the groups in the replies of XINFO GROUPS, and of XINFO STREAM FULL with at most so
-// many pending entries in each list.
+// group_commands.cpp: these write the groups for XINFO GROUPS and XINFO STREAM FULL. `count_max` limits each
+// list of pending entries.
 void reply_groups(Call& c, Object& stream);
 void reply_full_groups(Call& c, Object& stream, size_t count_max);
 

@@ -16,21 +16,22 @@
 namespace patronus::redis {
 namespace {
 
-// What one command delivers, of all its streams. Without limits, a consumer that is far behind would always
-// be refused.
+// Limits of what one command delivers from all its streams. Without them, a consumer that lags far behind
+// would always exceed the work limit.
 constexpr size_t kDeliveredEntriesMax = 10'000;
-constexpr size_t kDeliveredWorkMax = 16 * limits::kMiB / limits::kRedisBytesPerWork;  // to return them
-constexpr size_t kCountAfterWaiting = 1'000;  // unless it names one, as in Redis
-// Those of XAUTOCLAIM.
+constexpr size_t kDeliveredWorkMax = 16 * limits::kMiB / limits::kRedisBytesPerWork;  // work of the reply
+constexpr size_t kCountAfterWaiting = 1'000;  // default COUNT of a blocked consumer, as in Redis
+// The default count and the limits of XAUTOCLAIM.
 constexpr int64_t kAutoclaimCount = 100;
 constexpr int64_t kAutoclaimCountMax = INT64_MAX / 16;
 constexpr int64_t kAutoclaimLooksPerCount = 10;
 constexpr std::string_view kUnbalanced = "unbalanced";  // the error depends on the cluster's version
 
-// What is left of those limits. The first entry always fits, and none after one that didn't.
-class DeliveryRoom {
+// Tracks the delivery limits of one command. The first entry always fits. Once an entry doesn't fit, no later
+// entry does.
+class DeliveryBudget {
  public:
-  explicit DeliveryRoom(size_t entries_max) : entries_max_(entries_max) {}
+  explicit DeliveryBudget(size_t entries_max) : entries_max_(entries_max) {}
 
   [[nodiscard]] bool take(std::string_view fields) {
     work_ += words_of_entry(fields) + fields.size() / limits::kRedisBytesPerWork;
@@ -73,51 +74,52 @@ void reply_entries_with(Call& c, const Object& stream, const std::vector<StreamI
 
 // Checks one stream of XREADGROUP. Returns the id after which the consumer reads its pending entries again,
 // or kLastId for new entries.
-StreamId read_group_start(Call& c, const GroupRead& is, size_t number, bool has_waited) {
-  const std::string_view key = is.keys[number];
+StreamId read_group_start(Call& c, const GroupRead& request, size_t number, bool has_waited) {
+  const std::string_view key = request.keys[number];
   has_waited = has_waited && !c.is_redis_74();
   Value value = c.find(key);
   if (has_waited && (!value || value.item.view().type != ValueType::kStream)) fail(kStreamIsGone);
   Object stream = c.open(key, ValueType::kStream, std::move(value));
-  if (!ConsumerGroup::find(c, stream, is.group)) {
+  if (!ConsumerGroup::find(c, stream, request.group)) {
     if (has_waited) fail(kGroupIsGone);
-    fail(no_group_to_read(key, is.group));
+    fail(no_group_to_read(key, request.group));
   }
-  if (const std::string id(is.ids[number]); id == "$" || (id == "+" && c.is_redis_74())) {
+  if (const std::string id(request.ids[number]); id == "$" || (id == "+" && c.is_redis_74())) {
     fail("ERR The " + id +
          " ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by "
          "specifying a proper ID, or use the > ID to get new messages. The " +
          id + " ID would just return an empty result set.");
   }
-  return is.ids[number] == ">" ? kLastId : read_id(is.ids[number]);
+  return request.ids[number] == ">" ? kLastId : read_id(request.ids[number]);
 }
 
-std::vector<StreamId> deliver_new(Call& c, const Object& stream, ConsumerGroup& group, const GroupRead& is,
-                                  size_t count_max, DeliveryRoom& room) {
+std::vector<StreamId> deliver_new(Call& c, const Object& stream, ConsumerGroup& group,
+                                  const GroupRead& request, size_t count_max, DeliveryBudget& budget) {
   GroupPosition position = group.position();
   const Ranks left{rank_of_id(stream, position.last_delivered, true), c.length(stream)};
-  if (!c.has_turn(queue_of_group(stream.key, is.group), consumers_served(left.size(), is.count))) return {};
+  if (!c.has_turn(queue_of_group(stream.key, request.group), consumers_served(left.size(), request.count)))
+    return {};
   std::vector<StreamId> ids;
   stream.elements.rows.for_each(left.first, left.end, false, [&](const Tree::Entry& entry) {
-    if (!room.take(entry.value)) return false;
+    if (!budget.take(entry.value)) return false;
     ids.push_back(id_in(entry.key));
     position = group.advanced(position, ids.back());
     return ids.size() < count_max;
   });
   if (!MUTANT(kDeliverTwice)) group.set_position(position);
-  if (!is.needs_ack || MUTANT(kForgetPendingEntry)) return ids;
-  for (const StreamId id : ids) group.set_pending({id, is.consumer, c.context.now.wall_ms});
+  if (!request.needs_ack || MUTANT(kForgetPendingEntry)) return ids;
+  for (const StreamId id : ids) group.set_pending({id, request.consumer, c.context.now.wall_ms});
   return ids;
 }
 
 std::vector<StreamId> deliver_again(Call& c, const Object& stream, ConsumerGroup& group,
                                     std::string_view consumer, StreamId after, size_t count_max,
-                                    DeliveryRoom& room) {
+                                    DeliveryBudget& budget) {
   std::vector<StreamId> ids;
   std::vector<PendingEntry> repeated;
   group.for_each_pending(consumer, {{after, true}}, [&](const PendingEntry& entry) {
     const Tree::Value fields = find_entry(c, stream, entry.id);
-    if (!room.take(fields.value_or(""))) return false;
+    if (!budget.take(fields.value_or(""))) return false;
     ids.push_back(entry.id);
     if (fields) repeated.push_back({entry.id, consumer, c.context.now.wall_ms, entry.deliveries + 1});
     return ids.size() < count_max;
@@ -126,48 +128,51 @@ std::vector<StreamId> deliver_again(Call& c, const Object& stream, ConsumerGroup
   return ids;
 }
 
-void wait_in_groups(Call& c, const GroupRead& is) {
+void wait_in_groups(Call& c, const GroupRead& request) {
   std::vector<std::string> queues;
-  for (const std::string_view key : is.keys) queues.push_back(queue_of_group(key, is.group));
-  c.wait_for(std::vector<std::string_view>(queues.begin(), queues.end()), *is.timeout_ms);
+  for (const std::string_view key : request.keys) queues.push_back(queue_of_group(key, request.group));
+  c.wait_for(std::vector<std::string_view>(queues.begin(), queues.end()), *request.timeout_ms);
 }
 
 void xreadgroup(Call& c) {
-  const GroupRead is = GroupRead::of(c.from(0));
-  if (!is.error.empty()) fail(is.error == kUnbalanced ? unbalanced_streams(c) : std::string(is.error));
-  check_group_name(is.consumer);
+  const GroupRead request = GroupRead::of(c.from(0));
+  if (!request.error.empty())
+    fail(request.error == kUnbalanced ? unbalanced_streams(c) : std::string(request.error));
+  check_group_name(request.consumer);
   const bool has_waited = c.context.waiter && is_waiting(c.keys.state(), *c.context.waiter);
-  const size_t count_max = is.count > 0 ? std::min(is.count, kDeliveredEntriesMax)
-                           : has_waited ? kCountAfterWaiting
-                                        : kDeliveredEntriesMax;
+  const size_t count_max = request.count > 0 ? std::min(request.count, kDeliveredEntriesMax)
+                           : has_waited      ? kCountAfterWaiting
+                                             : kDeliveredEntriesMax;
   std::vector<StreamId> starts;
-  starts.reserve(is.keys.size());
-  for (size_t i = 0; i < is.keys.size(); ++i) starts.push_back(read_group_start(c, is, i, has_waited));
+  starts.reserve(request.keys.size());
+  for (size_t i = 0; i < request.keys.size(); ++i)
+    starts.push_back(read_group_start(c, request, i, has_waited));
   std::vector<std::pair<Object, std::vector<StreamId>>> served;
-  DeliveryRoom room(kDeliveredEntriesMax);
+  DeliveryBudget budget(kDeliveredEntriesMax);
   bool delivers = false;
   bool creates_consumer = false;
-  for (size_t i = 0; i < is.keys.size() && !room.is_exceeded(); ++i) {
-    Object stream = open_stream(c, is.keys[i]);
-    ConsumerGroup group = ConsumerGroup::find(c, stream, is.group).value();
+  for (size_t i = 0; i < request.keys.size() && !budget.is_exceeded(); ++i) {
+    Object stream = open_stream(c, request.keys[i]);
+    ConsumerGroup group = ConsumerGroup::find(c, stream, request.group).value();
     std::vector<StreamId> ids =
-        starts[i] == kLastId ? deliver_new(c, stream, group, is, count_max, room)
-                             : deliver_again(c, stream, group, is.consumer, starts[i], count_max, room);
+        starts[i] == kLastId
+            ? deliver_new(c, stream, group, request, count_max, budget)
+            : deliver_again(c, stream, group, request.consumer, starts[i], count_max, budget);
     // An empty list would tell the consumer that it has no pending entries left.
-    const bool is_left_out = ids.empty() && (starts[i] == kLastId || room.is_exceeded());
+    const bool is_left_out = ids.empty() && (starts[i] == kLastId || budget.is_exceeded());
     if (is_left_out && !c.is_redis_74()) continue;
     delivers = delivers || !ids.empty();
-    creates_consumer = creates_consumer || (!delivers && !group.has_consumer(is.consumer));
+    creates_consumer = creates_consumer || (!delivers && !group.has_consumer(request.consumer));
     if (is_left_out) {
-      if (group.note_poll(is.consumer)) c.save(stream, "");
+      if (group.note_poll(request.consumer)) c.save(stream, "");
       continue;
     }
-    group.touch_consumer(is.consumer, starts[i] == kLastId && is.needs_ack);
+    group.touch_consumer(request.consumer, starts[i] == kLastId && request.needs_ack);
     c.save(stream, "");
     served.emplace_back(std::move(stream), std::move(ids));
   }
   if (creates_consumer && !delivers) c.count_as_adding();
-  if (served.empty()) return is.timeout_ms ? wait_in_groups(c, is) : c.out.null_array();
+  if (served.empty()) return request.timeout_ms ? wait_in_groups(c, request) : c.out.null_array();
   c.out.protocol() < 3 ? c.out.array(served.size()) : c.out.map(served.size());
   for (const auto& [stream, ids] : served) {
     if (c.out.protocol() < 3) c.out.array(2);
@@ -186,13 +191,13 @@ void xack(Call& c) {
   c.number(removed);
 }
 
-// What XCLAIM and XAUTOCLAIM do. Their fourth word is the consumer.
+// The logic that XCLAIM and XAUTOCLAIM share. In both, c[3] is the consumer.
 class Claim {
  public:
   Claim(Call& c, Object& stream) : c_(c), stream_(stream), group_(group_after_key(c, stream)) {}
 
-  // Gives the entry to the consumer if it has been idle long enough. One that was deleted is pending no more.
-  // False if the reply has no room for it.
+  // Gives the entry to the consumer if it has been idle long enough. A deleted entry is removed from the
+  // pending list. Returns false if the reply is full.
   [[nodiscard]] bool take(StreamId id) {
     const std::optional<PendingEntry> old = group_.pending(id);
     const Tree::Value fields = find_entry(c_, stream_, id);
@@ -201,7 +206,7 @@ class Claim {
       return true;
     }
     if (old ? idle_since(c_, old->delivered_ms) < idle_ms_min : !is_forced) return true;
-    if (!wants_only_ids && !room_.take(*fields)) return false;
+    if (!wants_only_ids && !budget_.take(*fields)) return false;
     const uint64_t count = (old ? old->deliveries : 1) + (wants_only_ids ? 0 : 1);
     if (claimed.empty()) group_.touch_consumer(c_[3], true);
     group_.set_pending({id, c_[3], delivered_ms, deliveries.value_or(count)});
@@ -222,7 +227,7 @@ class Claim {
   Call& c_;
   Object& stream_;
   ConsumerGroup group_;
-  DeliveryRoom room_{SIZE_MAX};  // the commands limit the number of entries
+  DeliveryBudget budget_{SIZE_MAX};  // the commands limit the number of entries
 
  public:
   int64_t idle_ms_min = 0;
@@ -234,7 +239,7 @@ class Claim {
   std::vector<StreamId> deleted;
 };
 
-// The options from this word on. Returns that of LASTID.
+// Parses the options of XCLAIM from argument `at` on. Returns the value of LASTID, or 0-0.
 StreamId read_claim_options(const Call& c, size_t at, Claim& claim) {
   const int64_t now_ms = c.context.now.wall_ms;
   StreamId last;
@@ -338,46 +343,46 @@ constexpr CommandInfo kDeliveryCommands[] = {
 };
 
 // Reads an option that has one number.
-void read_group_number(std::string_view option, std::string_view text, GroupRead& is) {
+void read_group_number(std::string_view option, std::string_view text, GroupRead& request) {
   const std::optional<int64_t> number = exact_number(text);
   if (is_word(option, "count")) {
-    is.count = static_cast<size_t>(std::max<int64_t>(number.value_or(0), 0));
-    if (!number) is.error = kNoInteger;
+    request.count = static_cast<size_t>(std::max<int64_t>(number.value_or(0), 0));
+    if (!number) request.error = kNoInteger;
     return;
   }
-  is.timeout_ms = number.value_or(0);
-  if (!number) is.error = "ERR timeout is not an integer or out of range";
-  if (*is.timeout_ms < 0) is.error = "ERR timeout is negative";
+  request.timeout_ms = number.value_or(0);
+  if (!number) request.error = "ERR timeout is not an integer or out of range";
+  if (*request.timeout_ms < 0) request.error = "ERR timeout is negative";
 }
 
 }  // namespace
 
 GroupRead GroupRead::of(Words args) {
-  GroupRead is;
+  GroupRead request;
   bool has_group = false;
-  for (size_t at = 1; is.error.empty() && is.keys.empty(); ++at) {
+  for (size_t at = 1; request.error.empty() && request.keys.empty(); ++at) {
     const std::string_view option = at < args.size() ? args[at] : "";
     const Words rest = args.subspan(std::min(at + 1, args.size()));
     if ((is_word(option, "count") || is_word(option, "block")) && !rest.empty()) {
-      read_group_number(option, args[++at], is);
+      read_group_number(option, args[++at], request);
     } else if (is_word(option, "group") && rest.size() >= 2) {
       has_group = true;
-      is.group = args[++at];
-      is.consumer = args[++at];
+      request.group = args[++at];
+      request.consumer = args[++at];
     } else if (is_word(option, "noack")) {
-      is.needs_ack = false;
+      request.needs_ack = false;
     } else if (!is_word(option, "streams") || rest.empty()) {
-      is.error = kSyntaxError;
+      request.error = kSyntaxError;
     } else if (rest.size() % 2 == 1) {
-      is.error = kUnbalanced;
+      request.error = kUnbalanced;
     } else if (!has_group) {
-      is.error = "ERR Missing GROUP option for XREADGROUP";
+      request.error = "ERR Missing GROUP option for XREADGROUP";
     } else {
-      is.keys = rest.first(rest.size() / 2);
-      is.ids = rest.last(rest.size() / 2);
+      request.keys = rest.first(rest.size() / 2);
+      request.ids = rest.last(rest.size() / 2);
     }
   }
-  return is;
+  return request;
 }
 
 std::string no_group_to_read(std::string_view key, std::string_view group) {

@@ -8,20 +8,20 @@ namespace patronus::redis {
 namespace {
 
 ExpireOptions read_expire_options(const Call& c) {
-  ExpireOptions is;
+  ExpireOptions options;
   for (size_t i = 3; i < c.count(); ++i) {
-    bool* flag = c.is(i, "nx")   ? &is.nx
-                 : c.is(i, "xx") ? &is.xx
-                 : c.is(i, "gt") ? &is.gt
-                 : c.is(i, "lt") ? &is.lt
+    bool* flag = c.is(i, "nx")   ? &options.nx
+                 : c.is(i, "xx") ? &options.xx
+                 : c.is(i, "gt") ? &options.gt
+                 : c.is(i, "lt") ? &options.lt
                                  : nullptr;
     if (flag == nullptr) fail("ERR Unsupported option " + std::string(c[i]));
     *flag = true;
   }
-  if (is.nx && (is.xx || is.gt || is.lt))
+  if (options.nx && (options.xx || options.gt || options.lt))
     fail("ERR NX and XX, GT or LT options at the same time are not compatible");
-  if (is.gt && is.lt) fail("ERR GT and LT options at the same time are not compatible");
-  return is;
+  if (options.gt && options.lt) fail("ERR GT and LT options at the same time are not compatible");
+  return options;
 }
 
 void expire(Call& c) {

@@ -1,4 +1,5 @@
-// Times at which keys expire, as commands give them.
+// Parses and sets the expiry times of keys. They are in lease time, the cluster's monotonic clock, in
+// milliseconds.
 #pragma once
 
 #include <cstddef>
@@ -16,22 +17,22 @@ struct ExpireOptions {
   bool gt = false;
   bool lt = false;
 
-  // A key that never expires counts as one that expires last.
+  // True if the options allow the change. A key without expiry (`old_ms` is 0) counts as expiring last.
   [[nodiscard]] bool permit(int64_t old_ms, int64_t new_ms) const {
     return old_ms == 0 ? !xx && !gt : !nx && (!gt || new_ms > old_ms) && (!lt || new_ms < old_ms);
   }
 };
 
-// In seconds or milliseconds, from now on or since 1970.
+// The unit of a time argument: seconds or milliseconds, and relative to now or to 1970.
 struct TimeUnit {
   bool is_seconds = true;
   bool is_absolute = false;
 };
 
-// Reads the word as a lease time. Times of the past become the present, and those beyond ten years become
-// that. Unless `may_be_negative`, the number must be above 0.
+// Parses argument `at` as an expiry time, and returns it in lease time. The result is clamped between now and
+// ten years from now. The number must be positive unless `may_be_negative`.
 [[nodiscard]] int64_t read_end(const Call& c, size_t at, TimeUnit unit, bool may_be_negative = false);
-// Lets the key end at that time instead of with its lease; 0: never. It is deleted if that time has come.
+// Sets the key's expiry time (0: never), and detaches it from its lease. A time in the past deletes the key.
 void set_end(Call& c, const Value& value, int64_t end_ms);
 
 }  // namespace patronus::redis

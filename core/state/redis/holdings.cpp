@@ -18,6 +18,8 @@ namespace {
 constexpr size_t kHolderBytes = 8;
 constexpr char kHeldPieceMark = 'p';
 
+// The value of a key in kHeldNamespace. `indexed` lists its keys in kIndexNamespace, and `give_back` is a
+// packed command that undoes a pop.
 struct Held {
   std::vector<std::string> indexed;
   std::string application = {};
@@ -60,31 +62,32 @@ void put_own(Call& call, std::string_view ns, std::string_view key, std::string_
   put_own(call.keys, ns, key, value, owner_in(call.context.version, call.context.application));
 }
 
-// What undoes a pop is in the holding itself, or else in pieces that the holding lists.
+// Stores the command that undoes a pop: in `held` itself, or if it is large, in chunks that `held` lists.
 void hold_give_back(Call& call, std::string_view key, Held& held) {
   const std::string_view all = call.give_back;
   if (call.context.version < protocol::kLargeElements) {
     if (all.size() <= limits::kRedisCommandBytesMax) held.give_back = all;
     return;
   }
-  const size_t piece_bytes = std::max<size_t>(CEILING(kElementRowBytes, limits::kWideValueBytesMax),
+  const size_t chunk_bytes = std::max<size_t>(CEILING(kElementRowBytes, limits::kWideValueBytesMax),
                                               all.size() / limits::kRedisWaitKeysMax + 1);
-  if (all.size() <= piece_bytes) held.give_back = all;
-  for (size_t offset = held.give_back.size(); offset < all.size(); offset += piece_bytes) {
+  if (all.size() <= chunk_bytes) held.give_back = all;
+  for (size_t offset = held.give_back.size(); offset < all.size(); offset += chunk_bytes) {
     held.indexed.push_back(kHeldPieceMark + std::string(key) + row_name(offset));
-    put_own(call, kIndexNamespace, held.indexed.back(), all.substr(offset, piece_bytes));
+    put_own(call, kIndexNamespace, held.indexed.back(), all.substr(offset, chunk_bytes));
   }
 }
 
-// Removes what is held under this key, and returns it. `joins`: with the pieces of Held::give_back.
+// Removes the record with this key and its index keys, and returns it. `joins`: also reassemble the chunks of
+// Held::give_back.
 Held release(Overlay& keys, std::string_view key, bool joins = false) {
   const Value stored = keys.find(kHeldNamespace, key);
   if (!stored) return {};
   Held held = deserialized<Held>(stored.item.view().value).value_or(Held{});
   for (const std::string& indexed : held.indexed) {
-    const Value piece =
+    const Value chunk =
         joins && indexed.starts_with(kHeldPieceMark) ? keys.find(kIndexNamespace, indexed) : Value();
-    if (piece) held.give_back += piece.item.view().value;
+    if (chunk) held.give_back += chunk.item.view().value;
     keys.put(kIndexNamespace, indexed, {});
   }
   keys.put(kHeldNamespace, key, {});
@@ -95,12 +98,13 @@ Held release(Overlay& keys, std::string_view key, bool joins = false) {
 bool must_wait_to_return(std::string_view key, const Keys& keys) {
   const std::optional<KeyView> stored = keys.holds().empty() ? std::nullopt : keys.get(kHeldNamespace, key);
   const Held held = stored ? deserialized<Held>(stored->value).value_or(Held{}) : Held{};
-  const bool has_pieces = !held.indexed.empty() && held.indexed.front().starts_with(kHeldPieceMark);
-  return (has_pieces || !held.give_back.empty()) &&
+  const bool has_chunks = !held.indexed.empty() && held.indexed.front().starts_with(kHeldPieceMark);
+  return (has_chunks || !held.give_back.empty()) &&
          keys.is_held(redis_database(held.application, held.database));
 }
 
-// It doesn't check the quota: the elements were in it all the time. Returns the work.
+// Removes a record, and undoes its pop if `gives_back`. That needs no quota check, since the elements never
+// stopped counting. Returns the work.
 uint64_t end_held(std::string_view key, bool gives_back, Transaction& changes) {
   Overlay keys(&changes.keys());
   Held held = release(keys, key, gives_back);
@@ -206,7 +210,7 @@ size_t remove_holder(std::string_view key, size_t count_max, Transaction& keys) 
 
 }  // namespace redis
 
-// The result's number says how many of the tickets that have left were dealt with.
+// WriteResult::number is how many tickets of `op.left` were processed. The node sends the others again.
 WriteResult run(const RedisHolderOp& op, Transaction& keys) {
   using namespace redis;
   WriteResult result;

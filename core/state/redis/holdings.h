@@ -1,5 +1,6 @@
-// What nodes hold for their clients, so that all nodes know of it: subscriptions, places in the queues of
-// blocking pops, and popped elements that aren't delivered yet. They are keys of the system:
+// Replicates the client state that all nodes must know: subscriptions, places in the queues of blocking pops,
+// and popped elements that aren't delivered yet. A holder is a node's process, which owns such records like a
+// lease. A ticket identifies one blocking command of a holder. The records are system keys:
 //
 //   _redis_holders  a random number of a process           expires unless the node renews it
 //   _redis_held     holder, then ticket or subscription    its keys in the index, and what undoes its pop
@@ -7,8 +8,9 @@
 //                   's', subscription, holder              the number of clients
 //                   'p', holder, ticket, offset            a piece of what undoes a pop, if that is large
 //
-// From protocol::kCountedMemory on, the content type of the last two is the application (Keys::held_bytes()).
-// What an ended holder has held counts no more. Later entries remove it, and put its popped elements back.
+// From protocol::kCountedMemory on, keys in the last two namespaces have the application as their content
+// type (Keys::held_bytes()). The records of an expired holder are ignored. Later log entries remove them, and
+// put the popped elements back.
 #pragma once
 
 #include <cstddef>
@@ -24,13 +26,14 @@
 namespace patronus::redis {
 
 [[nodiscard]] bool is_holding(const Keys& keys, uint64_t holder);
-// True if it has its places, or something was popped for it.
+// True if the waiter is in its queues, or has popped elements that aren't delivered yet.
 [[nodiscard]] bool is_waiting(const Keys& keys, const Waiter& waiter);
-// Those that have waited longest for the key, or in queue_of_group(): at most so many, and
-// limits::kRedisWaitersSeen.
+// The longest-waiting clients of a key or of a queue_of_group(), at most `count_max`. It scans at most
+// limits::kRedisWaitersSeen places.
 [[nodiscard]] std::vector<Waiter> first_waiters(const Keys& keys, std::string_view ns, std::string_view key,
                                                 size_t count_max);
-// Records what a blocking pop has led to. True if it holds elements.
+// Records the outcome of a blocking pop: the client's places in the queues, or how to undo the pop. Returns
+// true if it has popped elements.
 bool note_waiter(Call& call, Index at);
 
 // Visits, for each node, the application's subscriptions of this kind: all, or those with one name.

@@ -28,7 +28,7 @@ constexpr size_t kHllValueRunMax = 4;
 constexpr size_t kHllRankBits = 50;
 constexpr uint64_t kHllSeed = 0xadc83b19;
 
-// Passes over all registers take them in groups that fill a word with one byte each.
+// Loops over all registers handle eight at a time, one in each byte of a 64-bit word.
 constexpr size_t kHllGroup = 8;
 constexpr size_t kHllGroupBytes = kHllGroup * kHllRegisterBits / 8;
 
@@ -90,7 +90,7 @@ double ertl_tau(double x) {
   }
 }
 
-// Nothing if the length is 0.
+// One run in the sparse encoding; empty if the length is 0.
 std::string encoded_run(uint8_t value, size_t length) {
   if (length == 0) return "";
   const size_t stored = length - 1;
@@ -124,8 +124,9 @@ HyperLogLog::Observation HyperLogLog::observe(std::string_view element) {
 }
 
 int64_t HyperLogLog::estimate(const Registers& registers) {
-  std::array<uint32_t, size_t{1} << kHllRegisterBits> having{};  // each value
-  // Most registers have one of a few values, and each count waits for the last change of itself.
+  std::array<uint32_t, size_t{1} << kHllRegisterBits> having{};  // the number of registers with each value
+  // Most registers have one of a few values. Separate histograms keep consecutive increments from waiting for
+  // each other.
   std::array<decltype(having), kHllGroup> by_place{};
   for (size_t first = 0; first < kRegisters; first += kHllGroup) {
     const auto group = load_little_endian<uint64_t>(reinterpret_cast<const char*>(&registers[first]));
@@ -264,7 +265,8 @@ std::optional<HyperLogLog::Change> HyperLogLog::raise_sparse(Observation seen) {
   return Change::kRaised;
 }
 
-// Redis makes five steps from the run before a change, and equal bytes need the same ones.
+// Merges equal runs. Redis takes five steps from the run before a change; doing the same keeps the bytes
+// identical.
 void HyperLogLog::join_runs(size_t at) {
   for (int steps = 5; steps > 0 && at + 1 < bytes_.size(); --steps) {
     const Run run = run_at(at);

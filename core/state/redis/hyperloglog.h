@@ -36,7 +36,7 @@ class HyperLogLog {
   };
   enum class Change { kNone, kRaised, kCorrupt };
 
-  // An empty one, which is sparse.
+  // Creates an empty HyperLogLog in the sparse encoding.
   HyperLogLog();
   // nullopt if the header or the size is wrong.
   [[nodiscard]] static std::optional<HyperLogLog> of(std::string_view bytes);
@@ -46,16 +46,18 @@ class HyperLogLog {
 
   [[nodiscard]] const std::string& bytes() const { return bytes_; }
   [[nodiscard]] bool is_dense() const;
-  // Only values that come from Redis have one.
+  // The count that is cached in the header. Only values written by Redis have a valid one.
   [[nodiscard]] std::optional<int64_t> cached_count() const;
-  // Raises each of these registers to its own. False if it is corrupt.
+  // Sets each of `registers` to the maximum of itself and this object's register. Returns false if the
+  // encoding is corrupt.
   [[nodiscard]] bool merge_into(Registers& registers) const;
-  // Of a sparse one, as PFDEBUG DECODE shows them.
+  // The runs of the sparse encoding, as PFDEBUG DECODE shows them.
   [[nodiscard]] std::string runs_as_text() const;
 
-  // A sparse one may become dense. That takes time for all its bytes, and so does finding the register.
+  // Raises a register to the observed value, and switches to the dense encoding if necessary. In the sparse
+  // encoding, it takes linear time.
   [[nodiscard]] Change raise(Observation seen);
-  // False if it is corrupt.
+  // Returns false if the encoding is corrupt.
   [[nodiscard]] bool make_dense();
   // Replaces all registers. It is dense afterwards.
   void assign(const Registers& registers);
@@ -65,7 +67,7 @@ class HyperLogLog {
   [[nodiscard]] Run run_at(size_t at) const;
   [[nodiscard]] uint8_t dense_register(size_t index) const;
   void set_dense_register(size_t index, uint8_t value);
-  // nullopt if the sparse encoding has no room for the change.
+  // nullopt if the change needs the dense encoding.
   [[nodiscard]] std::optional<Change> raise_sparse(Observation seen);
   void join_runs(size_t at);
 

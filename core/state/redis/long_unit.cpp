@@ -30,10 +30,10 @@ constexpr std::string_view kTooManyElements =
 constexpr std::string_view kLateFlush =
     "ERR in such a large transaction or script, FLUSHDB and FLUSHALL must come before the other writes; "
     "nothing was done";
-// A change takes at least so many bytes of commands, unless one command makes many.
+// A typical change needs at least this many bytes of commands. It only sizes a reservation.
 constexpr size_t kBytesForChange = 16;
-constexpr size_t kTriedChangeBytes = 320;  // of memory, besides key and value
-constexpr Work kEvictionWork = 80;         // of a key
+constexpr size_t kTriedChangeBytes = 320;  // memory overhead of a change in the first run
+constexpr Work kEvictionWork = 80;         // per evicted key
 
 // The commands run twice: on an overlay, to find out whether all of them can be done, and then on the keys.
 // Both runs see the same keys, time and rights, so they do the same.
@@ -60,7 +60,8 @@ class LongUnit final : public LongJob {
     // The first run has a copy of what it has read of the commands.
     const size_t copies = phase_ == Phase::kTrying || phase_ == Phase::kForgetting ? 2 : 1;
     size_t bytes = copies * unit().bytes() + tried_.changes() * kTriedChangeBytes + reply_.capacity();
-    // The first run of a command in steps has its own copy of the elements that it adds or passes.
+    // In the first run, a command that works in steps keeps its own copy of the elements that it adds or
+    // removes.
     if (phase_ == Phase::kTrying && pass_.slices.has_stepped()) {
       for (const auto& [ns, growth] : growth_) bytes += static_cast<size_t>(std::abs(growth));
     }
@@ -69,7 +70,7 @@ class LongUnit final : public LongJob {
 
  private:
   enum class Phase : uint8_t { kTrying, kForgetting, kWriting, kEvicting };
-  // How far the commands have come.
+  // The progress of one run.
   struct Pass {
     Slices slices;
     int64_t database = 0;
@@ -82,9 +83,9 @@ class LongUnit final : public LongJob {
   [[nodiscard]] bool is_at_end() const { return pass_.slices.is_at_end(unit().commands.view()); }
   // Runs the commands of one step. False if the unit can't be done; the reply says why.
   [[nodiscard]] bool run_some(Overlay& overlay, protocol::Version version);
-  // These two return false in the same way.
+  // Like run_some(), these two return false and write an error reply if the unit can't be done.
   [[nodiscard]] bool count_changes(size_t first, const Keys& state);
-  [[nodiscard]] bool check_room(const Transaction& keys);
+  [[nodiscard]] bool check_quota(const Transaction& keys);
   [[nodiscard]] bool refuse(std::string_view error);
 
   void try_some(Transaction& keys);
@@ -97,7 +98,7 @@ class LongUnit final : public LongJob {
   FixedRights rights_;
   Stamp now_;
   uint64_t seed_;
-  Keys::Named shortened_;  // by its first entry
+  Keys::Named shortened_;  // hashes whose expired fields the write's first entry has removed
   Phase phase_ = Phase::kTrying;
   Pass pass_;
   std::string reply_;
@@ -106,9 +107,9 @@ class LongUnit final : public LongJob {
 
   // What the first run finds.
   Overlay tried_{nullptr};
-  std::map<std::string, int64_t, std::less<>> growth_;  // of each namespace that it changes
-  std::set<std::string, std::less<>> changed_;          // those in which it changes single keys
-  int64_t unwritten_ = 0;  // the most that it has added at any step, less what the second run has added
+  std::map<std::string, int64_t, std::less<>> growth_;  // in bytes, for each changed namespace
+  std::set<std::string, std::less<>> changed_;          // namespaces in which single keys change
+  int64_t unwritten_ = 0;  // peak growth of the first run, minus what the second run has written
   size_t commands_ = 0;
   size_t reply_bytes_ = 0;
   uint64_t replies_hash_ = 0;
@@ -168,7 +169,7 @@ bool LongUnit::count_changes(size_t first, const Keys& state) {
     const Space& space = state.space(change.ns);
     int64_t& growth = growth_.try_emplace(std::string(change.ns)).first->second;
     if (change.key.empty()) {
-      // A clearing can't tell the keys of its own revision from each other.
+      // Clearing works by revision, so it can't tell which keys of this write came before it.
       if (changed_.contains(change.ns)) return refuse(kLateFlush);
       growth = -static_cast<int64_t>(space.bytes - space.cleared_bytes);
       continue;
@@ -185,8 +186,8 @@ bool LongUnit::count_changes(size_t first, const Keys& state) {
   return true;
 }
 
-// What the commands have added up to any step must fit. A budget that evicts does so afterwards.
-bool LongUnit::check_room(const Transaction& keys) {
+// The growth must fit the quota after every step. A budget with eviction evicts after the write.
+bool LongUnit::check_quota(const Transaction& keys) {
   const Keys& state = keys.keys();
   int64_t all = 0;
   for (const auto& [ns, own] : growth_) {
@@ -208,7 +209,7 @@ void LongUnit::try_some(Transaction& keys) {
   tried_.set_state(&keys.keys());
   const size_t first = tried_.changes();
   is_refused_ =
-      !run_some(tried_, keys.terms().version) || !count_changes(first, keys.keys()) || !check_room(keys);
+      !run_some(tried_, keys.terms().version) || !count_changes(first, keys.keys()) || !check_quota(keys);
   tried_.news().clear();
   tried_.set_state(nullptr);
   if (!is_refused_ && !is_at_end()) return;
@@ -235,7 +236,7 @@ void LongUnit::write_some(Transaction& keys) {
       result_.id = change.ns;
       result_.number += count;
     }
-    // These have the write's own revision, so the clearing would leave them.
+    // These hashes have the write's own revision, so the clearing would not delete them.
     for (const auto& [ns, item] : shortened_) {
       if (ns == change.ns && keys.keys().find(ns, item.key())) keys.remove(ns, item.key());
     }
@@ -244,7 +245,7 @@ void LongUnit::write_some(Transaction& keys) {
   }
   keys.commit();
   unwritten_ -= static_cast<int64_t>(keys.keys().quota_bytes());
-  pass_news(changes, keys);
+  pass_notifications(changes, keys);
   if (is_done) phase_ = Phase::kEvicting;
 }
 
@@ -309,13 +310,14 @@ WriteResult run_staged(RedisOp op, Transaction& keys) {
   const bool has_steps =
       unit.is_transaction || unit.ran || is_stepped_command || Slices::suit(unit.commands.view());
   op.allowance = 0;
-  // Whoever may only read can't make writers wait.
+  // A long write blocks other writers, so a read-only caller must not start one.
   if (!has_steps || rights.writable.empty() || namespace_fault(op.application)) return run(op, keys);
 
   // An empty transaction has this reply unless a watched key has changed.
   RedisOp first{op.application, false, op.protocol, {{unit.database, {}, true, unit.watched}}};
   if (WriteResult result = run(first, keys); result.units.front().reply != "*0\r\n") return result;
-  // What one entry can do is done by one, as in earlier versions: a long write has rules of its own.
+  // Try a single log entry first. Earlier versions did so, and a long write behaves differently in some
+  // details.
   if (fits_entry) {
     first.units = op.units;
     const Work allowance = is_stepped_command ? limits::kRedisEntryWork : limits::kRedisWorkMax;

@@ -1,5 +1,5 @@
-// Runs a unit that was staged, as a long write if it is too much for one entry
-// (core/state/long_writes/README.md).
+// Runs a staged unit: a command or transaction that reached the log in chunks. It becomes a long write if it
+// is too much work for one log entry (core/state/long_writes/README.md).
 #pragma once
 
 #include "core/state/kv/transaction.h"
@@ -8,7 +8,7 @@
 
 namespace patronus::redis {
 
-// The operation has one unit, with all its bytes.
+// `op` must have exactly one unit, with its chunks already reassembled.
 [[nodiscard]] WriteResult run_staged(RedisOp op, patronus::Transaction& keys);
 
 }  // namespace patronus::redis

@@ -1,4 +1,5 @@
-// Commands of Redis clients as they are in the log. README.md says how they run.
+// Commands of Redis clients as they are stored in the log. A unit is a command or a transaction, and runs
+// atomically. README.md says how units run.
 #pragma once
 
 #include <array>
@@ -22,7 +23,7 @@ namespace redis {
 // A command: its name, then its arguments.
 using Words = std::span<const std::string_view>;
 
-// Appends a command to packed ones: the number of its words, then the size and the bytes of each.
+// Appends a command to `packed`: the number of arguments, then the size and bytes of each.
 template <typename All = std::initializer_list<std::string_view>>
 void pack(std::string& packed, const All& args) {
   Writer out(packed);
@@ -33,12 +34,12 @@ void pack(std::string& packed, const All& args) {
   }
 }
 
-// Reads packed commands, up to the first that is malformed. The words point into the bytes.
+// Reads packed commands, and stops at a malformed one. The arguments point into `packed`.
 class Unpacker {
  public:
   explicit Unpacker(std::string_view packed) : in_(packed) {}
 
-  // Empty at the end. Valid until the next call.
+  // The next command; empty at the end. It is valid until the next call.
   Words next() {
     if (in_.remaining() == 0) return {};
     const uint64_t count = in_.varint();
@@ -76,11 +77,12 @@ struct Watched {
   friend bool operator==(const Watched&, const Watched&) = default;
 };
 
-// A client that waits if there is nothing to pop (holdings.h).
+// Identifies a client that blocks if there is nothing to pop: its node's process, and a number from that
+// process (holdings.h).
 struct Waiter {
   uint64_t holder = 0;
   uint64_t ticket = 0;
-  bool overtakes = false;  // those before it have not taken the element in time
+  bool overtakes = false;  // it may skip the queue, since earlier waiters didn't pop in time
 
   void serialize(auto& ar) {
     ar(holder);
@@ -90,7 +92,8 @@ struct Waiter {
   friend bool operator==(const Waiter&, const Waiter&) = default;
 };
 
-// What the leader has found when it ran scripts. The commands take effect if they get the same replies again.
+// The outcome of running a unit's scripts on the leader. apply() repeats the scripts' commands, which take
+// effect only if they give the same replies.
 struct ScriptRun {
   Stamp now;
   uint64_t seed = 0;
@@ -108,7 +111,7 @@ struct ScriptRun {
   friend bool operator==(const ScriptRun&, const ScriptRun&) = default;
 };
 
-// What is done completely or not at all: a command, or a transaction.
+// A command or a transaction, which is applied completely or not at all.
 struct Unit {
   uint8_t database = 0;
   Blob commands = {};  // packed; with `ran`, those that its scripts have called
@@ -117,7 +120,7 @@ struct Unit {
   std::optional<Waiter> waiter = {};
   std::optional<ScriptRun> ran = {};
 
-  // An upper bound of its encoding.
+  // An upper bound of the encoded size.
   [[nodiscard]] size_t bytes() const {
     size_t all = 64 + commands.size() + (ran ? ran->reply.size() : 0);
     for (const Watched& watch : watched) all += 16 + watch.key.size();
@@ -141,7 +144,7 @@ struct Subscription {
   std::string application;
   ChannelKind kind = ChannelKind::kChannel;
   std::string name;
-  uint32_t clients = 0;  // of this node
+  uint32_t clients = 0;  // subscribers on this node; 0 ends the subscription
 
   void serialize(auto& ar) {
     ar(application, limits::kNamespaceBytesMax);
@@ -154,8 +157,8 @@ struct Subscription {
 
 }  // namespace redis
 
-// Units of one client, in order. The entry stops before one whose scripts saw something else, or once it has
-// done enough work; the client's node then sends the rest again.
+// The units of one client, in order. Applying stops before a unit whose scripts saw outdated data, or at the
+// entry's work limit. The client's node then sends the remaining units again.
 struct RedisOp {
   static constexpr uint8_t kTag = 13;
   std::string application;  // the namespace of its database 0
@@ -164,11 +167,11 @@ struct RedisOp {
   uint8_t protocol = 2;  // of the replies
   std::vector<redis::Unit> units = {};
   uint64_t request_hash = 0;  // of the encoded command that had the scripts
-  // The entry stops before a unit with which it would do more work than this. So a leader knows what it
-  // admits. 0: any unit may do as much as limits::kRedisWorkMax.
+  // Applying stops before a unit that would take the entry's work above this limit. So a leader knows an
+  // entry's cost when it admits it. 0: each unit may use limits::kRedisWorkMax.
   uint32_t allowance = 0;
-  // If it isn't 0, the only unit lacks its commands and its script's reply. They are the bytes of the staged
-  // request with this id (core/state/long_writes).
+  // If it isn't 0, the only unit's commands and script reply are not in this entry. Earlier entries have
+  // staged them under this id (core/state/long_writes).
   uint64_t staged = 0;
   uint32_t staged_reply_bytes = 0;
   uint64_t dropped = 0;  // a staged request that is needed no more, since its scripts have run
@@ -194,13 +197,13 @@ struct RedisOp {
   friend bool operator==(const RedisOp&, const RedisOp&) = default;
 };
 
-// A node renews what it holds for its clients (holdings.h), and changes it.
+// A node renews the records that it holds for its clients (holdings.h), and updates them.
 struct RedisHolderOp {
   static constexpr uint8_t kTag = 14;
   uint64_t holder = 0;
-  bool begins = false;  // otherwise the result is kNoSuchLease if the holder has ended
+  bool begins = false;  // creates the holder; if false, an expired holder gives kNoSuchLease
   std::vector<redis::Subscription> subscriptions = {};
-  // Tickets of clients that wait no more. What was popped for those that have left returns.
+  // Tickets of clients that no longer wait. Elements that were popped for the clients in `left` are put back.
   std::vector<uint64_t> delivered = {};
   std::vector<uint64_t> left = {};
 

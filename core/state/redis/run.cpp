@@ -27,7 +27,8 @@ bool has_changed(Call& call, const Watched& watched) {
                : static_cast<bool>(watched.revision);
 }
 
-// False if a reply differs.
+// Repeats the commands that the unit's scripts have called. Returns false if a reply differs from the
+// leader's run.
 bool repeat_calls(Call& call, const Unit& unit, std::string& reply) {
   uint64_t hash = 0;
   Unpacker commands(unit.commands.view());
@@ -65,7 +66,7 @@ class EntryRun {
   // These return false if the changes don't fit.
   [[nodiscard]] bool commit_keys(Share share);
   [[nodiscard]] bool commit_system_keys(Share share);
-  // The keys of the namespace that this entry has written, and that are still there.
+  // The keys of the namespace that this log entry has written, and that still exist.
   [[nodiscard]] std::vector<KeyView> written_in(std::string_view ns) const;
 
   const RedisOp& op_;
@@ -92,7 +93,7 @@ WriteResult EntryRun::run() {
     const uint64_t change_before = keys_.feed().last();
     bool has_keys = false;
     for (size_t n = 0; n < changes_.changes(); ++n) has_keys |= !is_system_namespace(changes_.change(n).ns);
-    // A script that has changed keys is done, whether or not there is room to keep its text.
+    // A script that has changed keys succeeds even if its text doesn't fit into the script cache.
     const Share own = ran.result.is_held ? Share::kUnlimited
                       : unit.waiter      ? Share::kLeased
                                          : Share::kOrdinary;
@@ -102,7 +103,7 @@ WriteResult EntryRun::run() {
                                               : Share::kOrdinary;
     const bool fits = (!has_keys || commit_keys(of_keys)) && (commit_system_keys(own) || has_keys);
     if (fits) {
-      pass_news(changes_, keys_);
+      pass_notifications(changes_, keys_);
     } else {
       ran.result = {.reply = {}, .work = ran.result.work};
       ReplyWriter(ran.result.reply, op_.protocol).error(kOutOfMemory);
@@ -132,7 +133,7 @@ std::vector<KeyView> EntryRun::written_in(std::string_view ns) const {
 // A clearing can't be undone, so it comes last, and leaves the keys of this entry alone.
 bool EntryRun::commit_keys(Share share) {
   grown_.clear();
-  std::map<std::string_view, size_t> cleared;  // by which change last
+  std::map<std::string_view, size_t> cleared;  // the last change that clears each namespace
   for (size_t i = 0; i < changes_.changes(); ++i) {
     if (changes_.change(i).key.empty()) cleared[changes_.change(i).ns] = i;
   }
@@ -273,13 +274,13 @@ void write_change(const Overlay::Change& change, Transaction& keys) {
   keys.put(change.ns, content);
 }
 
-void pass_news(Overlay& changes, Transaction& keys) {
+void pass_notifications(Overlay& changes, Transaction& keys) {
   if (keys.terms().news != nullptr) std::ranges::move(changes.news(), std::back_inserter(*keys.terms().news));
 }
 
 void write_changes(Overlay& changes, Transaction& keys) {
   for (size_t i = 0; i < changes.changes(); ++i) write_change(changes.change(i), keys);
-  pass_news(changes, keys);
+  pass_notifications(changes, keys);
 }
 
 }  // namespace redis

@@ -1,4 +1,4 @@
-// Runs units of commands on an overlay, and writes its changes to the state.
+// Runs units (commands or transactions) on an overlay, and writes the overlay's changes to the state.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +11,8 @@
 
 namespace patronus::redis {
 
+// The outcome of running one unit. Besides the result for the client, it has what the node needs for scans,
+// long replies and statistics.
 struct Ran {
   UnitResult result;
   std::optional<ScanPlace> scanned = {};
@@ -19,25 +21,26 @@ struct Ran {
   uint32_t hits = 0;
   uint32_t misses = 0;
   bool adds = false;         // Call::adds()
-  bool is_outdated = false;  // its scripts saw something else, so it did nothing
-  bool is_too_much = false;  // it did nothing, and the reply says so
+  bool is_outdated = false;  // its scripts read data that has changed since, so it did nothing
+  bool is_too_much = false;  // it exceeded the work limit and did nothing; the reply says so
 };
 
-// `at` is the unit's entry, if it has one.
+// `at` is the index of the unit's log entry, if it has one.
 Ran run_unit(Overlay& keys, Context context, const Unit& unit, Index at = {});
 
-// Runs the units of an entry one after the other, as far as the entry goes.
+// Runs the units of a log entry in order, until the entry reaches its work limit.
 class EntryUnits {
  public:
   // The operation must outlive it.
   EntryUnits(const RedisOp& op, const Context& context, Index at) : op_(op), context_(context), at_(at) {}
 
-  // nullopt: the entry stops, and this unit has done nothing.
+  // nullopt if no unit is left, or if the entry stops here. The next unit has then changed nothing.
   [[nodiscard]] std::optional<Ran> run_next(Overlay& keys);
   [[nodiscard]] Work work() const { return work_; }
 
  private:
-  // No unit changes rights, so those to the first one's database are checked once for all.
+  // Checks the permissions for the first unit's database once for all units, since no unit changes
+  // permissions.
   void open_first_space(const Keys& state);
 
   const RedisOp& op_;
@@ -48,7 +51,7 @@ class EntryUnits {
   Work work_ = 0;
 };
 
-// What the unit at this position of an entry draws its random numbers from.
+// The random seed of the unit at this position in log entry `at`.
 [[nodiscard]] inline uint64_t seed_of(Index at, size_t position) {
   return at.value * limits::kRedisUnitsMax + position;
 }
@@ -56,10 +59,11 @@ class EntryUnits {
 [[nodiscard]] uint64_t with_reply(uint64_t hash, std::string_view reply);
 [[nodiscard]] std::string_view too_much_work();
 
-// Makes the overlay's changes, among which is no clearing, those of the transaction.
+// Writes the overlay's changes and notifications to the transaction. The overlay must not have cleared a
+// namespace.
 void write_changes(Overlay& changes, patronus::Transaction& keys);
-// Its two parts.
+// The two parts of write_changes().
 void write_change(const Overlay::Change& change, patronus::Transaction& keys);
-void pass_news(Overlay& changes, patronus::Transaction& keys);
+void pass_notifications(Overlay& changes, patronus::Transaction& keys);
 
 }  // namespace patronus::redis

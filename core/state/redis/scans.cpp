@@ -12,7 +12,8 @@ namespace {
 
 constexpr uint64_t kCursorMask = (uint64_t{1} << 53) - 1;
 constexpr std::string_view kInvalidCursor = "ERR invalid cursor";
-// A place is this and the key after which the list continues; or it says that the cursor is unknown.
+// A scan position is either kAfterKey followed by the last listed key, or kUnknownPlace if the cursor is
+// unknown.
 constexpr char kAfterKey = '>';
 constexpr std::string_view kUnknownPlace = "?";
 // Redis returns a collection up to this size at once.
@@ -29,8 +30,8 @@ std::optional<uint64_t> read_cursor(std::string_view text) {
   return fault == std::errc() && end == text.data() + text.size() ? std::optional(cursor) : std::nullopt;
 }
 
-// A long key counts as several.
-bool may_look_at(std::string_view key, const Keys& keys, size_t& looks) {
+// Counts a scanned key in `looks`; a long key counts as several. Returns false above the limit.
+bool count_scanned(std::string_view key, const Keys& keys, size_t& looks) {
   const size_t weight = 1 + key.size() / 256;
   keys.meter().add(weight * limits::kLookedKeyWork);
   return (looks += weight) <= limits::kRedisCursorLooksMax;
@@ -41,7 +42,7 @@ std::optional<std::string> key_before(uint64_t cursor, std::string_view ns, std:
                                       size_t keys_max, const Keys& keys, size_t& looks) {
   const auto& items = keys.space(ns).items;
   auto at = items.lower_bound(std::string(after) + '\0');
-  for (size_t looked = 0; at != items.end() && looked < keys_max && may_look_at(at->key(), keys, looks);
+  for (size_t looked = 0; at != items.end() && looked < keys_max && count_scanned(at->key(), keys, looks);
        ++at, ++looked) {
     if (cursor_of(ns, at->key()) == cursor) return std::string(after);
     after = at->key();
@@ -57,7 +58,7 @@ std::optional<std::string_view> changed_key(uint64_t cursor, std::string_view ns
   size_t left = limits::kRedisCursorSearchMax;
   for (auto at = changes.end(); at != oldest && left > 0; --left) {
     const std::string_view key = (--at)->key();
-    if (!may_look_at(key, keys, looks)) break;
+    if (!count_scanned(key, keys, looks)) break;
     if (cursor_of(ns, key) == cursor) return key;
   }
   return std::nullopt;
@@ -130,7 +131,7 @@ void scan(Call& c) {
   reply_names(c, found);
 }
 
-// Outside of transactions and scripts, the client's node lists any number of keys in steps.
+// KEYS inside a transaction or script. Otherwise the client's node lists the keys itself, in steps.
 void all_keys(Call& c) {
   const Pattern pattern(c[1]);
   std::vector<std::string_view> found;
@@ -206,7 +207,7 @@ bool CursorSearch::step(const Keys& keys, const ChangeLog& log, ScanCursors& cur
   }
   for (auto at = items.lower_bound(*last_ + '\0'); at != items.end(); ++at) {
     if (cursor_of(ns_, at->key()) == cursor_) return found(at->key());
-    if (may_look_at(at->key(), keys, looks) && looks < limits::kRedisCursorSearchMax) continue;
+    if (count_scanned(at->key(), keys, looks) && looks < limits::kRedisCursorSearchMax) continue;
     last_ = at->key();
     return false;
   }

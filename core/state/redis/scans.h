@@ -17,10 +17,10 @@
 
 namespace patronus::redis {
 
-// A pattern, and the work of comparing with it.
+// A glob pattern, with an estimate of the work of matching it.
 class Pattern {
  public:
-  // Valid as long as the text.
+  // `text` must outlive the pattern.
   explicit Pattern(std::string_view text) : text_(text), prefix_(literal_prefix(text)) {}
 
   [[nodiscard]] const std::string& prefix() const { return prefix_; }
@@ -37,14 +37,16 @@ class Pattern {
   std::string prefix_;
 };
 
-// Cursors are numbers, and some clients can't read more than 53 bits. So a cursor of SCAN is a hash of the
-// first key that wasn't listed yet. A node remembers which place that is. It looks for another node's cursor
-// in the state, or asks the other nodes (io/services/redis/cursors.cpp). The command itself takes the place
-// instead of the cursor, so that it does the same on every node.
+// Maps SCAN cursors to places. A place is the key after which a scan continues. A cursor must be a number,
+// and some clients can't read more than 53 bits, so it is a hash of the first key that wasn't listed yet. A
+// node remembers the places of its own cursors. For another node's cursor, it searches the keys or asks the
+// other nodes (io/services/redis/cursors.cpp). The SCAN command gets the place instead of the cursor, so it
+// gives the same result on every node.
 class ScanCursors {
  public:
-  // What stands for the cursor that a client has sent. `looks` counts the keys that were looked at for its
-  // unit. Beyond limits::kRedisCursorLooksMax, only the cursors of this node are known.
+  // The encoded place that replaces a client's cursor; empty if the cursor is not a number. `looks` counts
+  // the keys scanned for the whole unit. Above limits::kRedisCursorLooksMax, only this node's cursors are
+  // found.
   [[nodiscard]] std::string place_of(std::string_view cursor, std::string_view ns, const Keys& keys,
                                      const ChangeLog& log, size_t& looks) const;
   // The cursor as a number, if it is valid and place_of() may be unable to find it.
@@ -71,10 +73,10 @@ class CursorSearch {
  private:
   std::string ns_;
   uint64_t cursor_;
-  std::optional<std::string> last_;  // key that it has looked at; nullopt before the first step
+  std::optional<std::string> last_;  // the last key scanned; nullopt before the first step
 };
 
-// Packs a command of a client, whose database is this namespace. A SCAN gets its place.
+// Packs a client's command for the database `ns`. In a SCAN, it replaces the cursor by its place.
 void pack_with_place(std::string& packed, Words args, const ScanCursors& cursors, std::string_view ns,
                      const Keys& keys, const ChangeLog& log, size_t& looks);
 

@@ -13,9 +13,9 @@ namespace {
 
 struct Slicing {
   std::string_view name;
-  size_t head;   // words before those that repeat, without options
-  size_t step;   // words that belong together
-  bool adds_up;  // otherwise the last slice's reply is the command's
+  size_t head;   // leading arguments that each slice repeats, without options
+  size_t step;   // arguments per item, such as 2 for a key and its value
+  bool adds_up;  // the reply is the sum of the slices' replies, not the last reply
 };
 constexpr std::array kSlicings = {
     Slicing{"del", 1, 1, true},    Slicing{"unlink", 1, 1, true},  Slicing{"mset", 1, 2, false},
@@ -24,10 +24,10 @@ constexpr std::array kSlicings = {
     Slicing{"rpush", 2, 1, false}, Slicing{"lpushx", 2, 1, false}, Slicing{"rpushx", 2, 1, false},
     Slicing{"zadd", 2, 2, true},   Slicing{"zrem", 2, 1, true}};
 constexpr std::array<std::string_view, 5> kSlicedZaddOptions = {"nx", "xx", "gt", "lt", "ch"};
-// What a word of a slice may take.
+// The estimated work for each argument of a slice.
 constexpr Work kSlicedWordWork = 100;
 
-// To commit the changes takes the other half of a long write's step.
+// Half of a long write's step. Committing the changes takes the other half.
 Work work_of_command_step() { return long_step_work() / 2 + 1; }
 
 std::string_view packed_word(Reader& in) { return in.raw(in.varint()); }
@@ -54,12 +54,12 @@ void Slices::begin_command(std::string_view packed) {
   Reader in(packed.substr(at_));
   const uint64_t count = in.varint();
   const std::string_view name = packed_word(in);
-  // One with a single argument or pair needs no slices.
-  const Slicing* how = may_slice_ && count > 3 ? slicing_of(name) : nullptr;
-  if (how == nullptr) return;
+  // A command with a single argument or pair needs no slices.
+  const Slicing* rule = may_slice_ && count > 3 ? slicing_of(name) : nullptr;
+  if (rule == nullptr) return;
   std::vector<std::string> head{std::string(name)};
-  if (how->head == 2) head.emplace_back(packed_word(in));
-  while (how->name == "zadd" && head.size() < count) {
+  if (rule->head == 2) head.emplace_back(packed_word(in));
+  while (rule->name == "zadd" && head.size() < count) {
     Reader after = in;
     const std::string_view word = packed_word(after);
     // INCR takes a single pair, and its reply is no count.
@@ -67,17 +67,17 @@ void Slices::begin_command(std::string_view packed) {
     if (std::ranges::none_of(kSlicedZaddOptions,
                              [&](std::string_view option) { return is_word(word, option); }))
       break;
-    if (head.size() == how->head + kSlicedZaddOptions.size()) return;  // an option is repeated
+    if (head.size() == rule->head + kSlicedZaddOptions.size()) return;  // an option is repeated
     head.emplace_back(word);
     in = after;
   }
-  // The command itself says what is wrong with its words.
-  if (!in.ok() || count == head.size() || (count - head.size()) % how->step != 0) return;
+  // Run a malformed command whole, so that it reports its own error.
+  if (!in.ok() || count == head.size() || (count - head.size()) % rule->step != 0) return;
   words_left_ = count - head.size();
   head_ = std::move(head);
   at_ = packed.size() - in.remaining();
-  step_ = how->step;
-  adds_up_ = how->adds_up;
+  step_ = rule->step;
+  adds_up_ = rule->adds_up;
   is_first_ = true;
   sum_ = 0;
 }

@@ -1,6 +1,6 @@
-// Goes through the commands of a long write. One with very many arguments, such as an MSET of a million keys,
-// is run as several with a slice of them each, and their replies are joined. One with very much data
-// runs in the steps of stepped_writes.h.
+// Runs the commands of a long write bit by bit. A command with very many arguments, such as an MSET of a
+// million keys, is split into slices: smaller commands whose replies are combined. A command that touches
+// very much data runs in steps instead (stepped_writes.h).
 #pragma once
 
 #include <cstddef>
@@ -24,7 +24,7 @@ class Slices {
   // True if the first of these packed commands can be sliced.
   [[nodiscard]] static bool suit(std::string_view packed);
 
-  // True if it can run in steps.
+  // True if the first of these packed commands can run in steps.
   [[nodiscard]] static bool can_step_first(std::string_view packed, protocol::Version version);
 
   // Without `may_slice`, each command runs as a whole.
@@ -37,7 +37,7 @@ class Slices {
   [[nodiscard]] Step run_next(std::string_view packed, Call& call, std::string& reply);
 
  private:
-  // Reads the words that each slice repeats, if the command is to be sliced.
+  // Reads the leading arguments that each slice repeats, if the command is to be sliced.
   void begin_command(std::string_view packed);
   // Runs a command without slices, or its first step.
   [[nodiscard]] Step run_whole(std::string_view packed, Call& call);
@@ -45,12 +45,12 @@ class Slices {
 
   bool may_slice_;
   size_t at_ = 0;
-  ReplyStep rest_;  // of the command that runs in steps
+  ReplyStep rest_;  // the next step of a command that runs in steps
   bool has_stepped_ = false;
-  // Of the command that is being sliced.
+  // The state of the command that is being sliced.
   std::vector<std::string> head_;
   uint64_t words_left_ = 0;
-  size_t step_ = 1;  // words that belong together
+  size_t step_ = 1;  // arguments per item
   bool adds_up_ = false;
   bool is_first_ = true;
   int64_t sum_ = 0;

@@ -19,7 +19,7 @@ Work work_to_change(size_t elements, size_t bytes) {
   return elements * (limits::kRedisFindWork + limits::kRedisChangeWork) + work_of_bytes(bytes);
 }
 
-// From the mean size of the tree's elements.
+// An estimate from the mean size of the tree's elements.
 Work work_to_change(size_t elements, const Tree& tree) {
   return tree.empty() ? 0 : work_to_change(elements, tree.bytes() / tree.size() * elements);
 }
@@ -28,7 +28,7 @@ const Tree& tree_of_ranks(const Object& object) {
   return object.type == ValueType::kSortedSet ? object.elements.by_score : object.elements.rows;
 }
 
-// The first of these ranks, as many as one step removes.
+// The leading part of `ranks` that one step can remove.
 Ranks ranks_of_step(const Call& c, const Tree& tree, Ranks ranks) {
   Ranks part{ranks.first, ranks.first};
   Work work = 0;
@@ -90,7 +90,7 @@ void remove_ranks_and_finish(Call& c, Object& object, Ranks ranks, bool removes_
     remove_ranks(c, object, ranks, removes_others);
     return finish(c, object);
   }
-  // The last one is removed first, so that the ranks of the other one stay valid.
+  // The later range is removed first, so that the ranks of the earlier range stay valid.
   std::vector<Ranks> left =
       removes_others ? std::vector<Ranks>{{0, ranks.first}, {ranks.end, size}} : std::vector<Ranks>{ranks};
   std::erase_if(left, [](Ranks part) { return part.size() == 0; });

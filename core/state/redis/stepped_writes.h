@@ -20,21 +20,21 @@ namespace patronus::redis {
 // The command "@resume", which runs the next step of Call::rest.
 void resume_command(Call& c);
 
-// Ends a command: saves the collection, notifies subscribers and writes the reply. The command's words are
-// gone by then.
+// Finishes a command: saves the collection, notifies subscribers and writes the reply. It must not read the
+// command's arguments, which are gone by then.
 using FinishWrite = std::function<void(Call& c, Object& object)>;
 // Calls remove_ranks() and then `finish`, at once or in steps.
 void remove_ranks_and_finish(Call& c, Object& object, Ranks ranks, bool removes_others, FinishWrite finish);
 
-// Elements that a command reads.
+// A range of elements that a command reads as its input.
 struct SourceRange {
   Tree tree;
   Ranks ranks = {0, tree.size()};
 };
-// True if a command should go through these in steps.
+// True if the sources are too large for one step, and the command may run in steps.
 [[nodiscard]] bool needs_steps(const Call& c, std::span<const SourceRange> sources);
 
-// Changes the result for an element of the source with this number.
+// Applies one element of the source with index `source` to the result.
 using AddElement = std::function<void(Call& c, Object& result, size_t source, const Tree::Entry& element)>;
 // For the commands that end in STORE: builds the collection of the key c[1], and ends like Call::replace().
 void store_in_steps(Call& c, ValueType type, std::vector<SourceRange> sources, AddElement add);

@@ -12,7 +12,7 @@
 namespace patronus::redis {
 namespace {
 
-// To copy and hash so much for a change takes about as long as the rest of a write.
+// Copying and hashing this many bytes takes about as long as the rest of a write.
 constexpr size_t kPlainEditedBytesMax = 32 * limits::kKiB;
 constexpr size_t kPlainBitmapBytesMax = 4 * limits::kKiB;
 // To count or combine the bits of a byte takes a quarter of the time of storing or sending it.
@@ -28,14 +28,15 @@ size_t plain_string_max(const Call& c) {
 
 void write_parts(Call& c, Tree& parts, size_t offset, std::string_view bytes) {
   while (!bytes.empty()) {
-    const std::string_view piece = bytes.substr(0, kStringPartBytes - offset % kStringPartBytes);
-    c.spend(limits::kRedisChangeWork, write_part(parts, offset, piece));
-    offset += piece.size();
-    bytes.remove_prefix(piece.size());
+    const std::string_view chunk = bytes.substr(0, kStringPartBytes - offset % kStringPartBytes);
+    c.spend(limits::kRedisChangeWork, write_part(parts, offset, chunk));
+    offset += chunk.size();
+    bytes.remove_prefix(chunk.size());
   }
 }
 
-// `old` has the key's end, and perhaps the head that these parts have had.
+// Stores a long string. `old` supplies the key, its expiry and lease, and the collection id if it was a long
+// string already.
 void put_parts(Call& c, const KeyView& old, size_t size, const Collection& parts) {
   const uint64_t id =
       old.type == ValueType::kLongString ? CollectionHead::id_of(old.head) : c.keys.new_collection_id();

@@ -18,7 +18,8 @@ inline constexpr Version kEditedStrings = 5;
 
 namespace patronus::redis {
 
-// A command changes its own copy, and saves it. All functions count their work.
+// A command's private copy of a string, which it changes and then stores with save(). All methods count their
+// work.
 class StoredString {
  public:
   // These fail if the key has another type. A missing key has no bytes.
@@ -26,7 +27,7 @@ class StoredString {
   StoredString(Call& c, std::string_view key, Value value);
 
   [[nodiscard]] bool exists() const { return static_cast<bool>(value_); }
-  // Until it is changed.
+  // The stored value. Use it only before grow() or write().
   [[nodiscard]] const Value& value() const { return value_; }
   [[nodiscard]] size_t size() const { return size_; }
 
@@ -36,17 +37,17 @@ class StoredString {
   [[nodiscard]] std::string read(size_t offset, size_t count) const;
   // Like run_from(), for commands that look at many bytes without copying them.
   [[nodiscard]] StoredRun next_run(size_t offset) const;
-  // With all bytes, or with null if the key is missing.
+  // Replies with the whole string, or with null if the key is missing.
   void reply() const;
-  // The same as the end of a command's reply, which may take several steps (Call::rest).
+  // Like reply(), but it must be the end of the command's reply, since it may write in steps (Call::rest).
   void end_reply() const;
   void end_reply(Ranks range) const;
 
-  // Comes before write(): adds zeros up to this size. A plain value becomes a long string if it then has
-  // more than `plain_max` bytes.
+  // Call it before write(). It pads the string with zeros to `size`. A plain value becomes a long string if
+  // it then has more than `plain_max` bytes.
   void grow(size_t size, size_t plain_max);
   void write(size_t offset, std::string_view bytes);
-  // The key keeps its end, and a plain value its content type.
+  // Stores the string. The key keeps its expiry and lease, and a plain value keeps its content type.
   void save();
 
  private:
@@ -61,15 +62,16 @@ class StoredString {
   std::optional<std::string> copy_;  // of a plain value that changes, or for text()
 };
 
-// The `plain_max` of commands that write some of the bytes.
+// The `plain_max` for StoredString::grow() in APPEND and SETRANGE.
 [[nodiscard]] size_t plain_edited_max(const Call& c);
-// The `plain_max` of commands that write bits.
+// The `plain_max` for StoredString::grow() in bitmap commands.
 [[nodiscard]] size_t plain_bitmap_max();
-// Fails if a string can't be given so many bytes.
+// Fails the command if `bytes` exceeds the size limit of a string.
 void check_string_size(const Call& c, size_t bytes);
-// Stores `content`, whose value may be too large for a plain one.
+// Stores `content`, as a long string if it is too large for a plain value.
 void put_string(Call& c, const KeyView& content);
-// Replaces the bytes of a string. The key keeps its end, and a plain value its content type.
+// Replaces the bytes of a string. The key keeps its expiry and lease, and a plain value keeps its content
+// type.
 void change_string(Call& c, std::string_view key, const Item& old, std::string_view bytes);
 
 }  // namespace patronus::redis

@@ -27,8 +27,8 @@ bool has_only_digits(std::string_view text) {
   return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
 }
 
-// Reads a set such as [^a-c] whose '[' is at `at`, and moves `at` behind it. A set without an end reaches to
-// the end of the pattern.
+// True if `c` is in the character class, such as [^a-c], whose '[' is at `at`. Moves `at` past the class. An
+// unclosed class extends to the end of the pattern.
 bool set_has(std::string_view pattern, size_t& at, char c) {
   ++at;
   const bool excludes = at < pattern.size() && pattern[at] == '^';
@@ -51,7 +51,7 @@ bool set_has(std::string_view pattern, size_t& at, char c) {
   return has != excludes;
 }
 
-// Compares one byte with the pattern's next part, which isn't '*', and moves `at` behind that.
+// Matches `c` against the pattern item at `at`, which must not be '*', and moves `at` past that item.
 bool takes(std::string_view pattern, size_t& at, char c) {
   if (pattern[at] == '[') return set_has(pattern, at, c);
   if (pattern[at] == '\\' && at + 1 < pattern.size()) return pattern[(at += 2) - 1] == c;
@@ -68,7 +68,8 @@ bool is_word(std::string_view text, std::string_view word) {
 bool glob_matches(std::string_view pattern, std::string_view text) {
   size_t at = 0;
   size_t read = 0;
-  // Where the last '*' ends, and from where on the text after it was compared.
+  // For backtracking: the pattern position after the last '*', and the text position at which matching
+  // resumed.
   std::optional<size_t> star;
   size_t tried = 0;
   while (read < text.size()) {
@@ -144,7 +145,7 @@ std::optional<Decimal> Decimal::of(std::string_view text) {
   if (std::ssize(text) > kDecimalDigitsMax) return std::nullopt;
   Decimal number;
   number.is_negative_ = take_sign(text);
-  int64_t zeros = kDecimalPlaces;  // that follow the digits
+  int64_t zeros = kDecimalPlaces;  // to append to the digits; if negative, digits to drop
   if (const size_t mark = text.find_first_of("eE"); mark != std::string_view::npos) {
     std::string_view exponent = text.substr(mark + 1);
     const bool is_minus = take_sign(exponent);

@@ -1,4 +1,4 @@
-// Words of commands: comparing them, patterns, and numbers that are not whole.
+// Helpers for command arguments: case-insensitive comparison, glob patterns, and non-integer numbers.
 #pragma once
 
 #include <optional>
@@ -13,17 +13,19 @@ namespace patronus::redis {
 // Whether the pattern matches all of the text. `*` stands for any text, `?` for any byte, `[a-c]` for one of
 // these, `[^a-c]` for any other, and a backslash makes the next byte an ordinary one.
 [[nodiscard]] bool glob_matches(std::string_view pattern, std::string_view text);
-// What every text that the pattern matches begins with.
+// The prefix that all matches of the pattern have.
 [[nodiscard]] std::string literal_prefix(std::string_view pattern);
 
-// Infinity is a number too. nullopt for anything else, and for what is beyond the range of a double.
+// Parses a floating-point number, including infinity. nullopt for invalid text, NaN, and values outside the
+// range of a double.
 [[nodiscard]] std::optional<double> real_number(std::string_view text);
-// With 17 digits, as Redis writes scores.
+// Formats with 17 significant digits, as Redis 7.0 writes scores.
 [[nodiscard]] std::string real_text(double value);
-// With as few digits as give the same number, in the notation that Redis chooses from 7.2 on.
+// Formats with the fewest digits that parse back to the same number, in the notation of Redis 7.2 and later.
 [[nodiscard]] std::string short_real_text(double value);
 
-// A number with 17 decimal places. Redis adds those in `long double`, which differs between processors.
+// A fixed-point number with 17 decimal places, for INCRBYFLOAT. Redis uses `long double`, whose results
+// differ between processors.
 class Decimal {
  public:
   // nullopt if the text is no finite number.
@@ -34,7 +36,7 @@ class Decimal {
 
  private:
   bool is_negative_ = false;
-  std::string digits_;  // the lowest first, and no zeros above the highest
+  std::string digits_;  // the least significant first, without leading zeros
 };
 
 }  // namespace patronus::redis

@@ -11,7 +11,8 @@ namespace patronus::redis {
 namespace {
 
 constexpr uint64_t kSignBit = uint64_t{1} << 63U;
-// A number is a byte with its sign and size, and only the bytes that it needs, the highest first.
+// An order-preserving encoding of numbers: one byte for sign and length, then the significant bytes,
+// big-endian.
 constexpr int kZeroMark = 0x80;
 
 void put_ordered(std::string& out, uint64_t number, bool is_negative) {
@@ -71,7 +72,7 @@ std::string position_before(std::string_view first) { return whole_position(take
 
 std::string position_after(std::string_view last) { return whole_position(take_ordered(last) + 1); }
 
-// No fraction ends with a zero byte, so there is always room between two.
+// No fraction ends with a zero byte, so there is always a position between two others.
 std::string position_between(std::string_view before, std::string_view after) {
   std::string_view low = before;
   take_ordered(low);

@@ -21,15 +21,15 @@ struct Field {
   [[nodiscard]] static Field of(std::string_view payload, protocol::Version version);
 };
 
-// A number whose order is that of the scores. Both zeros have the same.
+// Maps a score to an integer with the same sort order. 0.0 and -0.0 give the same integer.
 [[nodiscard]] uint64_t score_order(double score);
 [[nodiscard]] std::string encode_score(double score);
-// Of a payload, or of a key of Collection::by_score.
+// Decodes the score from a member's payload, or from a key of Collection::by_score.
 [[nodiscard]] double score_in(std::string_view bytes);
 
-// A position in a list is a whole number, and perhaps a fraction. So an element is added anywhere without a
-// change of the others. These return one before the first, after the last, and between two neighbours. The
-// first position of an empty list is position_after("").
+// A list element's row name is its position: an integer with an optional fraction. So an insert never
+// renumbers other elements. These return a position before the first element, after the last, and between two
+// neighbours. The first position in an empty list is position_after("").
 [[nodiscard]] std::string position_before(std::string_view first);
 [[nodiscard]] std::string position_after(std::string_view last);
 [[nodiscard]] std::string position_between(std::string_view before, std::string_view after);

@@ -16,8 +16,8 @@ WriteResult run(const RedisHolderOp& op, Transaction& keys);
 
 namespace redis {
 
-// Removes a holder that has ended, after all that it has held; that may take more than `count_max` steps.
-// Returns how many it has taken.
+// Removes the records of an expired holder (holdings.h), and then the holder itself. That may take several
+// calls, since each stops after about `count_max` steps. Returns the number of steps used.
 size_t remove_holder(std::string_view key, size_t count_max, patronus::Transaction& keys);
 
 }  // namespace redis

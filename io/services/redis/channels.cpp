@@ -53,8 +53,8 @@ uint64_t Channels::set_subscribed(ConnId conn, const Channel& channel, bool is_s
   return changes ? holder_.note({application, kind, name, count}, now) : 0;
 }
 
-std::string Channels::subscription_obstacle(const Connection& client, ChannelKind kind,
-                                            const std::vector<std::string>& names) const {
+std::string Channels::check_subscriptions(const Connection& client, ChannelKind kind,
+                                          const std::vector<std::string>& names) const {
   const Session& session = client.session;
   const size_t count_max =
       client.gets_messages() ? limits::kRedisSubscriptionsMax : limits::kRedisSentinelChannelsMax;
@@ -77,7 +77,7 @@ std::string Channels::subscription_obstacle(const Connection& client, ChannelKin
     return "ERR the application has too many distinct channels on this node";
   if (kind == ChannelKind::kPattern && all.pattern_bytes + more > limits::kRedisPatternBytesMax)
     return "ERR the application has too many distinct patterns on this node";
-  // An application may have as much as is left for the others.
+  // Fair share: an application may use at most as much memory as remains free for the others.
   if (all.subscriber_bytes + own > table_.room_to_keep())
     return "OOM the application's subscriptions have reached their memory limit on this node";
   const Keys& keys = gateway_.store().kv();
@@ -95,7 +95,7 @@ std::string Channels::change_subscriptions(ConnId conn, Connection& client, cons
     if (task.words.size() > 1) break;
     if (own_kind == kind) change.names.push_back(name);
   }
-  std::string error = subscribes ? subscription_obstacle(client, kind, change.names) : "";
+  std::string error = subscribes ? check_subscriptions(client, kind, change.names) : "";
   if (!error.empty()) return error;
   for (const std::string& name : change.names) {
     if (subscribes && !client.gets_messages()) break;
@@ -183,7 +183,7 @@ void Channels::pass_on(Message&& message, Now now) {
   message.number = ++last_message_;
   const auto own = backlog_.find(application);
   if (own == backlog_.end() && !for_messages_.is_spent()) return deliver(message, now);
-  // An application may have as much as is left for the others.
+  // Fair share: an application may use at most as much of the backlog as remains free for the others.
   if (own == backlog_.end() || own->second + backlog_bytes_ <= table_.output_max(table_.limits().redis))
     return queue(std::move(message));
   if (!std::exchange(announced_[application].has_dropped_all, true))
@@ -242,7 +242,8 @@ void Channels::deliver(const Message& message, Now now) {
       const auto may_read = [&](std::string_view space) {
         return gateway_.authorize(client.session.caller, Action::kRead, space) == Permission::kGiven;
       };
-      // One that stayed without the right could get it back, and would not know what it has missed.
+      // Disconnect a client that has lost its permission. Otherwise it could regain it without knowing that
+      // it has missed messages.
       client.closes = !gateway_.confirm(client.session.caller, now) || !may_read(application);
       if (client.closes || (message.ns != application && !may_read(message.ns))) continue;
       client.is_overrun = client.output.size() + client.place.output > limits::kRedisSubscriberBytesMax ||
@@ -274,7 +275,7 @@ void Channels::deliver(const Message& message, Now now) {
   }
 }
 
-// They miss messages, and must learn of it.
+// These clients will miss messages, so disconnect them to let them know.
 void Channels::drop_subscribers(const std::string& application, std::optional<ChannelKind> kind) {
   for (auto at = channels_.lower_bound({application, ChannelKind::kChannel, ""});
        at != channels_.end() && std::get<0>(at->first) == application; ++at) {
@@ -311,7 +312,8 @@ void Channels::announce_key_event(const News& news, Now now) {
 
 void Channels::announce(const std::vector<News>& all, Now now) {
   if (channels_.empty()) return;
-  // Those whose subscription an earlier entry has counted get this message.
+  // First confirm the subscriptions that an earlier log entry has recorded, since those clients must get
+  // these messages.
   for (const ConnId conn : std::set(subscribing_)) {
     Connection& client = clients_.at(conn);
     if (client.subscribing->first_note <= holder_.refused() ||

@@ -1,5 +1,6 @@
-// Subscribers. Messages are entries of the log, so every node has all of them in the same order, and passes
-// them to its own clients. A client is told of a subscription once the cluster counts it.
+// Pub/Sub for this node's clients. Messages are log entries, so every node has all of them in the same order,
+// and passes them to its own subscribers. A subscription is confirmed to the client once the cluster has
+// recorded it (holder.h). A turn is one iteration of the event loop.
 #pragma once
 
 #include <cstddef>
@@ -44,19 +45,19 @@ class Channels {
         failovers_(parts.failovers),
         resumed_(parts.resumed) {}
 
-  // SUBSCRIBE and its kin. Returns the error, or an empty text.
+  // Runs (P|S)SUBSCRIBE and (P|S)UNSUBSCRIBE. Returns an error message, or an empty string on success.
   [[nodiscard]] std::string change_subscriptions(ConnId conn, Connection& client, const Task& task, Now now);
   void end_subscriptions(ConnId conn, Connection& client, Now now);
-  // Tells clients of the changes that the cluster has confirmed or refused.
+  // Replies to the clients whose subscription changes the cluster has confirmed or refused.
   void follow_holder(Now now);
-  // The cluster counts no subscription of this node any more. Returns the subscribers.
+  // Call it when the cluster has dropped this node's subscriptions. Returns the affected connections.
   [[nodiscard]] std::set<ConnId> forget_all();
 
   void announce(const std::vector<News>& all, Now now);
-  // Begins a turn, with the messages that wait.
+  // Call it at the start of each turn. It delivers queued messages within the turn's budget.
   void serve_messages(Now now);
-  // True if its next command must come after the messages that wait: it would overtake them, or add to too
-  // many.
+  // True if the client's next command must wait for the queued messages: its reply would overtake them, or it
+  // could publish into a full queue.
   [[nodiscard]] bool is_behind_messages(const Connection& client, bool is_draining) const;
   void resume_after_messages(const Connection& client) {
     queue({.channel = {client.session.first_namespace, ChannelKind::kChannel, ""},
@@ -68,13 +69,13 @@ class Channels {
   [[nodiscard]] size_t bytes() const { return channel_bytes_ + backlog_bytes_; }
 
  private:
-  // Of one application's subscribers.
+  // The memory that one application's subscriptions use.
   struct Listening {
     size_t bytes = 0;
     size_t pattern_bytes = 0;
     size_t subscriber_bytes = 0;  // the sum of Connection::subscription_bytes
   };
-  // What they have got since the last flush.
+  // What one application's subscribers were sent in this turn.
   struct Announced {
     size_t bytes = 0;
     uint64_t work = 0;
@@ -86,19 +87,19 @@ class Channels {
     std::string text = {};
     std::string ns = {};  // that the receivers must be allowed to read
     uint64_t number = 0;
-    ConnId resumes = 0;  // instead of a message: this connection goes on
+    ConnId resumes = 0;  // if not 0, this is no message, but a marker to resume that connection
 
     [[nodiscard]] size_t bytes() const { return sizeof(Message) + std::get<2>(channel).size() + text.size(); }
   };
 
-  // Why the client can't have these subscriptions too; empty if it can.
-  [[nodiscard]] std::string subscription_obstacle(const Connection& client, ChannelKind kind,
-                                                  const std::vector<std::string>& names) const;
+  // The error if these subscriptions would exceed a limit; otherwise empty.
+  [[nodiscard]] std::string check_subscriptions(const Connection& client, ChannelKind kind,
+                                                const std::vector<std::string>& names) const;
   void confirm_subscriptions(ConnId conn, Connection& client);
-  // Returns the number of the note.
+  // Returns the number of the update from Holder::note(), or 0 if nothing has changed.
   uint64_t set_subscribed(ConnId conn, const Channel& channel, bool is_subscribed, Now now);
   void deliver(const Message& message, Now now);
-  // Those of this kind, or all.
+  // Disconnects the application's subscribers of this kind, or all of them if `kind` is nullopt.
   void drop_subscribers(const std::string& application, std::optional<ChannelKind> kind);
   void announce_key_event(const News& news, Now now);
   void pass_on(Message&& message, Now now);
@@ -112,8 +113,9 @@ class Channels {
   Tracker& tracker_;
   FailoverNotices& failovers_;
   RoundRobin<ConnId>& resumed_;
-  std::map<Channel, std::map<ConnId, uint64_t>> channels_;  // and the last message before each has subscribed
-  size_t channel_bytes_ = 0;                                // the sum of Listening::bytes
+  // With each subscriber, the number of the last message before it subscribed.
+  std::map<Channel, std::map<ConnId, uint64_t>> channels_;
+  size_t channel_bytes_ = 0;  // the sum of Listening::bytes
   uint64_t last_message_ = 0;
   std::set<ConnId> subscribing_;
   std::map<std::string, Listening> listening_;

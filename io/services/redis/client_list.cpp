@@ -50,7 +50,8 @@ Result<> read_kill_option(std::string_view name, std::string_view value, ClientF
   return {};
 }
 
-// Null if the command has its reply, or must wait.
+// Sends the filter to all nodes. Returns null if it has replied with an error, or if the reports haven't
+// arrived yet.
 const activity::Gathered* ask_with_filter(const Asked& request, activity::Topic topic,
                                           const Result<ClientFilter>& filter) {
   const Words args = request.words.subspan(2);

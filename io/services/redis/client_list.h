@@ -13,7 +13,7 @@
 
 namespace patronus::redis {
 
-// A connection must fit all conditions that are given.
+// A connection must match all conditions that are set.
 struct ClientFilter {
   std::set<uint64_t> ids = {};
   std::optional<std::string> type = {};  // in lower case

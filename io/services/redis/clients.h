@@ -18,13 +18,14 @@ class Clients {
   void remove(ConnId conn) { all_.erase(conn); }
   [[nodiscard]] const Map& all() const { return all_; }
   [[nodiscard]] Connection& at(ConnId conn) const { return *all_.at(conn); }
-  // Null if it has ended.
+  // Null if the connection is closed.
   [[nodiscard]] Connection* find(ConnId conn) const {
     const auto found = all_.find(conn);
     return found == all_.end() ? nullptr : found->second.get();
   }
 
-  // Makes the server write its output, go on with its commands, or close it, later in this turn.
+  // Schedules the connection for later in this turn of the event loop: the server then writes its output,
+  // runs its next commands, or closes it.
   void touch(Connection& client) {
     if (!std::exchange(client.is_touched, true)) touched_.push_back(client.place.conn);
   }

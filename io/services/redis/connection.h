@@ -1,4 +1,5 @@
-// What a node keeps for the connection of a Redis client.
+// The state of one Redis client connection. A task is a parsed command. A group is a run of pipelined tasks
+// that go to the core as one request. A turn is one iteration of the event loop.
 #pragma once
 
 #include <cstddef>
@@ -31,19 +32,19 @@ namespace patronus::redis {
 struct Blocked {
   Task task;
   std::vector<std::string> keys;
-  ValueType type = ValueType::kList;  // that it waits for
+  ValueType type = ValueType::kList;  // the type of key that it waits for
   Instant until;
-  std::string reply;  // for that time
+  std::string reply;  // the reply to send when `until` has passed
   uint64_t ticket = 0;
   std::optional<std::string> group = {};  // of XREADGROUP
-  size_t count = 0;                       // and its GroupRead::count
+  size_t count = 0;                       // the COUNT option of XREADGROUP
 };
 
 // A change of subscriptions that the cluster has yet to confirm.
 struct Subscribing {
   const CommandInfo* info = nullptr;
   std::vector<std::string> names;
-  uint64_t first_note = 0;  // of Holder::note()
+  uint64_t first_note = 0;  // the range of update numbers from Holder::note()
   uint64_t last_note = 0;
 };
 
@@ -54,7 +55,7 @@ struct Listing {
   Work work = 0;
 };
 
-// A SCAN whose place this node doesn't know yet.
+// A SCAN with a cursor from another node, whose position this node must find first.
 struct CursorLookup {
   CursorSearch search;
   Task task;
@@ -67,15 +68,15 @@ struct Gathering {
   std::shared_ptr<const activity::Gathered> result = nullptr;
 };
 
-// What a command has taken, besides being read.
+// The resources that a command has used, not counting parsing.
 struct Cost {
   Work work = 0;
   uint32_t hits = 0;
   uint32_t misses = 0;
-  size_t sent_bytes = 0;  // of a reply that has left the output in steps
+  size_t sent_bytes = 0;  // of a long reply, already moved out of Connection::output
 };
 
-// About 256 KiB.
+// The work limit for one step of a long reply, which writes about 256 KiB.
 [[nodiscard]] inline Work reply_step_work() { return 1 + TurnBudget::of_turn() / 8; }
 
 // A reply that is written in steps.
@@ -90,8 +91,8 @@ struct LongReply {
 struct LongOutput {
   std::deque<std::string> pieces = {};
   size_t sent_of_first = 0;
-  size_t bytes = 0;                     // that the port doesn't have yet
-  std::optional<LongReply> reply = {};  // it adds further pieces
+  size_t bytes = 0;                     // not yet passed to the socket
+  std::optional<LongReply> reply = {};  // set while a reply still produces chunks
   bool is_queued = false;
 };
 
@@ -110,7 +111,7 @@ struct Connection {
     watch_set.reset();
   }
 
-  // Its next command must wait for another one.
+  // True if a command is in progress, so the next command must wait.
   [[nodiscard]] bool is_occupied() const {
     return is_busy || blocked || subscribing || listing || lookup || gathering || long_output;
   }
@@ -118,15 +119,18 @@ struct Connection {
   [[nodiscard]] bool has_gathered() const { return gathering && gathering->result; }
   [[nodiscard]] bool has_commands() const { return !tasks.empty() || reader.buffered_bytes() > 0; }
   [[nodiscard]] std::string_view no_leader() const { return was_served ? kNoLeader : kLoading; }
-  // Otherwise it gets only the events of a Sentinel, and the cluster doesn't know its subscriptions.
+  // True if the client can receive published messages. Other clients get only Sentinel events, and the
+  // cluster doesn't record their subscriptions.
   [[nodiscard]] bool gets_messages() const { return session.is_known() && !is_at_sentinel_port; }
   [[nodiscard]] ReplyWriter out() { return {output, session.protocol}; }
 
-  ConnectionTable::Place& place;  // its output is `long_output`, and what the port has not sent yet
+  // Its entry in the table, whose `output` counts `long_output` and unsent socket data.
+  ConnectionTable::Place& place;
   RequestReader reader;
   Session session;
   activity::Client client;  // it has a ledger while the session is known
-  // The time and the applied entry at which its token was last found valid. One check covers a pipeline.
+  // The time and the applied log index at which the client's token was last found valid. One check covers a
+  // whole pipeline.
   std::optional<std::pair<Instant, Index>> confirmed;
   bool is_at_sentinel_port = false;
   bool needs_no_password = false;
@@ -134,25 +138,25 @@ struct Connection {
   std::string output;
   std::unique_ptr<LongOutput> long_output;
   Transaction transaction;
-  std::deque<Task> tasks;                    // understood, but not begun
-  std::vector<Task> group;                   // the core works on them
-  std::unique_ptr<UnitPieces> pieces;        // of its only task, while the core works on one of them
-  size_t last_group_size = 0;                // the next one is probably as large
-  Instant repeats_since = Instant::never();  // its group, without any effect
-  int short_entries = 0;                     // in a row, that have stopped before the last command
-  Work uncharged = 0;                        // of its answered commands, for one Gateway::charge()
+  std::deque<Task> tasks;                    // parsed, but not started
+  std::vector<Task> group;                   // the tasks of the request that is in flight
+  std::unique_ptr<UnitPieces> pieces;        // chunks of a staged task, while they are sent
+  size_t last_group_size = 0;                // to reserve capacity for the next group
+  Instant repeats_since = Instant::never();  // since when the group is retried without progress
+  int short_entries = 0;                     // consecutive log entries that didn't finish the group
+  Work uncharged = 0;                        // work of answered commands, for the next Gateway::charge()
 
   std::vector<Watched> watched;
   size_t watched_bytes = 0;
   std::shared_ptr<WatchSet> watch_set;  // has the keys of `watched`
   std::optional<Blocked> blocked;
-  std::vector<Waiter> undelivered;                              // the output has what was popped for them
-  std::set<std::pair<ChannelKind, std::string>> subscriptions;  // that it was told of
-  size_t shard_channels = 0;                                    // among them
-  size_t subscription_bytes = 0;                                // also of those that aren't confirmed
+  std::vector<Waiter> undelivered;  // blocking pops whose replies are not sent yet
+  std::set<std::pair<ChannelKind, std::string>> subscriptions;  // those that were confirmed to the client
+  size_t shard_channels = 0;      // how many of `subscriptions` are shard channels
+  size_t subscription_bytes = 0;  // including unconfirmed subscriptions
   std::optional<Subscribing> subscribing;
   bool has_published = false;
-  bool has_waited = false;  // for the messages before its next command
+  bool has_waited = false;  // the messages queued before its next command are delivered
   bool is_overrun = false;  // it has missed a message, since it reads too slowly
   std::unique_ptr<Listing> listing;
   std::unique_ptr<CursorLookup> lookup;
@@ -162,16 +166,16 @@ struct Connection {
   // Clients repeat a whole pipeline if one command is refused with such an error. So everything that was
   // sent with it is refused too, or it would be done twice. Empty: nothing is refused.
   std::string_view refusal;
-  bool is_busy = false;  // there is a group
+  bool is_busy = false;  // `group` is in flight
   bool is_held = false;  // its next command waits for a later turn
   bool is_paused = false;
   bool is_touched = false;
   bool input_ended = false;
   bool is_killed = false;  // it is closed without the rest of its output
-  bool closes = false;     // once the output is written
+  bool closes = false;     // close the connection once the output is written
 };
 
-// In which the client's commands run on this node.
+// The context for running the client's commands locally on this node.
 [[nodiscard]] inline Context context_of(const Gateway& gateway, const Connection& client, Now now) {
   const Session& session = client.session;
   return {.application = session.first_namespace,

@@ -2,7 +2,7 @@
 // group, as blocked pops have in that of their key (waits.cpp).
 //
 // Many consumers poll instead. A poll that finds nothing changes nothing, so it is answered as a read,
-// without an entry of the log. One that waits only briefly takes no place for the same reason.
+// without a log entry. For the same reason, a consumer with a short timeout doesn't join the queue.
 #include "io/services/redis/consumers.h"
 
 #include <algorithm>
@@ -71,8 +71,8 @@ void Waits::enlist_consumer(ConnId conn, Connection& client) {
     interests_[{client.session.ns(), key}].groups[*blocked.group].blocked.emplace(blocked.ticket, conn);
 }
 
-// Those whose turn it is try again. The others send nothing, unless they have waited too long for a client of
-// another node.
+// Chooses the blocked consumers that retry now, because it is their turn. The others keep waiting, unless a
+// client of another node has held up the queue for too long.
 void Waits::choose_consumers(const KeyName& name, const std::string& group, Consumers& waiting,
                              size_t entries, std::vector<std::pair<ConnId, bool>>& chosen, Now now) {
   const std::optional<Stall> stall = std::exchange(waiting.stall, std::nullopt);
@@ -121,7 +121,7 @@ void Waits::offer_to_consumers(const KeyName& name, Now now) {
       until = std::min(until, waiting.stall->until);
     }
     if (entries) continue;
-    // A command that is under way gets the error from its entry.
+    // A command that is in flight gets the error from its own log entry.
     for (const auto& [ticket, conn] : waiting.blocked) {
       if (!clients_.at(conn).is_busy) ended.push_back(conn);
     }

@@ -14,10 +14,10 @@ namespace {
 constexpr std::string_view kUnknownName = "unknown";
 constexpr std::string_view kConfigName = "config";
 
-// What follows the command's name. A transaction has the words of all its commands.
+// The arguments for the slow log, without the command's name. For a transaction, it lists all its commands.
 std::vector<std::string> slow_arguments(const Task& task) {
-  // The words of a command that the node answers itself may have a password. After a SELECT, those of a
-  // transaction are for readers of another database.
+  // Omit the arguments of a command that the node answers itself, since they may contain a password. Also
+  // omit a transaction with SELECT, whose later commands belong to another database.
   if (task.info == nullptr || task.selects || (task.own != nullptr && !task.unit.is_transaction)) return {};
   std::vector<std::string_view> all = views_of(task.words);
   Unpacker commands(task.unit.commands.view());

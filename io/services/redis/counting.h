@@ -18,7 +18,8 @@ class CommandCounter {
 
   // The time of the event that is being served.
   void set_time(Now now) { now_ = now; }
-  // The command's reply begins at this position of the output, and is removed if the client wants none.
+  // Counts a finished command. Its reply begins at offset `reply_at` of the output, and is removed if CLIENT
+  // REPLY has turned replies off.
   void count(Connection& connection, const Task& task, size_t reply_at, const Cost& cost = {});
 
  private:
@@ -27,7 +28,8 @@ class CommandCounter {
   activity::Activity& activity_;
   Metrics& metrics_;
   Now now_;
-  // Places in Metrics::redis_commands, by the address of a command's name, which is found much faster.
+  // Caches pointers into Metrics::redis_commands (successes, failures). The key is the address of the
+  // command's name, which is much faster to look up than the text.
   std::unordered_map<const char*, std::array<uint64_t*, 2>> command_counts_;
 };
 

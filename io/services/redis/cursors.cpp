@@ -1,6 +1,6 @@
-// Finds the place of a cursor that another node has returned (core/state/redis/scans.h). The node that has
-// returned it remembers the place even if the cursor's key is gone, so all nodes are asked first. If none of
-// them knows it, for example after a failover, this node searches its keys in steps.
+// Finds the position of a SCAN cursor that another node has returned (core/state/redis/scans.h). That node
+// remembers the position even if the cursor's key was deleted, so all nodes are asked first. If none of them
+// knows it, for example after a failover, this node searches its keys in steps.
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,7 +14,8 @@
 namespace patronus::redis {
 namespace {
 
-// Before the key in a report, which is empty at the beginning of a database.
+// Precedes the key in a report. It distinguishes the empty key, which is the start of a database, from an
+// empty report.
 constexpr char kPlaceMark = '>';
 
 std::string selected_namespace(const Connection& client) {

@@ -1,4 +1,5 @@
-// Commands that concern all nodes: how a connection waits for their reports, and this node's part of them.
+// Commands that concern all nodes, such as CLIENT LIST: waits for the reports of all nodes, and builds this
+// node's own report.
 #include <memory>
 #include <set>
 #include <string>

@@ -56,7 +56,8 @@ void Holder::send_notes(Now now) {
   submit(std::move(op), now);
 }
 
-// They don't wait for other writes: until the cluster knows of a delivery, a failure of this node repeats it.
+// These are sent at once. Until the cluster knows of a delivery, a failure of this node would deliver the
+// element twice.
 void Holder::send_ends(Now now) {
   std::vector<std::pair<Waiter, bool>> all = std::exchange(ends_, {});
   for (auto at = all.begin(); at != all.end();) {
@@ -108,7 +109,8 @@ void Holder::answered(RequestId ticket, const Answer& answer, Now now) {
   confirmed_ += op.subscriptions.size();
   if (result.outcome == Outcome::kOk) return;
   refused_ = confirmed_;
-  // Those that need no room were refused with the others. Later notes may replace them.
+  // Unsubscribes need no quota, but were refused along with the rest. Queue them again, unless a later update
+  // replaces them.
   for (const Subscription& subscription : op.subscriptions) {
     const auto is_same = [&](const Subscription& later) { return later.name == subscription.name; };
     if (subscription.clients == 0 && std::ranges::none_of(notes_, is_same)) notes_.push_back(subscription);

@@ -1,4 +1,5 @@
-// From the reads of clients and the changes of keys to the messages that make clients forget them.
+// Client tracking: records which keys clients have read, and sends invalidation messages when those keys
+// change.
 #include <algorithm>
 #include <optional>
 
@@ -11,14 +12,15 @@ namespace {
 
 constexpr std::string_view kInvalidationChannel = "__redis__:invalidate";
 
-// The keys and the backlog share the room of one cache.
+// The tracked keys and the backlog each get at most half of one cache's memory.
 size_t within_budget(size_t limit, const Gateway& gateway) {
   return std::clamp(gateway.cache_bytes_max() / 2, limits::kTrackingBytesMin, limit);
 }
 
 size_t backlog_bytes_of(std::string_view name) { return name.size() + limits::kTrackingOverheadBytes; }
 
-// Redis 7.0 tracks these instead of the keys that a script reads, so clients may rely on them.
+// The keys that scripts declare as arguments. Redis 7.0 tracks these instead of the keys that a script reads,
+// so clients may rely on that.
 std::vector<KeyRead> declared_keys(const Unit& unit) {
   std::vector<KeyRead> all;
   Unpacker commands(unit.commands.view());
@@ -54,7 +56,7 @@ void Tracker::note_reply(Connection& client, const Task& task, const Footprint& 
   const bool is_script = task.kind == TaskKind::kScript;
   // A long write doesn't list its reads, which may be millions.
   if (!is_read && !footprint.is_known) {
-    if (is_script || task.unit.is_transaction) tell(listener, {}, now);
+    if (is_script || task.unit.is_transaction) invalidate(listener, {}, now);
     return;
   }
   const uint64_t seen = is_read ? feed().last() : footprint.change_before;
@@ -69,18 +71,19 @@ void Tracker::remember(uint64_t number, const KeyRead& read, uint64_t seen, Now 
   Group& group = groups_.at(listener.group);
   listener.databases.set(read.database);
   // If the reply to a write comes in a later turn than its entry, the key may have changed in between.
-  if (seen < group.last_served) return tell(listener, {read.key}, now);
+  if (seen < group.last_served) return invalidate(listener, {read.key}, now);
   const size_t before = group.keys.bytes();
   const size_t others = key_bytes_ - before;
   group.keys.add(TrackedKeys::name_of(read.database, read.key), number, seen);
-  // An application may have as much as is left for the others. One that has more shrinks with each read.
+  // Fair share: an application may use at most as much memory as remains free for the others. An application
+  // above that share shrinks with each read.
   const size_t target = before - std::min(before, group.keys.bytes() - before);
   const size_t bytes_max = within_budget(limits::kTrackedKeysBytesMax, gateway_);
   while (2 * group.keys.bytes() + others > bytes_max && group.keys.bytes() > target) {
     gateway_.meter().add(limits::kRedisChangeWork);
     const TrackedKeys::Read victim = group.keys.next_victim();
     if (const auto reader = listeners_.find(victim->first.second); reader != listeners_.end())
-      tell(reader->second, {TrackedKeys::key_of(victim->first.first)}, now);
+      invalidate(reader->second, {TrackedKeys::key_of(victim->first.first)}, now);
     group.keys.erase(victim);
   }
   key_bytes_ = others + group.keys.bytes();
@@ -127,7 +130,7 @@ void Tracker::collapse(Group& group) {
 }
 
 void Tracker::serve(Now now) {
-  if (!listeners_.empty() && now.mono >= next_look_) look(now);
+  if (!listeners_.empty() && now.mono >= next_check_) check_listeners(now);
   budget_.renew();
   if ((due_.empty() && retired_.empty()) || budget_.is_spent()) return;
   const TurnBudget::Piece piece(budget_);
@@ -147,7 +150,7 @@ void Tracker::serve(Now now) {
 
 Instant Tracker::deadline() const {
   if (!due_.empty() || !retired_.empty()) return Instant{};
-  return listeners_.empty() ? Instant::never() : next_look_;
+  return listeners_.empty() ? Instant::never() : next_check_;
 }
 
 void Tracker::serve_group(Group& group, Now now) {
@@ -157,8 +160,8 @@ void Tracker::serve_group(Group& group, Now now) {
   for (; change != group.backlog.end() && !budget_.is_spent(); ++change) {
     if (change->name.empty()) {
       retire_keys(group);
-      for (const uint64_t number : group.listeners) tell(listeners_.at(number), {}, now);
-    } else if (tell_readers(group, *change, now)) {
+      for (const uint64_t number : group.listeners) invalidate(listeners_.at(number), {}, now);
+    } else if (notify_readers(group, *change, now)) {
       const std::string_view key = TrackedKeys::key_of(change->name);
       group.prefixes.for_each_match(
           key, gateway_.meter(), [&](std::string_view prefix, const auto& listeners) {
@@ -174,33 +177,33 @@ void Tracker::serve_group(Group& group, Now now) {
     group.backlog_bytes -= backlog_bytes_of(change->name);
     backlog_bytes_ -= backlog_bytes_of(change->name);
   }
-  for (auto& [prefix, batch] : batches) tell_batch(batch, now);
+  for (auto& [prefix, batch] : batches) notify_batch(batch, now);
   group.backlog.erase(group.backlog.begin(), change);
 }
 
-bool Tracker::tell_readers(Group& group, const Change& change, Now now) {
+bool Tracker::notify_readers(Group& group, const Change& change, Now now) {
   gateway_.meter().add(limits::kRedisFindWork + work_of_bytes(change.name.size()));
   for (auto read = group.keys.first_of(change.name);
        read != group.keys.end() && read->first.first == change.name;) {
     gateway_.meter().add(limits::kRedisFindWork);
     const auto reader = listeners_.find(read->first.second);
-    const bool is_there = reader != listeners_.end();
+    const bool exists = reader != listeners_.end();
     // After its own write the client may cache the value that it has written, so its read stays.
-    if (is_there && (change.number <= read->second || reader->second.skips(change))) {
+    if (exists && (change.number <= read->second || reader->second.skips(change))) {
       ++read;
       continue;
     }
-    if (is_there) tell(reader->second, {TrackedKeys::key_of(change.name)}, now);
+    if (exists) invalidate(reader->second, {TrackedKeys::key_of(change.name)}, now);
     key_bytes_ -= group.keys.bytes();
     read = group.keys.erase(read);
     key_bytes_ += group.keys.bytes();
-    // Any number of listeners that have ended may have read the key.
-    if (!is_there && budget_.is_spent()) return false;
+    // Check the budget here, since any number of removed listeners may have read the key.
+    if (!exists && budget_.is_spent()) return false;
   }
   return true;
 }
 
-void Tracker::tell_batch(Batch& batch, Now now) {
+void Tracker::notify_batch(Batch& batch, Now now) {
   const auto key_of = [](const Change* change) { return TrackedKeys::key_of(change->name); };
   std::ranges::sort(batch.changes, {}, key_of);
   Keys keys;
@@ -214,11 +217,11 @@ void Tracker::tell_batch(Batch& batch, Now now) {
       if (may_read && !is_repeated && change->number > listener.since && !listener.skips(*change))
         keys.push_back(key_of(change));
     }
-    if (!keys.empty()) tell(listener, keys, now);
+    if (!keys.empty()) invalidate(listener, keys, now);
   }
 }
 
-void Tracker::tell(Listener& listener, const Keys& keys, Now now) {
+void Tracker::invalidate(Listener& listener, const Keys& keys, Now now) {
   gateway_.meter().add(limits::kRedisDeliveryWork);
   if (listener.is_remote() || !keeps_rights(listener, now)) return;
   Connection& client = *listener.client;

@@ -1,5 +1,6 @@
-// KEYS, in steps, so that other clients are served in between. It lists the keys of one revision as long as
-// the namespace's history reaches back to it; otherwise, like a scan, at least those that exist all the time.
+// Runs KEYS in steps, so that other clients are served in between. The result is a snapshot of one revision,
+// as long as the namespace's history reaches back to it. Otherwise, like SCAN, it includes at least the keys
+// that exist for the whole time.
 #pragma once
 
 #include <cstddef>
@@ -29,8 +30,8 @@ class KeyListing {
   std::string pattern_;
   Index revision_;
   int64_t lease_ms_;
-  std::string next_;   // key to look at
-  std::string names_;  // as replies
+  std::string next_;   // the key at which the next step starts
+  std::string names_;  // the matches so far, encoded as RESP
   size_t count_ = 0;
 };
 

@@ -12,10 +12,10 @@
 namespace patronus::redis {
 namespace {
 
-size_t piece_bytes() { return reply_step_work() * limits::kRedisBytesPerWork; }
+size_t chunk_bytes() { return reply_step_work() * limits::kRedisBytesPerWork; }
 
-bool port_takes_piece(const Connection& client) {
-  return client.long_output->bytes > 0 && client.place.output - client.long_output->bytes < piece_bytes();
+bool socket_takes_chunk(const Connection& client) {
+  return client.long_output->bytes > 0 && client.place.output - client.long_output->bytes < chunk_bytes();
 }
 
 }  // namespace
@@ -45,7 +45,7 @@ void LongOutputs::end_reply(Connection& client) {
 
 void LongOutputs::queue(ConnId conn, Connection& client) {
   LongOutput& output = *client.long_output;
-  if ((output.reply || port_takes_piece(client)) && !std::exchange(output.is_queued, true))
+  if ((output.reply || socket_takes_chunk(client)) && !std::exchange(output.is_queued, true))
     queued_.add(client.place.application, conn);
 }
 
@@ -59,9 +59,10 @@ void LongOutputs::serve(Now now) {
     Connection& connection = *client;
     LongOutput& output = *connection.long_output;
     output.is_queued = false;
-    // However slowly the client reads, since its application's other long replies wait for this one.
+    // Keep writing even if the client reads slowly, since the application's other long replies wait for this
+    // one.
     if (output.reply) write_reply_step(connection, now);
-    if (port_takes_piece(connection)) send_piece(conn, connection);
+    if (socket_takes_chunk(connection)) send_chunk(conn, connection);
     if (output.reply || output.bytes > 0) {
       queue(conn, connection);
     } else {
@@ -75,7 +76,7 @@ void LongOutputs::write_reply_step(Connection& client, Now now) {
   LongReply& reply = *client.long_output->reply;
   Context context = context_of(gateway_, client, now);
   context.step_work = reply_step_work();
-  // A step ends after the element that exceeds its work, and each element must get out.
+  // No work limit: a step must be able to write an element of any size.
   context.work_max = UINT64_MAX;
   Overlay keys(&gateway_.store().kv());
   std::string bytes;
@@ -89,12 +90,12 @@ void LongOutputs::write_reply_step(Connection& client, Now now) {
   end_reply(client);
 }
 
-void LongOutputs::send_piece(ConnId conn, Connection& client) {
+void LongOutputs::send_chunk(ConnId conn, Connection& client) {
   LongOutput& output = *client.long_output;
   std::string& first = output.pieces.front();
   // A step's piece is a little larger than piece_bytes(), and needs no copy.
-  const bool is_whole = output.sent_of_first == 0 && first.size() <= 2 * piece_bytes();
-  std::string bytes = is_whole ? std::exchange(first, {}) : first.substr(output.sent_of_first, piece_bytes());
+  const bool is_whole = output.sent_of_first == 0 && first.size() <= 2 * chunk_bytes();
+  std::string bytes = is_whole ? std::exchange(first, {}) : first.substr(output.sent_of_first, chunk_bytes());
   const size_t size = bytes.size();
   output.sent_of_first += size;
   if (output.sent_of_first >= first.size()) {

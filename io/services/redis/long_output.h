@@ -34,24 +34,24 @@ class LongOutputs {
         counter_(parts.counter),
         resumed_(parts.resumed) {}
 
-  // To the connection's long output, which this may begin.
+  // Appends a chunk to the connection's long output, and creates that if necessary.
   void add_piece(Connection& client, std::string&& bytes);
-  // The reads that wait for the application's long reply; null if it has none under way. It has one at a
-  // time, since each keeps an old copy of its value.
+  // The reads that wait for the application's long reply; null if none is in progress. An application has
+  // only one long reply at a time, since each keeps an old copy of its value in memory.
   [[nodiscard]] std::vector<PostponedReads::Read>* waiting_reads(std::string_view application) {
     const auto found = replies_.find(application);
     return found == replies_.end() ? nullptr : &found->second;
   }
   void begin_reply(Connection& client, Task&& task, Ran&& ran);
   void end_reply(Connection& client);
-  // Queues it for serve(), if there is something to do.
+  // Queues the connection for serve(), if it has a reply to write or a chunk that the socket can take.
   void queue(ConnId conn, Connection& client);
   void serve(Now now);
   [[nodiscard]] bool has_queued() const { return !queued_.empty(); }
 
  private:
   void write_reply_step(Connection& client, Now now);
-  void send_piece(ConnId conn, Connection& client);
+  void send_chunk(ConnId conn, Connection& client);
 
   Gateway& gateway_;
   Ports& ports_;

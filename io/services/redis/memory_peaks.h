@@ -21,7 +21,7 @@ class MemoryPeaks {
   // Samples the quota in which this namespace counts.
   void sample(const StateView& store, std::string_view ns);
 
-  // These include the present use.
+  // These sample the current use, and return the peak in bytes.
   size_t of_cluster(const StateView& store);
   size_t of_budget(const StateView& store, const Budget& budget);
 

@@ -16,7 +16,7 @@ namespace {
 
 constexpr activity::ArgumentLimits kMonitorArguments{128, limits::kKiB, 8 * limits::kKiB};
 
-// As Redis quotes it.
+// Appends a space and the argument, quoted and escaped as Redis does.
 void append_quoted(std::string& line, std::string_view word) {
   constexpr std::string_view kEscaped = "\\\"\n\r\t\a\b";
   constexpr std::string_view kLetters = "\\\"nrtab";
@@ -36,7 +36,7 @@ void append_quoted(std::string& line, std::string_view word) {
 
 std::string monitor_line(const Connection& connection, Words args, bool is_secret, int64_t database,
                          int64_t wall_ms) {
-  // Redis has microseconds.
+  // Redis prints microseconds, so pad the milliseconds with zeros.
   std::string line = std::to_string(wall_ms / 1'000) + "." +
                      std::to_string(1'000 + wall_ms % 1'000).substr(1) + "000 [" + std::to_string(database) +
                      " " + connection.client.address.text() + "]";
@@ -62,7 +62,7 @@ void Monitoring::tap(const Connection& connection, const Task& task, Words args,
   const size_t bytes = sizeof(line) + line.ns.size() + line.text.size();
   gateway_.meter().add(taps->second.size() * limits::kRedisChangeWork + line.text.size() / 2);
   for (auto& [node, tap] : taps->second) {
-    // An application may have as much as is left for the others.
+    // Fair share: an application may use at most as much memory as remains free for the others.
     tap.has_lost_lines = tap.has_lost_lines || tap.bytes + bytes > limits::kRedisTapBytesMax ||
                          tap.bytes + tapped_bytes_ > limits::kRedisTapsBytesMax;
     if (tap.has_lost_lines) continue;
@@ -82,7 +82,7 @@ void Monitoring::drain_tap(const std::string& application, const NodeId& asker, 
 
 void Monitoring::begin(ConnId conn, Connection& connection, const Task& task) {
   const size_t reply_at = connection.output.size();
-  // Redis ignores a second one too.
+  // Like Redis, ignore a repeated MONITOR.
   if (connection.is_monitor) return;
   Monitors& monitors = monitors_[connection.client.ledger()->name];
   if (monitors.all.size() == limits::kRedisMonitorsMax) {
@@ -93,7 +93,7 @@ void Monitoring::begin(ConnId conn, Connection& connection, const Task& task) {
   connection.is_monitor = true;
   connection.gathering = std::make_unique<Gathering>(Gathering{task});
   monitors.all[conn] = monitors.polls + 1;
-  next_look_ = Instant{};
+  next_poll_ = Instant{};
 }
 
 void Monitoring::end(ConnId conn, Connection& connection) {
@@ -102,7 +102,7 @@ void Monitoring::end(ConnId conn, Connection& connection) {
 }
 
 void Monitoring::serve(Now now) {
-  next_look_ = now.mono + limits::kRedisMonitorInterval;
+  next_poll_ = now.mono + limits::kRedisMonitorInterval;
   for (auto& [application, taps] : taps_) {
     std::erase_if(taps, [&](const auto& entry) {
       if (entry.second.until <= now.mono) tapped_bytes_ -= entry.second.bytes;

@@ -1,5 +1,6 @@
-// MONITOR. A node with monitors asks all nodes again and again for the commands that the application has sent
-// them meanwhile. A node keeps these for each node that asks, in a tap, until the questions end.
+// Implements MONITOR. A node with monitoring clients polls all nodes for the commands that the application
+// has sent since the last poll. Each node buffers these commands in a tap, one for each polling node. A tap
+// expires when the polls stop.
 #pragma once
 
 #include <cstddef>
@@ -30,14 +31,14 @@ class Monitoring {
   // Call it at the deadline.
   void serve(Now now);
   [[nodiscard]] Instant deadline() const {
-    return monitors_.empty() && taps_.empty() ? Instant::never() : next_look_;
+    return monitors_.empty() && taps_.empty() ? Instant::never() : next_poll_;
   }
   [[nodiscard]] size_t bytes() const { return tapped_bytes_; }
 
  private:
-  // Those of one application.
+  // The monitoring clients of one application.
   struct Monitors {
-    std::map<ConnId, uint64_t> all;  // and the number of the first poll that began after each
+    std::map<ConnId, uint64_t> all;  // with the number of the first poll that began after its MONITOR
     uint64_t polls = 0;
     bool is_polling = false;
   };
@@ -59,7 +60,7 @@ class Monitoring {
   std::map<std::string, Monitors> monitors_;           // by application
   std::map<std::string, std::map<NodeId, Tap>> taps_;  // by application, and by the node that asks
   size_t tapped_bytes_ = 0;
-  Instant next_look_;
+  Instant next_poll_;
 };
 
 }  // namespace patronus::redis

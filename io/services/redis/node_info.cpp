@@ -25,7 +25,8 @@ bool may_read(const Asked& request, std::string_view ns) {
   return request.server.gateway.authorize(request.session.caller, Action::kRead, ns) == Permission::kGiven;
 }
 
-// Of the quota in which the selected database counts: its own, its application's, or the cluster's.
+// Memory statistics for the quota that applies to the selected database: its own, its application's, or the
+// cluster's.
 struct Memory {
   size_t used = 0;
   size_t peak = 0;
@@ -46,7 +47,7 @@ struct Memory {
   }
 };
 
-// At one node.
+// The caller's connection limit on one node.
 size_t clients_max(const Asked& request) {
   const Gateway& gateway = request.server.gateway;
   const Application* own =
@@ -60,7 +61,7 @@ std::string in_mebibytes(size_t bytes) {
   return std::to_string(bytes / limits::kMiB) + '.' + hundredths.substr(1) + 'M';
 }
 
-// The mean time to live is that of a sample.
+// avg_ttl is estimated from a sample of the keys.
 Fields keyspace_fields(const Asked& request) {
   constexpr size_t kSamples = 16;
   const Keys& keys = request.server.gateway.store().kv();
@@ -121,7 +122,7 @@ Fields stats_fields(const Asked& request, const activity::Gathered& all,
           {"patronus_missing_nodes", std::to_string(all.missing.size())}};
 }
 
-// Nodes don't tell commands that they refuse from those that fail.
+// Nodes count rejected commands as failed, so rejected_calls is always 0.
 Fields command_fields(const std::vector<activity::CommandCount>& commands) {
   Fields fields;
   for (const activity::CommandCount& counts : commands) {
@@ -147,12 +148,12 @@ bool wants_section(Words args, std::string_view section) {
   });
 }
 
-// Each confirmed write is on the disks of at least so many other nodes.
+// The minimum number of other nodes that have each acknowledged write on disk.
 int64_t confirming_nodes(const Asked& request) {
   return static_cast<int64_t>(voters_of(request.server.gateway.store()) / 2);
 }
 
-// Replies with an error and returns true unless the last word is a valid timeout.
+// Replies with an error and returns true unless the last argument is a valid timeout.
 bool refuse_bad_timeout(const Asked& request) {
   const std::optional<int64_t> timeout_ms = exact_number(request.words.back());
   if (timeout_ms >= 0) return false;
@@ -269,7 +270,7 @@ void get_settings(const Asked& request) {
   reply_fields(fields, request.out);
 }
 
-// To set notify-keyspace-events is a write, and doesn't come here.
+// CONFIG SET notify-keyspace-events is a write, and doesn't reach this handler.
 void refuse_setting(const Asked& request) {
   request.out.error("ERR Unknown option or number of arguments for CONFIG SET - '" +
                     std::string(request.words[2].substr(0, 128)) +

@@ -1,6 +1,7 @@
-// REDIRECT. If the target is at another node, that node gives it a proxy: a listener for all keys, or for the
-// client's prefixes. So the client's reads need no message between nodes, and the target misses nothing when
-// the client's node dies.
+// CLIENT TRACKING with REDIRECT. The source is the tracking client, and the target is the connection that
+// receives its invalidations. If the target is on another node, that node creates a proxy: a listener for all
+// keys, or for the source's prefixes. So the source's reads need no message between nodes, and the target
+// misses nothing when the source's node dies.
 #include <algorithm>
 #include <memory>
 
@@ -65,7 +66,7 @@ void Tracker::add_source(const Query& query, activity::RedisReport& report, Now 
   } else {
     for (const std::string_view prefix : prefixes) add_prefix(number, prefix);
   }
-  if (redirect.invalidates_all) tell(proxy, {}, now);
+  if (redirect.invalidates_all) invalidate(proxy, {}, now);
   report.targets = {target->session.id};
 }
 
@@ -87,7 +88,7 @@ void Tracker::answer(const Query& query, activity::RedisReport& report, Now now)
   }
 }
 
-// If the question is lost, the target only gets invalidations that it doesn't need.
+// If the request is lost, the target only gets invalidations that it doesn't need.
 void Tracker::leave_remote_target(const Connection& source, Now now) {
   (void)gatherer_.ask(
       {.topic = Topic::kRedisEndRedirect,
@@ -136,7 +137,7 @@ void Tracker::poll_targets(Now now) {
   }
 }
 
-// `asked` is sorted.
+// Handles the listeners whose targets no node has reported. `polled` has the target ids of the poll, sorted.
 void Tracker::follow_targets(const std::vector<uint64_t>& listeners, const std::vector<uint64_t>& polled,
                              const activity::Gathered& all) {
   gateway_.meter().add(listeners.size() * limits::kRedisChangeWork);
@@ -149,7 +150,7 @@ void Tracker::follow_targets(const std::vector<uint64_t>& listeners, const std::
     Connection& source = *listener->second.client;
     const uint64_t target = source.session.tracking.mode.redirect;
     if (found.contains(target) || !std::ranges::binary_search(polled, target)) continue;
-    // Version 2 has no message for this. Its clients know only that a Redis which dies ends both connections.
+    // RESP2 has no message for a broken redirect. Close the connection, as a Redis server that dies would.
     source.session.protocol == 2 ? disconnect(listener->second) : break_redirect(source);
   }
 }

@@ -16,7 +16,7 @@ namespace {
 
 std::string in_two_words(const Address& address) { return address.host + " " + std::to_string(address.port); }
 
-void tell_listener(Connection& client, std::string_view channel, const std::string& text) {
+void send_event(Connection& client, std::string_view channel, const std::string& text) {
   for (const auto& [kind, name] : client.subscriptions) {
     const bool is_pattern = kind == ChannelKind::kPattern;
     if (kind == ChannelKind::kShard || !(client.is_at_sentinel_port || is_sentinel_channel(name))) continue;
@@ -49,7 +49,7 @@ std::map<NodeId, Address> other_sentinels(const Gateway& gateway, bool at_sentin
   return others;
 }
 
-// A node that can't serve names no master, so that the client asks the next one.
+// A node that can't serve reports no master, so that the client asks the next Sentinel.
 std::optional<Master> master_for(const Asked& request) {
   const ServerView& server = request.server;
   if (server.own.is_at_sentinel_port) return common_master(server.gateway, server.now);
@@ -129,7 +129,7 @@ std::optional<Master> common_master(const Gateway& gateway, Now now) {
 }
 
 void FailoverNotices::serve(Now now) {
-  seen_.next_look = now.mono + limits::kRedisFailoverLook;
+  seen_.next_check = now.mono + limits::kRedisFailoverLook;
   if (!gateway_.vouches(now) || gateway_.is_draining() || gateway_.leader().empty()) return;
   if (const std::optional<Master> master = common_master(gateway_, now)) {
     const std::optional<Master> earlier = std::exchange(seen_.master, master);
@@ -139,7 +139,7 @@ void FailoverNotices::serve(Now now) {
   // A client of the Redis port may use any node as its master, so the loss of each one is a failover.
   std::map<NodeId, Address> heard = other_sentinels(gateway_, false);
   std::erase_if(heard, [&](const auto& other) { return gateway_.is_silent(other.first, now); });
-  // One look is not enough, since a new leader has heard nobody at first.
+  // A node must be missing in two checks in a row, since a new leader hasn't heard from any node at first.
   const auto earlier = std::exchange(seen_.heard_before, std::exchange(seen_.heard, heard));
   for (const auto& [id, address] : earlier) {
     if (!heard.contains(id) && !seen_.heard_before.contains(id))
@@ -152,14 +152,14 @@ void FailoverNotices::announce_switch(bool at_sentinel_port, const Address& from
     Connection& client = clients_.at(conn);
     if (client.is_at_sentinel_port != at_sentinel_port) continue;
     gateway_.meter().add(limits::kRedisDeliveryWork + client.subscriptions.size() * limits::kRedisFindWork);
-    const auto tell = [&](std::string_view name) {
+    const auto announce = [&](std::string_view name) {
       const std::string old = std::string(name) + " " + in_two_words(from);
       // A leader that has handed over is not down.
-      if (!at_sentinel_port) tell_listener(client, "+sdown", "master " + old);
-      tell_listener(client, "+switch-master", old + " " + in_two_words(to));
+      if (!at_sentinel_port) send_event(client, "+sdown", "master " + old);
+      send_event(client, "+switch-master", old + " " + in_two_words(to));
     };
-    client.session.master.empty() ? void(std::ranges::for_each(kMasterNames, tell))
-                                  : tell(client.session.master);
+    client.session.master.empty() ? void(std::ranges::for_each(kMasterNames, announce))
+                                  : announce(client.session.master);
     clients_.touch(client);
   }
 }

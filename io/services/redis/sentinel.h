@@ -1,5 +1,5 @@
-// Discovery for clients of Redis Sentinel. At its Redis port, each node names itself as the master. At the
-// Sentinel ports (sentinel_port.h), all nodes name the same one, as real Sentinels do.
+// Discovery for Redis Sentinel clients. On its Redis port, each node reports itself as the master. On the
+// Sentinel ports (sentinel_port.h), all nodes report the same master, as real Sentinels do.
 #pragma once
 
 #include <array>
@@ -40,17 +40,17 @@ class FailoverNotices {
   }
   // Call it at the deadline.
   void serve(Now now);
-  [[nodiscard]] Instant deadline() const { return listeners_.empty() ? Instant::never() : seen_.next_look; }
+  [[nodiscard]] Instant deadline() const { return listeners_.empty() ? Instant::never() : seen_.next_check; }
 
  private:
   struct Seen {
-    std::map<NodeId, Address> heard;  // at the last look
+    std::map<NodeId, Address> heard;  // the other nodes that were online at the last check
     std::map<NodeId, Address> heard_before;
-    std::optional<Master> master;  // that the Sentinel port has named at the last look
-    Instant next_look;
+    std::optional<Master> master;  // what the Sentinel port reported at the last check
+    Instant next_check;
   };
 
-  // To the listeners at the Sentinel port, or to those at the Redis port.
+  // Sends +switch-master to the listeners on the Sentinel port, or to those on the Redis port.
   void announce_switch(bool at_sentinel_port, const Address& from, const Address& to);
 
   Gateway& gateway_;

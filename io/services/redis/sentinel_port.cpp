@@ -29,7 +29,7 @@ void answer_ping(const Asked& request) {
   request.out.text(args.size() == 2 ? args[1] : "");
 }
 
-// Anybody may ask, so it tells nothing about applications or about the node's release.
+// This needs no login, so it reveals nothing about applications or the node's release.
 void answer_sentinel_info(const Asked& request) {
   const Gateway& gateway = request.server.gateway;
   Fields masters{{"sentinel_masters", "0"}};

@@ -7,7 +7,8 @@
 
 namespace patronus::redis {
 
-// Fills in an empty task. It never needs another node, except to check a password.
+// Parses a command on the Sentinel port into `task`, which must be empty. Such a task never needs another
+// node, except to check a password.
 void understand_as_sentinel(Words args, Connection& client, Task& task);
 
 }  // namespace patronus::redis

@@ -1,4 +1,4 @@
-// From a client's words to a task; and the tasks that need no other node.
+// Turns a client's commands into tasks, and runs the tasks that need no other node.
 #include <algorithm>
 #include <span>
 #include <utility>
@@ -13,7 +13,8 @@
 namespace patronus::redis {
 namespace {
 
-// Clients of a Sentinel introduce themselves, ask, and listen for a failover, often without a login.
+// True for the commands that Sentinel clients send without a login: they name themselves, ask for the master,
+// and subscribe to failover events.
 bool is_for_sentinel(const Task& task, const Connection& connection, Words args) {
   if (task.is(Handling::kSubscribe)) return std::ranges::all_of(args.subspan(1), is_sentinel_channel);
   if (task.info->name == "client")
@@ -316,7 +317,7 @@ void Server::join_application(Conn& connection) {
 
 void Server::observe(Conn& connection, const Task& task, Words args, int64_t database, Now now) {
   activity::Ledger& ledger = *connection.client.ledger();
-  // EVAL and its kin have the number of their keys before the first one.
+  // EVAL and its variants have the number of keys before the first key.
   const bool is_script = task.info->has(kRunsScripts) && args.size() > 3 && args[2] != "0";
   const size_t key_at = is_script ? 3 : static_cast<size_t>(task.info->keys.first);
   if (key_at > 0 && key_at < args.size() && ledger.keys.wants_sample())

@@ -18,7 +18,7 @@ namespace patronus::redis {
 
 class TrackedKeys {
  public:
-  // By name and listener: the latest change that the listener's reply has seen.
+  // Maps a key's name and a listener to the number of the latest change that the listener's read has seen.
   using Reads = std::map<std::pair<std::string, uint64_t>, uint64_t>;
   using Read = Reads::const_iterator;
 
@@ -36,7 +36,7 @@ class TrackedKeys {
     bytes_ += bytes_of(read);
     keys_ += is_only(read) ? 1U : 0U;
   }
-  // Returns the next one.
+  // Returns the read that follows the erased one.
   Read erase(Read read) {
     bytes_ -= bytes_of(read);
     keys_ -= is_only(read) ? 1U : 0U;
@@ -45,14 +45,15 @@ class TrackedKeys {
   // The reads of the key begin here, if it has any.
   [[nodiscard]] Read first_of(const std::string& name) const { return reads_.lower_bound({name, 0}); }
   [[nodiscard]] Read end() const { return reads_.end(); }
-  // Goes round all reads, so that a full table doesn't always lose the same ones. It must not be empty.
+  // Chooses a read to evict, round robin, so that a full table doesn't always lose the same reads. The table
+  // must not be empty.
   [[nodiscard]] Read next_victim() {
     auto read = reads_.upper_bound(last_victim_);
     if (read == reads_.end()) read = reads_.begin();
     last_victim_ = read->first;
     return read;
   }
-  // The caller can free them in steps.
+  // Empties the table and returns its reads, so that the caller can free them in steps.
   [[nodiscard]] Reads take_all() {
     keys_ = bytes_ = 0;
     return std::exchange(reads_, {});
@@ -101,7 +102,7 @@ class TrackedPrefixes {
     listeners_.erase(at);
     if (--lengths_.at(prefix.size()) == 0) lengths_.erase(prefix.size());
   }
-  // Calls `visit` with each prefix of the key that has listeners, and with them.
+  // Calls `visit(prefix, listeners)` for each registered prefix of the key.
   void for_each_match(std::string_view key, WorkMeter& meter, const auto& visit) const {
     for (auto length = lengths_.begin(); length != lengths_.end() && length->first <= key.size(); ++length) {
       meter.add(limits::kRedisFindWork + work_of_bytes(length->first));
@@ -115,7 +116,7 @@ class TrackedPrefixes {
 
  private:
   std::map<std::string, Listeners, std::less<>> listeners_;
-  std::map<size_t, size_t> lengths_;  // how many prefixes have each
+  std::map<size_t, size_t> lengths_;  // the number of prefixes of each length
   size_t bytes_ = 0;
 };
 

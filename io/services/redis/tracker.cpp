@@ -1,4 +1,4 @@
-// Listeners: how they begin and end, and whether their clients may stay.
+// Creates and removes listeners, and checks that their clients keep their permissions.
 #include "io/services/redis/tracker.h"
 
 #include <algorithm>
@@ -51,7 +51,7 @@ bool Tracker::has_space_for(const Connection& client, Words prefixes) const {
   for (const std::string_view prefix : prefixes) more += TrackedPrefixes::bytes_of(prefix);
   const auto group = groups_.find(client.session.first_namespace);
   const size_t own = group == groups_.end() ? 0 : group->second.prefixes.bytes();
-  // An application may have as much as is left for the others.
+  // Fair share: an application may use at most as much memory as remains free for the others.
   return more == 0 || own + prefix_bytes_ + 2 * more <= limits::kTrackedPrefixesBytesMax;
 }
 
@@ -86,7 +86,7 @@ void Tracker::turn_on(uint64_t client, const TrackingMode& mode, Words prefixes,
   Listener& listener = listeners_.at(tracking.listener);
   tracking.prefixes = listener.prefixes;
   // This node doesn't know what the client has read meanwhile.
-  if (was_remote) tell(listener, {}, now);
+  if (was_remote) invalidate(listener, {}, now);
 }
 
 void Tracker::turn_off(uint64_t client, Now now) {
@@ -102,8 +102,8 @@ void Tracker::reset(Connection& client, Now now) {
   end_listener(client.session.tracking.proxy);
 }
 
-// A target at another node isn't told. It goes on getting invalidations, since its program may keep the cache
-// and only replace this connection.
+// A redirect target on another node is not notified. It keeps getting invalidations, since its program may
+// keep the cache and only replace this connection.
 void Tracker::remove(Connection& client) {
   end_listener(client.session.tracking.listener);
   end_listener(client.session.tracking.proxy);
@@ -132,7 +132,8 @@ Tracker::Databases Tracker::readable(const Connection& client, Now now) {
   return known->second;
 }
 
-// A client that stayed without a right could get it back, and would not know what it has missed.
+// A client that has lost a permission is disconnected. Otherwise it could regain the permission without
+// knowing which invalidations it has missed.
 bool Tracker::keeps_rights(Listener& listener, Now now) {
   const Databases present = readable(*listener.client, now);
   // The target's node has only checked that the target may read what the client could read at that time.
@@ -156,8 +157,8 @@ void Tracker::disconnect(Listener& listener) {
   touch_(*target->second);
 }
 
-void Tracker::look(Now now) {
-  next_look_ = now.mono + limits::kTrackingLook;
+void Tracker::check_listeners(Now now) {
+  next_check_ = now.mono + limits::kTrackingLook;
   gateway_.meter().add(listeners_.size() * limits::kRedisFindWork);
   const bool is_cut_off = !gateway_.vouches(now) && !MUTANT(kTrackWhileCutOff);
   for (auto& [number, listener] : listeners_)

@@ -1,4 +1,9 @@
-// Tells the clients that cache keys when these change. core/state/redis/README.md has the design.
+// Client-side caching (CLIENT TRACKING): notifies clients when keys that they cache change.
+// core/state/redis/README.md has the design.
+//
+// A listener receives invalidations, either for a tracking client or as a proxy for clients of other nodes
+// that redirect to a connection here. A group is the listeners that use the same 16 databases. Its backlog
+// has the key changes that it hasn't processed yet. A turn is one iteration of the event loop.
 #pragma once
 
 #include <bitset>
@@ -36,23 +41,25 @@ class Tracker {
   Tracker(const Tracker&) = delete;
   Tracker& operator=(const Tracker&) = delete;
 
-  // tracker.cpp: listeners. It knows all connections, since any can become the target of a redirection.
+  // tracker.cpp: listeners. The tracker knows all connections, since any of them can become a redirect
+  // target.
   void add(Connection& client) { clients_.emplace(client.session.id, &client); }
   void remove(Connection& client);
   // For RESET: the client tracks no more, and is no target for other nodes.
   void reset(Connection& client, Now now);
   [[nodiscard]] bool may_read_any(const Connection& client, Now now) { return readable(client, now).any(); }
   [[nodiscard]] bool has_space_for(const Connection& client, Words prefixes) const;
-  // The prefixes come in addition to those that the client has.
+  // Enables tracking. The prefixes are added to those that the client already has.
   void turn_on(uint64_t client, const TrackingMode& mode, Words prefixes, Now now);
   void turn_off(uint64_t client, Now now);
-  // Adds the figures of INFO for the databases that begin with this namespace.
+  // Adds the tracking statistics for INFO. `first_namespace` is the namespace of database 0.
   void report(const std::string& first_namespace, activity::RedisReport& report) const;
 
   // invalidations.cpp
-  // The output of a client that tracks ends with the reply to this task.
+  // Call it right after the reply to a tracking client's task is in the output. It records the keys that the
+  // task has read.
   void note_reply(Connection& client, const Task& task, const Footprint& footprint, Now now);
-  // The client has subscribed to a channel, so it can get invalidations in version 2 of the protocol.
+  // Call it when the client has subscribed to a channel, since it can then receive invalidations in RESP2.
   void note_subscriber(Connection& client);
   // True while the client's output must wait for the invalidations that its own writes have caused.
   [[nodiscard]] bool holds_back(const Connection& client) const;
@@ -64,15 +71,17 @@ class Tracker {
   [[nodiscard]] size_t bytes() const { return key_bytes_ + prefix_bytes_ + backlog_bytes_; }
 
   // redirects.cpp
-  // True if this node has a client with the id, and that may get the invalidations of `source`.
+  // True if this node has a client with this id that may receive the invalidations of `source`.
   [[nodiscard]] bool has_target(const Connection& source, uint64_t id, Now now);
-  // Asks the target's node to send it the invalidations of `source`. That node reports the target's id.
+  // Builds the query that asks the target's node to send it the invalidations of `source`. That node reports
+  // the target's id.
   [[nodiscard]] activity::Query redirect_query(const Connection& source, const TrackingMode& mode,
                                                Words prefixes, Now now);
-  // This node's part of the topics of redirections.
+  // Answers another node's query about redirects.
   void answer(const activity::Query& query, activity::RedisReport& report, Now now);
-  // Another node may have died with its targets.
-  void lost_link() { next_look_ = Instant{}; }
+  // Call it when a link to another node fails. That node may have had redirect targets, so they are checked
+  // at once.
+  void lost_link() { next_check_ = Instant{}; }
 
  private:
   using Databases = std::bitset<limits::kRedisDatabases>;
@@ -94,14 +103,16 @@ class Tracker {
     uint64_t last_served = 0;  // the latest change that has left the backlog
     bool is_queued = false;    // in due_
   };
-  // Somebody who is told of changes. Its reads stay in the table when it ends, until they are met there.
+  // A receiver of invalidations. When it is removed, its reads stay in Group::keys until a change or an
+  // eviction finds them.
   struct Listener {
     Connection* client = nullptr;
     std::string group;
     Databases databases;  // that the client could read at the last check
     uint64_t since = 0;   // the latest change before it began
     std::set<std::string> prefixes = {};
-    // For NOLOOP: by the last change of each of the client's writes, the change before its first.
+    // For NOLOOP: the change numbers of the client's own writes. It maps each write's last change to the
+    // change before its first.
     std::map<uint64_t, uint64_t> own_changes = {};
     uint64_t last_own_change = 0;
     bool is_proxy = false;
@@ -119,17 +130,18 @@ class Tracker {
   // tracker.cpp
   [[nodiscard]] KeyFeed& feed() const { return gateway_.store().change_log().feed(); }
   [[nodiscard]] uint64_t add_listener(Connection& client, Now now);
-  // Sets `number` to 0.
+  // Removes the listener, if there is one, and sets `number` to 0.
   void end_listener(uint64_t& number);
   void add_prefix(uint64_t listener, std::string_view prefix);
   void remove_prefixes(uint64_t listener);
   void retire_keys(Group& group);
   [[nodiscard]] Databases readable(const Connection& client, Now now);
-  // Otherwise the client is disconnected.
+  // Returns true if the client can still read its databases. Otherwise it disconnects the client.
   bool keeps_rights(Listener& listener, Now now);
-  // Also its target at this node, on whose connection a client learns that its cache is void.
+  // Closes the listener's connection, and that of its redirect target on this node. The client then knows
+  // that its cache is invalid.
   void disconnect(Listener& listener);
-  void look(Now now);
+  void check_listeners(Now now);
 
   // invalidations.cpp
   void remember(uint64_t number, const KeyRead& read, uint64_t seen, Now now);
@@ -137,10 +149,10 @@ class Tracker {
   void collapse(Group& group);
   void serve_group(Group& group, Now now);
   // Returns false if the turn has ended before all readers were told.
-  [[nodiscard]] bool tell_readers(Group& group, const Change& change, Now now);
-  void tell_batch(Batch& batch, Now now);
-  // Without keys, all keys are invalid.
-  void tell(Listener& listener, const Keys& keys, Now now);
+  [[nodiscard]] bool notify_readers(Group& group, const Change& change, Now now);
+  void notify_batch(Batch& batch, Now now);
+  // Sends an invalidation. An empty list invalidates all keys.
+  void invalidate(Listener& listener, const Keys& keys, Now now);
   void write(Connection& to, bool is_redirected, const Keys& keys);
   void free_retired();
 
@@ -161,22 +173,23 @@ class Tracker {
   std::map<uint64_t, Listener> listeners_;
   uint64_t last_listener_ = 0;
   std::map<std::string, Group, std::less<>> groups_;  // by the namespace of database 0
-  // By namespace: the groups that have it, and as which database. shop-1 may be in two.
+  // Maps a namespace to each group that uses it, and to its database number there. For example, shop-1 is
+  // database 1 of shop and database 0 of shop-1.
   std::multimap<std::string, std::pair<std::string, uint8_t>> databases_;
   std::deque<std::string> due_;              // groups with a backlog
   std::vector<TrackedKeys::Reads> retired_;  // none is empty
-  // Of all groups.
+  // Memory use, summed over all groups.
   size_t key_bytes_ = 0;
   size_t prefix_bytes_ = 0;
   size_t backlog_bytes_ = 0;
-  uint64_t last_taken_ = 0;  // from the feed
+  uint64_t last_taken_ = 0;  // number of the last change taken from the feed
   TurnBudget budget_{gateway_.meter()};
-  size_t woken_ = 0;  // connections that have got output for an invalidation, and aren't paid for
-  // By token, valid at this time and this applied entry.
+  size_t woken_ = 0;  // connections with new invalidations, whose socket work isn't counted yet
+  // Caches the readable databases of each token. It is valid for the time and log index in `rights_at_`.
   std::map<std::string, Databases> rights_;
   std::pair<Instant, Index> rights_at_;
-  Instant next_look_;
-  std::set<std::string> polling_;  // applications
+  Instant next_check_;
+  std::set<std::string> polling_;  // applications with a poll of targets in flight
 };
 
 }  // namespace patronus::redis

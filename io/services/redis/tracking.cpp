@@ -17,7 +17,7 @@
 namespace patronus::redis {
 namespace {
 
-// Frappe recognizes this text, and goes on without its cache.
+// The Frappe framework matches this exact text, and then runs without its cache.
 constexpr std::string_view kNoTarget = "ERR The client ID you want redirect to does not exist";
 constexpr std::string_view kTurnOffFirst =
     " before disabling tracking for this client, and then re-enabling it with a different mode.";

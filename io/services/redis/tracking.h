@@ -1,5 +1,4 @@
-// What a client that caches keys has chosen for its connection, and the subcommands of CLIENT by which it
-// does. tracker.h sends the invalidations.
+// The CLIENT TRACKING settings of one connection. tracker.h sends the invalidations.
 #pragma once
 
 #include <cstddef>
@@ -27,8 +26,8 @@ struct Tracking {
   std::set<std::string> prefixes = {};
   bool has_caching = false;  // CLIENT CACHING has come before the next command
   bool is_redirect_broken = false;
-  bool has_missed = false;  // an invalidation, since it had not subscribed yet
-  size_t unread_bytes = 0;  // of invalidations, at most
+  bool has_missed = false;  // an invalidation was dropped, since the client hadn't subscribed yet
+  size_t unread_bytes = 0;  // upper bound of the invalidation bytes that aren't sent yet
 
   [[nodiscard]] bool is_on() const { return listener != 0; }
   [[nodiscard]] bool has_listener() const { return listener != 0 || proxy != 0; }

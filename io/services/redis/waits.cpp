@@ -33,12 +33,13 @@ void Waits::block(ConnId conn, Connection& client, Task&& task, const UnitResult
     } else {
       for (const std::string& key : wait.keys)
         interests_[{ns, key}].blocked.emplace(client.blocked->ticket, conn);
-      // A reader holds nothing, but must learn when this node is cut off.
+      // A blocked reader stores nothing in the cluster. It needs a holder only to learn when this node is cut
+      // off.
       (void)holder_.id(now);
     }
   }
   if (now.mono >= client.blocked->until) return give_up(conn, client);
-  // Entries after that of the pop may be applied already.
+  // Log entries after the pop's own entry may be applied already, so check the keys again.
   if (!waiter && !client.blocked->group) return;
   for (const std::string& key : client.blocked->keys) to_offer_.emplace(ns, key);
 }
@@ -106,7 +107,7 @@ void Waits::wake_blocked(Now now) {
     late.push_back(at->second);
   for (const ConnId conn : late) {
     Connection& client = clients_.at(conn);
-    // One whose command is under way gives up when that has found nothing.
+    // A client whose command is in flight times out after that command has found nothing.
     if (!client.is_busy) give_up(conn, client);
   }
   for (const auto& [name, stall] : stalls_) {

@@ -45,16 +45,18 @@ class Waits {
 
  private:
   using KeyName = std::pair<std::string, std::string>;  // namespace and key
-  // An element waits for a client of another node.
+  // An element is available, but the client `first` of another node is ahead in the queue. After `until`, a
+  // local client may overtake it.
   struct Stall {
     Instant until;
     Waiter first;
   };
-  // Those of one group of a stream.
+  // The blocked consumers of one consumer group.
   struct Consumers {
     std::map<uint64_t, ConnId> blocked;  // in the order of arrival
     std::optional<Stall> stall;
   };
+  // This node's clients that are blocked on one key.
   struct Interest {
     std::map<uint64_t, ConnId> blocked;  // in the order of arrival
     std::map<std::string, Consumers> groups;
@@ -62,10 +64,11 @@ class Waits {
     [[nodiscard]] bool empty() const { return blocked.empty() && groups.empty(); }
   };
 
-  // Its time is over.
+  // Unblocks the client, and sends it Blocked::reply.
   void give_up(ConnId conn, Connection& client);
-  // Finds those that the entries since the last call concern.
+  // Adds to `to_offer_` the awaited keys that log entries have changed since the last call.
   void follow_changes();
+  // Retries the commands of the blocked clients whose turn it is to pop from this key.
   void offer(const KeyName& name, Now now);
 
   // consumers.cpp
@@ -82,9 +85,9 @@ class Waits {
   uint64_t last_ticket_ = 0;
   std::map<KeyName, Interest> interests_;
   ChangeFollower followed_;
-  std::set<KeyName> to_offer_;  // to those that are blocked
+  std::set<KeyName> to_offer_;  // keys that may have elements for blocked clients
   std::map<KeyName, Stall> stalls_;
-  std::set<std::pair<Instant, ConnId>> blocked_;  // by the end of their time
+  std::set<std::pair<Instant, ConnId>> blocked_;  // ordered by timeout
 };
 
 }  // namespace patronus::redis

@@ -41,7 +41,7 @@ void Server::take_key_changes(Now now) {
 void Server::check_watched(Task& task, Now now) {
   take_key_changes(now);
   if (!std::exchange(task.watch_set, nullptr)->has_changed()) return;
-  // No key has had this revision.
+  // No key has this revision, so the comparison fails and the transaction is aborted.
   const Watched changed{task.unit.watched.front().database, "", Index{UINT64_MAX}};
   task.unit = {.database = task.unit.database, .is_transaction = true, .watched = {changed}};
   task.kind = TaskKind::kRead;

@@ -12,7 +12,7 @@
 namespace patronus {
 namespace {
 
-// Of a name that its row has whole.
+// The longest field or member name that fits into a row name. A longer name is truncated.
 constexpr size_t kShortNameBytesMax = 400;
 
 // The name of the row of a field or member.
@@ -33,7 +33,7 @@ class ElementRow {
  private:
   static_assert(kElementHashBytes + kShortNameBytesMax + 2 * sizeof(uint64_t) == kElementNameBytesMax);
 
-  // So many of its highest bytes.
+  // Appends the `count` highest bytes of the number.
   void add(uint64_t number, size_t count) {
     for (size_t i = 0; i < count; ++i) bytes_[size_ + i] = static_cast<char>(number >> (56 - 8 * i));
     size_ += count;

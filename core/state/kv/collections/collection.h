@@ -33,10 +33,11 @@ namespace patronus {
 inline constexpr size_t kElementOverheadBytes = 32;
 inline constexpr size_t kElementHashBytes = 4;
 inline constexpr size_t kScoreBytes = 8;
-inline constexpr size_t kElementNameBytesMax = 420;  // of a row
-// From protocol::kLargeElements on. The largest value fits together with the name of its field.
+inline constexpr size_t kElementNameBytesMax = 420;  // the longest row name
+// The size limit of an element from protocol::kLargeElements on. It allows the largest value plus its field's
+// name.
 inline constexpr size_t kNamedElementBytesMax = limits::kRedisValueBytesMax + 4 * limits::kKiB;
-inline constexpr size_t kLargeElementBytesMax = kNamedElementBytesMax + 64;  // as it is stored
+inline constexpr size_t kLargeElementBytesMax = kNamedElementBytesMax + 64;  // including its encoding
 
 struct StreamId {
   uint64_t ms = 0;
@@ -49,45 +50,46 @@ inline constexpr int64_t kFieldTimeMax = 4 * limits::kStampMax;
 
 struct Collection;
 
-// KeyView::head, decoded.
+// The metadata that a collection's key stores instead of a value (KeyView::head, decoded).
 struct CollectionHead {
   uint64_t id = 0;
   uint64_t size = 0;
-  uint64_t bytes = 0;  // in the quota
-  uint64_t added = 0;  // fields of a hash, or entries of a stream, since it was created; a string's length
+  uint64_t bytes = 0;  // what the elements count in the quota
+  // The number of hash fields or stream entries that were ever added. For a long string: its length.
+  uint64_t added = 0;
   StreamId last = {};
   StreamId last_deleted = {};
-  // Of a hash with fields that expire (field_ends.h).
+  // Only for a hash with fields that expire. Their expiry times are relative to `epoch_ms` (field_ends.h).
   int64_t epoch_ms = 0;
-  int64_t first_time_ms = 0;  // 0: none does
+  int64_t first_time_ms = 0;  // the earliest expiry time; 0: no field expires
 
-  // Whether a key of this type can have it in a cluster of this version.
+  // True if this head is valid for a key of this type in a cluster of this version.
   [[nodiscard]] bool suits(ValueType type, protocol::Version version) const {
     return id != 0 && (first_time_ms == 0 || (type == ValueType::kHash && version >= protocol::kFieldExpiry));
   }
-  // Sets `first_time_ms`, and adds the index of the times to `bytes`.
+  // Sets `first_time_ms` from the hash, and adds the size of its expiry index to `bytes`.
   void note_field_times(const Collection& hash);
-  // All fields expire so much later.
+  // Postpones the expiry of all fields by `ms`.
   void delay_fields(int64_t ms);
 
   [[nodiscard]] std::string encoded() const;
-  // The id is 0 if the bytes are no head.
+  // Decodes a head. The id is 0 if the bytes are not a valid head.
   [[nodiscard]] static CollectionHead of(std::string_view bytes);
-  // The bytes must be a head, as those of any key in memory are.
+  // Decodes only the id, without validation. The heads of all keys in memory are valid.
   [[nodiscard]] static uint64_t id_of(std::string_view bytes);
 };
 
-// Copies are cheap.
+// The elements of one collection. Copies are cheap, since they share their tree nodes.
 struct Collection {
-  // A field or member, with what belongs to it.
+  // A field or member. Its payload is the field's encoded value, or the member's score.
   struct Named {
     std::string_view name;
     std::string_view payload;
   };
 
   Tree rows;
-  Tree by_score;  // of a sorted set: the keys are score and member. It follows from the rows
-  Tree by_end;    // of a hash: the keys are time and row of the fields that expire. It follows from them too
+  Tree by_score;  // index of a sorted set, derived from the rows; its keys are score + member
+  Tree by_end;    // index of a hash's expiring fields; its keys are expiry time + row name
 
   [[nodiscard]] size_t size() const { return rows.size(); }
   [[nodiscard]] bool empty() const { return rows.empty(); }
@@ -96,17 +98,17 @@ struct Collection {
   }
 
   [[nodiscard]] static Named named(const Tree::Entry& row);
-  // In by_score.
+  // The key of a member in `by_score`.
   [[nodiscard]] static std::string score_key(std::string_view score, std::string_view member);
   [[nodiscard]] Tree::Value find(std::string_view name) const;
-  // False, and nothing changes, if another name has the same row.
+  // Returns false and changes nothing if another long name has the same row name (a hash collision).
   [[nodiscard]] bool put(std::string_view name, std::string_view payload);
   bool erase(std::string_view name);
   // The row must exist.
   void erase_row(std::string_view row);
-  // How many fields have this time or an earlier one.
+  // The number of fields that expire at or before `time_ms`, which is relative to the head's epoch.
   [[nodiscard]] size_t ended_by(int64_t time_ms) const;
-  // Adds a row that was read. False if a collection of this type can't have it.
+  // Adds a row from a checkpoint, snapshot or dump. Returns false if it is invalid for this type.
   [[nodiscard]] bool add_row(ValueType type, const Tree::Entry& row, protocol::Version version);
 
  private:
@@ -115,11 +117,11 @@ struct Collection {
   void remove_end(std::string_view row);
 };
 
-// As Redis calls it.
+// The name that the Redis command TYPE returns.
 [[nodiscard]] std::string_view type_name(ValueType type);
 // Whether a cluster of this version can store such a value.
 [[nodiscard]] bool version_has_type(protocol::Version version, ValueType type);
-// A collection of another type ends with its last element.
+// True if the key may exist without elements. Other collections are deleted with their last element.
 [[nodiscard]] bool may_have_no_elements(ValueType type);
 
 }  // namespace patronus

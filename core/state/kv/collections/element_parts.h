@@ -1,6 +1,6 @@
-// An element that is too large for one row is whole in memory, and has several rows instead of its own. They
-// are among the other rows of its collection, one directly after the other, so whatever copies a collection's
-// rows needn't know of them. The name of such a row has, with the highest byte of each number first:
+// An element that is too large for one row is stored as several parts, each in its own row. In memory it
+// stays whole. The part rows are adjacent and lie among the collection's other rows, so code that copies rows
+// needs no special case. The name of a part's row has these fields (numbers are big-endian):
 //
 //   420 bytes  the element's name, filled up with zeros. So it is longer than any element's name
 //     2 bytes  the size of that name
@@ -18,37 +18,38 @@
 
 namespace patronus {
 
-// A larger value has parts of this size, and a last one with the rest.
+// The largest value that fits one row. A larger value is split into parts of this size, plus a remainder.
 [[nodiscard]] inline size_t element_row_bytes() {
   return CEILING(kElementRowBytes, limits::kElementBytesMax);
 }
 
 struct ElementPart {
-  std::string_view element;  // its name
+  std::string_view element;  // the element's row name
   size_t element_bytes = 0;
   size_t offset = 0;
 
-  // nullopt if no part has a row of this name.
+  // Parses the name of a part's row. nullopt if it is not a valid name.
   [[nodiscard]] static std::optional<ElementPart> of(std::string_view row_name);
-  // The first part of the element whose row comes after this name; nullopt if there is none.
+  // The element's first part whose row name is greater than `row_name`; nullopt if there is none.
   [[nodiscard]] static std::optional<ElementPart> after(std::string_view row_name, std::string_view element,
                                                         size_t element_bytes);
   [[nodiscard]] std::string row_name() const;
   [[nodiscard]] size_t size() const;
 };
 
-// Puts an element together while its rows are loaded.
+// Reassembles an element from its parts while rows are loaded.
 class PartJoiner {
  public:
-  // True if the element that was begun lacks parts.
+  // True if an element is incomplete, and more parts must follow.
   [[nodiscard]] bool is_waiting() const { return !bytes_.empty(); }
   // False if this isn't the next part. `row_key` is the whole key of the part's row.
   [[nodiscard]] bool add(std::string_view row_key, const ElementPart& part, std::string_view value);
-  // After the last part. The element's value is at the end of what it returns.
+  // Call it after the last part. The result is the common prefix of the row keys, followed by the element's
+  // value.
   [[nodiscard]] std::string take();
 
  private:
-  std::string bytes_;  // what the keys of the element's rows have in common, and then the parts
+  std::string bytes_;  // the common prefix of the row keys, then the parts so far
 };
 
 }  // namespace patronus

@@ -11,7 +11,8 @@ namespace patronus {
 namespace {
 
 constexpr size_t kElementPrefixBytes = 9;  // the kind and the id
-// Then a removal of garbage ends. It is as much as a command can add, so that no client can pile it up.
+// One call of reap() stops after this many bytes of large elements. That is as much as one command can add,
+// so garbage can't pile up.
 constexpr size_t kLargeReapedBytes = 2 * limits::kRedisValueBytesMax;
 
 // What a change of an element adds to the hash of the collection with this id.
@@ -23,8 +24,9 @@ uint64_t hash_difference(uint64_t id, std::string_view name, const Tree::Value& 
 
 bool has_one_row(const Tree::Value& value) { return value && value->size() <= element_row_bytes(); }
 
-// The name of the collection's first row after this one; empty if there is none. Rows are in the order of
-// their elements, except among names that differ only by zeros at their ends: there, parts come last.
+// The collection's first row name that is greater than `name`; empty if there is none. Rows have the order of
+// their elements, with one exception: among names that differ only in trailing zeros, the part rows come
+// last.
 std::string row_name_after(const Tree& rows, std::string_view name) {
   std::string from(name.substr(0, kElementNameBytesMax));
   from.erase(from.find_last_not_of('\0') + 1);

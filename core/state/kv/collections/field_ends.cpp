@@ -8,7 +8,8 @@
 namespace patronus {
 namespace {
 
-// Any other payload of a field begins with a number in its shortest form, which this is not.
+// Starts the payload of a field that expires. It is unambiguous: other payloads start with a varint in its
+// shortest form, and these two bytes are not one.
 constexpr std::string_view kTimedMark{"\x80\0", 2};
 
 }  // namespace
@@ -28,7 +29,7 @@ std::string field_end_key(int64_t time_ms, std::string_view row) {
   return row_name(static_cast<uint64_t>(time_ms)).append(row);
 }
 
-// A client can store any bytes with RESTORE.
+// The time is clamped, since a client can store any bytes with RESTORE.
 int64_t time_in_end_key(std::string_view key) {
   uint64_t time_ms = 0;
   for (const char byte : key.substr(0, kFieldTimeBytes)) time_ms = time_ms << 8U | static_cast<uint8_t>(byte);

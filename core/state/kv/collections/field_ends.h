@@ -1,8 +1,9 @@
 // When the fields of a hash expire, from protocol::kFieldExpiry on.
 //
-// The payload of such a field begins with a mark and its time. That counts from the epoch in the key's head,
-// so a restore moves the times of any number of fields by changing the head alone. The head also has the
-// earliest time, by which a namespace orders its hashes for removal (core/state/kv/expiry.cpp).
+// The payload of an expiring field begins with a marker and the expiry time. That time is relative to the
+// epoch in the key's head, so a restore shifts the times of all fields by changing only the head. The head
+// also stores the earliest time, by which a namespace sorts its hashes for removal
+// (core/state/kv/expiry.cpp).
 #pragma once
 
 #include <cstddef>
@@ -21,11 +22,12 @@ struct TimedPayload {
   std::string_view rest;
 
   [[nodiscard]] static TimedPayload of(std::string_view payload);
-  // What comes before `rest`; empty for 0.
+  // The marker and the encoded time that precede `rest`; empty if `time_ms` is 0.
   [[nodiscard]] static std::string prefix(int64_t time_ms);
 };
 
-// The key in Collection::by_end. Without a row's name, it is less than all keys with this time.
+// A field's key in Collection::by_end. Without `row`, the result is a lower bound for all keys with this
+// time.
 [[nodiscard]] std::string field_end_key(int64_t time_ms, std::string_view row = {});
 [[nodiscard]] int64_t time_in_end_key(std::string_view key);
 // The lease time at which the key's first field expires; 0 if none does.

@@ -10,7 +10,7 @@
 namespace patronus {
 namespace {
 
-// Of the part that has this offset.
+// The row name of the part that contains this byte offset.
 std::string name_of_part(size_t offset) {
   std::string name(kStringPartNameBytes, '\0');
   for (size_t i = name.size(), number = offset / kStringPartBytes; i > 0; number >>= 8U)

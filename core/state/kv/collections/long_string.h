@@ -26,22 +26,23 @@ inline constexpr uint64_t kBitOffsetsMax = uint64_t{1} << 32U;
 inline constexpr size_t kBitmapBytesMax = kBitOffsetsMax / 8 + 8;
 static_assert(kBitmapBytesMax >= limits::kRedisValueBytesMax);
 
-// Of a plain value or a long string; 0 for other types.
+// The length in bytes of a plain value or a long string; 0 for other types.
 [[nodiscard]] size_t string_size(const KeyView& entry);
 
-// Bytes of one part that follow each other.
+// A contiguous range of stored bytes within one part.
 struct StoredRun {
-  size_t offset = SIZE_MAX;  // in the string
+  size_t offset = SIZE_MAX;  // in the string; SIZE_MAX: there are no more stored bytes
   std::string_view bytes = {};
 };
 // The first stored bytes at or after the offset. The bytes before them are zeros.
 [[nodiscard]] StoredRun run_from(const Tree& parts, size_t offset);
 [[nodiscard]] std::string read_parts(const Tree& parts, size_t offset, size_t count);
-// The bytes must end within the part in which they begin. Returns how many bytes it has copied.
+// Writes at `offset`; the bytes must not cross the end of a part. Returns the number of bytes copied, for
+// counting work.
 size_t write_part(Tree& parts, size_t offset, std::string_view bytes);
 
-// The bytes of a long string, which may be of an earlier revision. nullopt if the key has changed since,
-// because histories have only the heads. It counts its work.
+// Reads all bytes of a long string, and counts the work. `entry` may be from an earlier revision. nullopt if
+// the key has changed since then, because the history stores only heads.
 [[nodiscard]] std::optional<std::string> read_long_string(const Keys& keys, std::string_view ns,
                                                           const KeyView& entry);
 

@@ -1,4 +1,4 @@
-// A stream has the rows of its consumer groups (core/state/redis/consumer_group.h) after those of its
+// In a stream, the rows of the consumer groups (core/state/redis/consumer_group.h) follow the rows of the
 // entries.
 #pragma once
 
@@ -9,7 +9,7 @@
 
 namespace patronus {
 
-// The name of every entry's row is less.
+// The row names of all entries sort before this prefix.
 inline constexpr std::string_view kGroupRowsBegin = "\xf0";
 
 // How many elements clients see. They are the first rows.

@@ -13,13 +13,15 @@ namespace patronus {
 namespace tree_nodes {
 namespace {
 
-// Of the whole allocation, since allocators round anything above a power of two up by much.
+// The size limit of a leaf's whole allocation. Allocators waste much memory on sizes just above a power of
+// two.
 constexpr size_t kLeafBytes = 2'048;
 constexpr size_t kChildrenMax = 32;
-// A node is split after five splits of its children or more, so 10^14 changes make no higher tree.
+// A node splits only after at least five splits of its children, so 10^14 changes can't exceed this height.
 constexpr size_t kHeightMax = 21;
 
-struct Sought {
+// A key to search for, with its precomputed prefix.
+struct SearchKey {
   std::string_view key;
   uint64_t prefix = prefix_of(key);
 };
@@ -30,7 +32,7 @@ std::string_view last_key(const Node* node) {
 }
 
 // The only child that can have the key.
-size_t child_for(const Node& node, const Sought& sought) {
+size_t child_for(const Node& node, const SearchKey& sought) {
   const std::span<const Child> children = node.children();
   const auto is_before = [&](const Child& child) {
     return child.last != sought.prefix ? child.last < sought.prefix : last_key(child.node) < sought.key;
@@ -39,18 +41,18 @@ size_t child_for(const Node& node, const Sought& sought) {
                              children.begin());
 }
 
-const Node& leaf_for(const Node* node, const Sought& sought) {
+const Node& leaf_for(const Node* node, const SearchKey& sought) {
   while (node->height > 0) node = node->children()[child_for(*node, sought)].node;
   return *node;
 }
 
 // Where a key is in a leaf, or would be.
-struct Place {
+struct LeafSlot {
   size_t rank = 0;
   bool is_found = false;
 };
 
-Place place_of(const Node& leaf, const Sought& sought) {
+LeafSlot slot_in(const Node& leaf, const SearchKey& sought) {
   size_t first = 0;
   for (size_t end = leaf.size; first < end;) {
     const size_t middle = (first + end) / 2;
@@ -67,7 +69,7 @@ Place place_of(const Node& leaf, const Sought& sought) {
   return {first, false};
 }
 
-// The nodes that take the place of one, held by whoever has this.
+// The zero to three nodes that replace one node after an edit. This object owns a reference to each.
 struct Successors {
   std::array<Child, 3> all = {};
   size_t size = 0;
@@ -75,14 +77,15 @@ struct Successors {
   [[nodiscard]] static Successors one(Node* node) {
     return node != nullptr ? Successors{{as_child(node)}, 1} : Successors{};
   }
-  // Releases the node. The second one gets its items from `rank` on.
+  // Splits the node before item `rank`, and releases it.
   [[nodiscard]] static Successors split(Node* node, size_t rank) {
     const Successors parts{{as_child(part_of(*node, 0, rank)), as_child(part_of(*node, rank, node->size))},
                            2};
     release(node);
     return parts;
   }
-  // The entry gets a leaf of its own, in the place of the items from `first` to before `end`.
+  // Replaces the items [first, end) by a separate leaf for the entry. The items before and after it keep
+  // their own leaves.
   [[nodiscard]] static Successors around(Node& leaf, size_t first, size_t end, const Tree::Entry& entry) {
     Successors made;
     const auto keep = [&](size_t from, size_t to) {
@@ -97,20 +100,20 @@ struct Successors {
   [[nodiscard]] std::span<const Child> children() const { return {all.data(), size}; }
 };
 
-// To put a value, or without one to erase the key.
+// A put, or an erase if there is no value. The last two members report the outcome.
 struct Edit {
-  Sought sought;
+  SearchKey sought;
   Tree::Value value;
   bool changes = false;
-  size_t freed = 0;  // bytes of the entry that was there
+  size_t freed = 0;  // bytes of the entry that was replaced or erased
 };
 
 // An entry that is larger than a leaf is always alone in one, so that no change of another entry copies it.
 bool has_large_entry(const Node& leaf) { return leaf.size == 1 && leaf.entry_bytes > kLeafBytes; }
 
-// `is_first`: it is the tree's first leaf.
+// `is_first`: the leaf is the leftmost one in the tree.
 Successors edit_leaf(Node& leaf, Edit& edit, bool is_first) {
-  const auto [rank, is_found] = place_of(leaf, edit.sought);
+  const auto [rank, is_found] = slot_in(leaf, edit.sought);
   const Tree::Value old = is_found ? Tree::Value(leaf.entry(rank).value) : std::nullopt;
   if (old == edit.value) return {};
   edit.changes = true;
@@ -130,14 +133,15 @@ Successors edit_leaf(Node& leaf, Edit& edit, bool is_first) {
   return Successors::split(made, static_cast<size_t>(middle - starts));
 }
 
-// True if both are nearly empty.
+// True if two siblings are small enough to be merged.
 bool fit_together(const Node& left, const Node& right) {
   const size_t size = size_t{left.size} + right.size;
   if (left.height > 0) return size <= kChildrenMax * 3 / 4;
   return leaf_bytes(size, size_t{left.entry_bytes} + right.entry_bytes) <= kLeafBytes * 3 / 4;
 }
 
-// `is_own`: no other tree reaches the node by way of its parent. It returns nothing if nothing changes.
+// `is_own`: no other tree shares the node's ancestors, so an unshared node may be changed in place. Returns
+// no nodes if nothing changes.
 Successors edit_node(Node& node, Edit& edit, bool is_first, bool is_own) {
   if (node.height == 0) return edit_leaf(node, edit, is_first);
   is_own = is_own && node.holders == 1 && node.twin == nullptr;
@@ -170,7 +174,7 @@ Successors edit_node(Node& node, Edit& edit, bool is_first, bool is_own) {
                                                       : Successors::one(made);
 }
 
-// The root above them; null if there is nothing.
+// Builds the root for the nodes that replace the old root; null if the tree has become empty.
 Node* root_of(const Successors& top) {
   if (top.size == 0) return nullptr;
   Node* root = top.all[0].node;
@@ -204,14 +208,13 @@ bool visit_node(const Node& node, size_t first, size_t end, bool backwards, cons
   return true;
 }
 
-// Goes through a tree in order. It stands before a node, which is then skipped or entered, or before an
-// entry.
+// An in-order cursor for diff(). It points at an entry, or at a node that the caller then skips or enters.
 class Walk {
  public:
   explicit Walk(const Node* root) : node_(root) {}
 
   [[nodiscard]] bool has_ended() const { return node_ == nullptr; }
-  // Null before an entry, and at the end.
+  // Null if the cursor points at an entry, or has reached the end.
   [[nodiscard]] const Node* node() const { return at_ == end_ ? node_ : nullptr; }
   [[nodiscard]] Tree::Entry entry() const { return node_->entry(at_); }
 
@@ -223,7 +226,7 @@ class Walk {
   void skip_entry() {
     if (++at_ == end_) skip_node();
   }
-  // It will see only these items of the node.
+  // Descends into the node, and visits only its items [first, end).
   void enter(size_t first, size_t end) {
     if (node_->height > 0) {
       left_[depth_++] = node_->children().first(end).subspan(first);
@@ -236,20 +239,21 @@ class Walk {
 
  private:
   const Node* node_;
-  size_t at_ = 0;  // the entries that are left of the leaf
+  size_t at_ = 0;  // the leaf's remaining entries are [at_, end_)
   size_t end_ = 0;
   size_t depth_ = 0;
   std::array<std::span<const Child>, kHeightMax> left_;  // the children that are left on each level
 };
 
-// Each is before an entry or at its end. Passes the lower key.
+// Each cursor points at an entry or is at its end. Reports a difference at the lower key, and advances past
+// that key.
 void compare_entries(Walk& old, Walk& made, const Tree::DiffVisitor& visit) {
   const Tree::Entry was = old.has_ended() ? Tree::Entry{} : old.entry();
   const Tree::Entry is = made.has_ended() ? Tree::Entry{} : made.entry();
   const int order = old.has_ended() ? 1 : made.has_ended() ? -1 : was.key.compare(is.key);
   if (order < 0) visit(was.key, was.value, std::nullopt);
   if (order > 0) visit(is.key, std::nullopt, is.value);
-  // A leaf that both trees share may have a large value.
+  // Don't compare the bytes of a shared leaf, since its value may be large.
   const bool is_shared = was.value.data() == is.value.data() && was.value.size() == is.value.size();
   if (order == 0 && !is_shared && was.value != is.value) visit(is.key, was.value, is.value);
   if (order <= 0) old.skip_entry();
@@ -268,23 +272,23 @@ size_t Tree::size() const { return empty() ? 0 : root_->count; }
 
 Tree::Value Tree::find(std::string_view key) const {
   if (empty()) return std::nullopt;
-  const tree_nodes::Sought sought{key};
+  const tree_nodes::SearchKey sought{key};
   const Node& leaf = tree_nodes::leaf_for(root_, sought);
-  const tree_nodes::Place slot = tree_nodes::place_of(leaf, sought);
+  const tree_nodes::LeafSlot slot = tree_nodes::slot_in(leaf, sought);
   return slot.is_found ? Value(leaf.entry(slot.rank).value) : std::nullopt;
 }
 
 std::optional<Tree::Entry> Tree::first_from(std::string_view key) const {
   if (empty()) return std::nullopt;
-  const tree_nodes::Sought sought{key};
+  const tree_nodes::SearchKey sought{key};
   const Node& leaf = tree_nodes::leaf_for(root_, sought);
-  const size_t rank = tree_nodes::place_of(leaf, sought).rank;
+  const size_t rank = tree_nodes::slot_in(leaf, sought).rank;
   return rank < leaf.size ? std::optional(leaf.entry(rank)) : std::nullopt;
 }
 
 size_t Tree::rank(std::string_view key) const {
   if (empty()) return 0;
-  const tree_nodes::Sought sought{key};
+  const tree_nodes::SearchKey sought{key};
   size_t less = 0;
   const Node* node = root_;
   while (node->height > 0) {
@@ -292,7 +296,7 @@ size_t Tree::rank(std::string_view key) const {
     for (const Node::Child& child : node->children().first(at)) less += child.count;
     node = node->children()[at].node;
   }
-  return less + tree_nodes::place_of(*node, sought).rank;
+  return less + tree_nodes::slot_in(*node, sought).rank;
 }
 
 Tree::Entry Tree::at(size_t rank) const {

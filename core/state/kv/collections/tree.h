@@ -3,7 +3,8 @@
 // copy of a collection, and diff() finds what it has changed without looking at the rest. Copies must stay
 // on one thread, since to change or drop one writes to the nodes that they share (tree_node.h).
 //
-// Two nodes with the same entries may have trees of different shapes, so no result may depend on the shape.
+// Two cluster nodes may store the same entries in trees of different shapes, so no result may depend on the
+// shape.
 #pragma once
 
 #include <cstddef>
@@ -18,7 +19,7 @@ namespace patronus {
 
 class Tree {
  public:
-  // Valid until this tree changes, or as long as a copy of it doesn't.
+  // The views are valid until this tree changes, or for as long as an unchanged copy of it exists.
   struct Entry {
     std::string_view key;
     std::string_view value;
@@ -44,15 +45,15 @@ class Tree {
 
   [[nodiscard]] size_t size() const;
   [[nodiscard]] bool empty() const { return root_ == nullptr; }
-  // Of all keys and values.
+  // The total size of all keys and values.
   [[nodiscard]] size_t bytes() const { return bytes_; }
 
   [[nodiscard]] Value find(std::string_view key) const;
-  // The first entry whose key isn't less.
+  // The first entry whose key is not less than `key`, like lower_bound().
   [[nodiscard]] std::optional<Entry> first_from(std::string_view key) const;
-  // How many keys are less.
+  // The number of keys that are less than `key`.
   [[nodiscard]] size_t rank(std::string_view key) const;
-  // The rank is less than size().
+  // `rank` must be less than size().
   [[nodiscard]] Entry at(size_t rank) const;
   // Visits the ranks from `first` to before `end`, until `visit` returns false.
   void for_each(size_t first, size_t end, bool backwards, const Visitor& visit) const;
@@ -72,7 +73,7 @@ class Tree {
   static size_t free_node(Nodes& nodes);
 
  private:
-  // Without a value, it erases the key. False if nothing changes.
+  // Puts the value, or erases the key if there is no value. Returns false if nothing changes.
   bool change(std::string_view key, const Value& value);
   void release_root();
 

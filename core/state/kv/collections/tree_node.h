@@ -1,8 +1,8 @@
 // The nodes of a Tree, and how one is made from others. Only tree.cpp uses them.
 //
-// A change copies the nodes on its path. Each copy and its original are twins: both know in which of their
-// items they differ, and together they hold each of the other children once. So neither making a copy, nor
-// comparing it with the original, nor freeing one of them looks at the children that they have in common.
+// A change copies the nodes on its path. A copy and its original are called twins. Each records the range of
+// items in which it differs from its twin, and the two share a single reference to each common child. So
+// copying a node, comparing it with its twin, and freeing either of them never touches the common children.
 #pragma once
 
 #include <algorithm>
@@ -17,11 +17,12 @@
 
 namespace patronus {
 
-// One allocation, which is never empty. Its items follow it: the children, or for a leaf where each entry
-// begins and where the last one ends, and then the entries. An entry is the key's size, the key and the
-// value.
+// A node is one allocation, and is never empty. Its items follow this header. An inner node has an array of
+// children. A leaf has the offsets of its entries plus an end offset, and then the entries. An entry is the
+// key's size (a varint), the key and the value.
 struct Tree::Node {
-  // With what a search needs of it, since to look at the node is a miss of the processor's cache.
+  // A pointer to a child, with the data that a search needs, since reading the child itself causes a cache
+  // miss.
   struct Child {
     Node* node;
     uint64_t last;  // prefix_of() its greatest key
@@ -29,11 +30,11 @@ struct Tree::Node {
   };
 
   Node* twin = nullptr;
-  size_t count = 0;  // of all entries in it and below
+  size_t count = 0;  // entries in this subtree
   uint32_t holders = 1;
   uint32_t entry_bytes = 0;
-  uint16_t size = 0;       // of items
-  uint16_t own_first = 0;  // the items that the twin lacks
+  uint16_t size = 0;       // number of children, or of a leaf's entries
+  uint16_t own_first = 0;  // the items [own_first, own_end) differ from the twin's
   uint16_t own_end = 0;
   uint8_t height = 0;  // 0: a leaf
 
@@ -66,7 +67,8 @@ namespace tree_nodes {
 using Node = Tree::Node;
 using Child = Node::Child;
 
-// The first eight bytes as a number. Keys whose numbers differ are in the order of those.
+// The key's first eight bytes as a number. If the numbers of two keys differ, they have the same order as the
+// keys.
 inline uint64_t prefix_of(std::string_view key) {
   // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): it reads 8 bytes
   if (key.size() >= 8) return __builtin_bswap64(load_little_endian<uint64_t>(key.data()));
@@ -85,7 +87,8 @@ constexpr size_t leaf_bytes(size_t size, size_t entry_bytes) {
   return sizeof(Node) + (size + 1) * sizeof(uint32_t) + entry_bytes;
 }
 
-// Whoever gets a pointer to a node from one of the following functions holds it, and must release it.
+// Nodes are reference counted. The caller owns a reference to each node that these functions return, and must
+// release() it.
 inline Node* hold(Node& node) {
   ++node.holders;
   return &node;
@@ -113,8 +116,8 @@ inline Node* allocate(uint8_t height, size_t size, size_t entry_bytes) {
   return node;
 }
 
-// The copy has the original's items, except those from `first` to before `end`. A node has only one twin, so
-// an earlier one begins to hold its children by itself.
+// Links a copy to its original, from which it differs in the items [first, end). A node has only one twin, so
+// a previous twin is unlinked and gets its own references to the common children.
 inline void make_twins(Node& original, Node& copy, size_t first, size_t end) {
   if (original.twin != nullptr) {
     for (size_t i = 0; original.height > 0 && i < original.size; ++i) {
@@ -168,7 +171,7 @@ inline size_t bytes_of(const Tree::Entry& entry) {
   return bytes;
 }
 
-// Appends it to a leaf that has `at` entries so far.
+// Appends the entry to a leaf that has `at` entries so far.
 inline void copy_entry(Node& leaf, size_t at, const Tree::Entry& entry) {
   char* to = leaf.entries() + leaf.starts()[at];
   size_t size = entry.key.size();
@@ -186,8 +189,8 @@ inline Node* leaf_of(const Tree::Entry& entry) {
   return leaf;
 }
 
-// A twin that has the entry, or nothing, in the place of those from `first` to before `end`. Null if nothing
-// is left.
+// Returns a twin of the leaf in which `entry` replaces the items [first, end). A null `entry` only removes
+// them. Returns null if the leaf becomes empty.
 inline Node* with_entry(Node& leaf, size_t first, size_t end, const Tree::Entry* entry) {
   const size_t added = entry != nullptr ? 1 : 0;
   const size_t size = leaf.size - (end - first) + added;
@@ -201,7 +204,7 @@ inline Node* with_entry(Node& leaf, size_t first, size_t end, const Tree::Entry*
   return copy;
 }
 
-// The same for children, which the twin takes over from the caller.
+// Like with_entry(), for an inner node. The twin takes over the caller's references to the new children.
 inline Node* with_children(Node& inner, size_t first, size_t end, std::span<const Child> made) {
   const size_t size = inner.size - (end - first) + made.size();
   if (size == 0) return nullptr;

@@ -35,7 +35,7 @@ class LeaseEnd final : public LongJob {
   LeaseId id_;
 };
 
-// Those of clients in which the lease has keys; one more than the limit at most.
+// The client namespaces in which the lease has keys. It stops after limits::kLeaseNamespacesMax + 1.
 std::vector<std::string> namespaces_of_lease(LeaseId id, const Keys& keys) {
   std::vector<std::string> names;
   const Keys::Attachments& all = keys.attachments();

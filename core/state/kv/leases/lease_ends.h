@@ -1,8 +1,10 @@
-// How a lease ends from protocol::kLargeBatches on: at one revision, together with all its keys and locks.
-// Until then it lives, also if its time is over. So whatever reads, watches or renews it sees the same end.
+// From protocol::kLargeBatches on, a lease ends at a single revision, together with all its keys and locks.
+// It stays valid until that revision, even after its TTL has run out. So reads, watches and renewals all
+// agree on when it ended.
 //
-// An entry ends as many leases as it has work for. One with more keys than a step removes is a long write
-// (core/state/long_writes/README.md), and one with keys in a namespace that is held waits.
+// A log entry ends as many leases as its work limit allows. Ending a lease with more keys than one step can
+// remove is a long write (core/state/long_writes/README.md). A lease must wait while another long write holds
+// a namespace with its keys.
 #pragma once
 
 #include "core/state/kv/keys.h"
@@ -10,9 +12,9 @@
 
 namespace patronus {
 
-// `may_continue`: a long write may begin.
+// True if the lease can end in this log entry. `may_continue`: the entry may begin a long write.
 [[nodiscard]] bool can_end_lease(LeaseId id, const Keys& keys, bool may_continue);
-// can_end_lease() must be true. It commits.
+// Requires can_end_lease(). It commits the transaction.
 void end_lease_with_keys(LeaseId id, Transaction& keys);
 
 }  // namespace patronus

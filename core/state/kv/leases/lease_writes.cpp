@@ -16,8 +16,8 @@
 namespace patronus {
 namespace {
 
-// The bits above the time count how often the cluster was lost and continued from an older state. JavaScript
-// reads a token exactly until there were a thousand such losses.
+// A fencing token is a wall time in milliseconds. Its higher bits count how often the cluster was lost and
+// recovered from an older state. Tokens stay exact in JavaScript for about a thousand recoveries.
 constexpr uint64_t kOneLoss = uint64_t{1} << 43;  // in milliseconds, the year 2248
 uint64_t losses_in(FencingToken token) { return token.value / kOneLoss * kOneLoss; }
 
@@ -26,13 +26,13 @@ FencingToken token_after(FencingToken last, int64_t wall_ms) {
   return MUTANT(kTokensByClock) ? by_time : std::max(last.next(), by_time);
 }
 
-// It is stored because the cluster's wall time can be set back.
+// The last token is stored, because the cluster's wall time can go backwards.
 FencingToken last_token(const Transaction& keys) {
   const std::optional<KeyView> last = keys.keys().find(kLockNamespace, kLastTokenKey);
   return last ? Leases::token_of(*last) : FencingToken{};
 }
 
-// A place, or kLastTokenKey.
+// Stores the token as the value of a lock's queue entry, or of kLastTokenKey.
 void put_token(KeyView content, FencingToken token, Transaction& keys) {
   std::string value;
   Writer(value).u64(token.value);
@@ -40,7 +40,7 @@ void put_token(KeyView content, FencingToken token, Transaction& keys) {
   keys.put(kLockNamespace, content);
 }
 
-// Of a lease that hasn't ended.
+// nullopt if the lease doesn't exist or has ended.
 std::optional<StoredLease> stored_lease(LeaseId id, const Transaction& keys) {
   const std::optional<KeyView> entry = keys.keys().get(kLeaseNamespace, to_hex(id.value));
   return entry ? std::optional(StoredLease::of(entry->value)) : std::nullopt;
@@ -61,8 +61,8 @@ bool is_out_of_scope(const StoredLease& stored, const Transaction& keys) {
   return caller && stored.scope && !keys.keys().registry().covers(*caller, *stored.scope);
 }
 
-// Why there is no room for a lease or a place that counts for `owner`.
-std::optional<WriteResult> lack_of_room(std::string_view owner, const Transaction& keys) {
+// The refusal if a new lease or queue entry would exceed the quota of namespace `owner` or of the cluster.
+std::optional<WriteResult> quota_refusal(std::string_view owner, const Transaction& keys) {
   const Registry& registry = keys.keys().registry();
   if (const std::optional<Room> own = keys.room_of(owner); own && own->system == 0)
     return namespace_is_full(owner, registry.budget_of(owner).quota.value());
@@ -88,7 +88,7 @@ void end_lease(LeaseId id, const StoredLease& stored, Transaction& keys) {
 WriteResult execute(const GrantLeaseOp& op, Transaction& keys) {
   if (is_taken(op.id, keys)) return refused(Outcome::kExists);
   const StoredLease stored = new_lease({op.ttl_ms, false}, keys);
-  if (auto refusal = lack_of_room(Leases::owner_of(kLeaseNamespace, {"", stored.encoded()}), keys))
+  if (auto refusal = quota_refusal(Leases::owner_of(kLeaseNamespace, {"", stored.encoded()}), keys))
     return *refusal;
   set_lease(op.id, stored, op.ttl_ms, keys);
   return done(to_hex(op.id.value));
@@ -132,7 +132,7 @@ WriteResult execute(const AcquireLockOp& op, Transaction& keys) {
     if (own) keys.remove(kLockNamespace, own->key);
     return refused(Outcome::kLockHeld);
   }
-  if (auto refusal = own ? std::nullopt : lack_of_room(namespace_of_lock(op.lock), keys)) return *refusal;
+  if (auto refusal = own ? std::nullopt : quota_refusal(namespace_of_lock(op.lock), keys)) return *refusal;
   const FencingToken token =
       own ? Leases::token_of(*own) : token_after(last_token(keys), keys.terms().wall_ms);
   if (!own) put_token({kLastTokenKey}, token, keys);
@@ -186,7 +186,7 @@ WriteResult adopt_lease(const GrantLeaseOp& op, std::string_view ns, Transaction
     return execute(RenewLeaseOp{op.id}, keys);
   }
   if (!op.id || is_taken(op.id, keys)) return refused(Outcome::kExists);
-  if (auto refusal = lack_of_room(ns, keys)) return *refusal;
+  if (auto refusal = quota_refusal(ns, keys)) return *refusal;
   const std::optional<Principal>& caller = keys.terms().caller;
   const LeaseScope scope{caller ? std::string(caller->id) : "", false, {std::string(ns)}, std::string(ns)};
   set_lease(op.id, {{op.ttl_ms, false}, scope}, op.ttl_ms, keys);

@@ -24,7 +24,7 @@ namespace patronus {
 
 inline constexpr std::string_view kLastTokenKey = "\n";
 
-// Reads them.
+// Read-only access to leases and locks. A place is a client's entry in the queue of a lock.
 class Leases {
  public:
   explicit Leases(const Keys& keys) : keys_(keys) {}
@@ -32,23 +32,23 @@ class Leases {
   // nullopt if there is no such lease, or it has ended.
   [[nodiscard]] std::optional<LeaseView> lease(LeaseId id) const;
   [[nodiscard]] bool lives(LeaseId id) const;
-  // All that have not ended, in ascending order.
+  // The ids of all leases that have not ended, in ascending order.
   [[nodiscard]] std::vector<LeaseId> all() const;
-  // When the key expires, or its lease ends, by lease time; 0: never.
+  // The lease time (ms) at which the key expires or its lease ends; 0: never.
   [[nodiscard]] int64_t end_of(const KeyView& entry) const;
-  // The lease's keys in this namespace, at most so many.
+  // At most `count_max` of the lease's keys in this namespace.
   [[nodiscard]] std::vector<std::string> keys_of(LeaseId id, std::string_view ns, size_t count_max) const;
   // The first key that belongs to the lease, also if the lease has ended. Null if there is none.
   [[nodiscard]] const Attachment* first_of(LeaseId id) const;
-  // How many keys and places in the queues of locks belong to it.
+  // The number of keys and lock queue entries that belong to the lease.
   [[nodiscard]] size_t count_keys(LeaseId id) const;
-  // True if the principal may write the namespaces of all keys and locks that end with the lease, or with
-  // `only_private` those that are private.
+  // True if `who` may write all namespaces in which the lease has keys or locks. With `only_private`, it
+  // checks only private namespaces.
   [[nodiscard]] bool may_delete_all(const Principal& who, LeaseId id, bool only_private) const;
 
   // The fencing token under which the lock is held; 0 if nobody holds it.
   [[nodiscard]] FencingToken holder(std::string_view lock) const;
-  // True if this place is the first in the lock's queue.
+  // True if the place with this token is the first in the lock's queue.
   [[nodiscard]] bool may_take(std::string_view lock, FencingToken token) const;
   // The locks of a namespace that are held or waited for, by name, from the first after `after`.
   [[nodiscard]] std::vector<LockView> locks(std::string_view ns, std::string_view after,
@@ -56,7 +56,7 @@ class Leases {
   // Places in the lock's queue: the first one, and the one of this lease.
   [[nodiscard]] std::optional<KeyView> first_place(std::string_view lock) const;
   [[nodiscard]] std::optional<KeyView> place_of(std::string_view lock, LeaseId lease) const;
-  // Of a place, or of kLastTokenKey.
+  // The token that is stored in a place, or in kLastTokenKey.
   [[nodiscard]] static FencingToken token_of(const KeyView& entry);
 
   // The namespace in whose quota a lease or a place counts; empty: only in the cluster's.
@@ -66,7 +66,7 @@ class Leases {
   const Keys& keys_;
 };
 
-// Of a lock, or of a place in its queue.
+// Takes the name of a lock, or the key of a place in its queue.
 [[nodiscard]] inline std::string_view namespace_of_lock(std::string_view lock) {
   return lock.substr(0, lock.find('/'));
 }

@@ -18,7 +18,7 @@ namespace {
 
 constexpr size_t kWordBytes = sizeof(uint64_t);
 
-// Up to 64 bits that follow each other, the highest first.
+// Up to 64 consecutive bits, the most significant first.
 struct BitSpan {
   uint64_t offset = 0;
   unsigned width = 1;
@@ -79,7 +79,7 @@ void getbit(Call& c) {
   c.number(read_bits(StoredString(c, c[1]), span));
 }
 
-// BYTE or BIT, if the command has this word: how many bits a position counts.
+// Parses the optional BYTE or BIT argument. Returns the number of bits in one position: 8 or 1.
 size_t read_position_bits(const Call& c, size_t at) {
   if (at < c.count() && !c.is(at, "byte") && !c.is(at, "bit")) fail(kSyntaxError);
   return c.is(at, "bit") ? 1 : 8;
@@ -103,7 +103,7 @@ Ranks bits_between(int64_t first, int64_t last, size_t position_bits, const Stor
 }
 
 #ifdef __x86_64__
-// The first of these processors had no instruction for it, so compilers don't use it by default.
+// Early x86-64 processors lack the popcnt instruction, so compilers don't use it by default.
 [[gnu::target("popcnt")]] size_t add_up_ones_by_instruction(std::string_view bytes) {
   return add_up_ones(bytes);
 }
@@ -116,7 +116,7 @@ size_t count_ones(std::string_view bytes) {
   return add_up_ones(bytes);
 }
 
-// How many bytes at the start have no such bit.
+// The number of leading bytes in which no bit has the value `bit`.
 size_t bytes_without(uint64_t bit, std::string_view bytes) {
   size_t at = 0;
   while (at + kWordBytes <= bytes.size() && load_little_endian<uint64_t>(&bytes[at]) == bit - 1)
@@ -125,7 +125,7 @@ size_t bytes_without(uint64_t bit, std::string_view bytes) {
 }
 
 void bitcount(Call& c) {
-  // Redis 7.0 checks the words only if the key exists.
+  // Redis 7.0 validates the arguments only if the key exists.
   if (c.is_redis_74() && c.count() > 2) {
     if (c.count() == 3 || c.count() > 5) fail(kSyntaxError);
     (void)c.integer(2);
@@ -139,7 +139,8 @@ void bitcount(Call& c) {
   const int64_t last = c.count() > 2 ? c.integer(3) : -1;
   if (first < 0 && last < first) return c.number(0);
   const Ranks bits = bits_between(first, last, read_position_bits(c, 4), bitmap);
-  // The whole bytes that end within the range, with the bits after them and without those before the range.
+  // Count whole bytes, then add the range's bits in the last partial byte, and subtract the bits before the
+  // range in the first byte.
   const auto ones_in_byte_before = [&](size_t bit) {
     return static_cast<size_t>(
         std::popcount(read_bits(bitmap, {bit - bit % 8, static_cast<unsigned>(bit % 8)})));
@@ -152,7 +153,8 @@ void bitcount(Call& c) {
   c.number(ones - ones_in_byte_before(bits.first));
 }
 
-// The offset of the first byte from `at` on that has such a bit; `end` or more if none before that has.
+// The offset of the first byte from `at` on in which a bit has the value `bit`; at least `end` if there is
+// none before `end`.
 size_t first_byte_with(const StoredString& bitmap, uint64_t bit, size_t at, size_t end) {
   while (at < end) {
     const StoredRun run = bitmap.next_run(at);
@@ -269,13 +271,13 @@ struct FieldOperation {
   BitSpan span = {};
   int64_t operand = 0;
 
-  // What the lowest bits mean in this field.
+  // Interprets the lowest `span.width` bits as a signed or unsigned number.
   [[nodiscard]] int64_t value_of(uint64_t bits) const {
     const unsigned unused = 64 - span.width;
     return is_signed ? static_cast<int64_t>(bits << unused) >> unused
                      : static_cast<int64_t>(bits << unused >> unused);
   }
-  // nullopt if it overflows, and is to fail then.
+  // The field's new value; nullopt on overflow with OVERFLOW FAIL.
   [[nodiscard]] std::optional<int64_t> next_value(int64_t old) const;
 };
 
@@ -287,7 +289,7 @@ std::optional<int64_t> FieldOperation::next_value(int64_t old) const {
   if (!exceeds_64_bits && sum >= least && sum <= most) return sum;
   if (overflow == Overflow::kFail) return std::nullopt;
   if (overflow == Overflow::kWrap) return value_of(static_cast<uint64_t>(sum));
-  // SET takes some negative numbers for large ones, as in Redis.
+  // As in Redis, SET treats some negative numbers as large positive ones.
   const bool seems_large = kind == Kind::kSet && (!is_signed || operand < most - INT64_MAX);
   return operand > 0 || seems_large ? most : least;
 }
@@ -338,7 +340,7 @@ void bitfield(Call& c) {
   }
   if (written_end > 0 && c.name() == "bitfield_ro") fail("ERR BITFIELD_RO only supports the GET subcommand");
   StoredString bitmap(c, c[1]);
-  // It grows also for an operation that fails.
+  // The string grows even if the operation overflows and fails.
   const bool grows = written_end > bitmap.size();
   if (grows) bitmap.grow(written_end, plain_bitmap_max());
   bool has_written = false;

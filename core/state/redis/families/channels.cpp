@@ -1,5 +1,5 @@
-// Commands that publish, and that count the subscribers of all nodes. To subscribe is a matter of the
-// client's node, which reports its subscribers (holdings.h).
+// Commands that publish messages, and that count the subscribers of all nodes. The client's node handles
+// subscriptions itself, and reports them to the cluster (holdings.h).
 #include <set>
 #include <string>
 #include <vector>
@@ -10,7 +10,8 @@
 namespace patronus::redis {
 namespace {
 
-// In the order in which Redis lists them. 'A' stands for those up to 'd'.
+// The classes of keyspace events, in the order in which Redis lists them. 'A' is an alias for the letters up
+// to 'd'.
 constexpr std::string_view kEventLetters = "g$lshzxetdnKEm";
 constexpr std::string_view kAllEventLetters = kEventLetters.substr(0, 10);
 

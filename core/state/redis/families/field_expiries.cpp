@@ -10,7 +10,7 @@
 namespace patronus::redis {
 namespace {
 
-constexpr int64_t kLatestFieldWallMs = (int64_t{1} << 46) - 1;  // that Redis takes
+constexpr int64_t kLatestFieldWallMs = (int64_t{1} << 46) - 1;  // the latest expiry time that Redis accepts
 
 // The replies for each field.
 constexpr int64_t kNoSuchField = -2;
@@ -19,7 +19,8 @@ constexpr int64_t kFieldIsUnchanged = 0;
 constexpr int64_t kFieldIsChanged = 1;
 constexpr int64_t kFieldIsDeleted = 2;
 
-// FIELDS, their number and their names, from this word on. It begins the reply.
+// Parses FIELDS <count> <name>... from argument `at` on, and returns the names. It also writes the reply's
+// array header.
 Words read_fields(Call& c, size_t at, std::string_view wrong_number) {
   if (!c.is(at, "fields") || at + 1 == c.count())
     fail("ERR Mandatory argument FIELDS is missing or not at the right position");
@@ -32,7 +33,7 @@ Words read_fields(Call& c, size_t at, std::string_view wrong_number) {
 
 Words read_fields(Call& c) { return read_fields(c, 2, "ERR Number of fields must be a positive integer"); }
 
-// In lease time; 0: never.
+// The lease time (ms) at which the field expires; 0: never.
 int64_t end_of_field(const Object& hash, std::string_view payload) {
   const int64_t time_ms = TimedPayload::of(payload).time_ms;
   return time_ms == 0 ? 0 : hash.head.epoch_ms + time_ms;
@@ -57,15 +58,15 @@ int64_t read_end_of_fields(const Call& c) {
 void hexpire(Call& c) {
   Object hash = c.open(c[1], ValueType::kHash);
   const int64_t end_ms = read_end_of_fields(c);
-  const ExpireOptions is{c.is(3, "nx"), c.is(3, "xx"), c.is(3, "gt"), c.is(3, "lt")};
+  const ExpireOptions options{c.is(3, "nx"), c.is(3, "xx"), c.is(3, "gt"), c.is(3, "lt")};
   size_t fields_at = 3;
-  while (c.is(fields_at, is.nx ? "nx" : is.xx ? "xx" : is.gt ? "gt" : "lt")) ++fields_at;
+  while (c.is(fields_at, options.nx ? "nx" : options.xx ? "xx" : options.gt ? "gt" : "lt")) ++fields_at;
   const bool is_past = end_ms <= c.context.now.lease_ms;
   bool has_changed = false;
   for (const std::string_view name :
        read_fields(c, fields_at, "ERR Parameter `numFields` should be greater than 0")) {
     const Tree::Value payload = find_named(c, hash, name);
-    if (!payload || !is.permit(end_of_field(hash, *payload), end_ms)) {
+    if (!payload || !options.permit(end_of_field(hash, *payload), end_ms)) {
       c.out.number(payload ? kFieldIsUnchanged : kNoSuchField);
       continue;
     }

@@ -26,18 +26,18 @@ struct GroupOptions {
 };
 
 GroupOptions read_group_options(const Call& c) {
-  GroupOptions is;
+  GroupOptions options;
   for (size_t at = 5; at < c.count(); ++at) {
     if (c.is(at, "mkstream")) {
-      is.makes_stream = true;
+      options.makes_stream = true;
     } else if (c.is(at, "entriesread") && at + 1 < c.count()) {
       if (c.integer(++at) < -1) fail("ERR value for ENTRIESREAD must be positive or -1");
-      is.entries_read = static_cast<uint64_t>(c.integer(at));
+      options.entries_read = static_cast<uint64_t>(c.integer(at));
     } else {
       fail_subcommand(c, "XGROUP");
     }
   }
-  return is;
+  return options;
 }
 
 Object open_for_xgroup(Call& c, bool makes_stream = false) {
@@ -59,18 +59,18 @@ ConsumerGroup group_of_subcommand(Call& c, Object& stream) {
 }
 
 void xgroup_create(Call& c) {
-  const GroupOptions is = read_group_options(c);
-  Object stream = open_for_xgroup(c, is.makes_stream);
+  const GroupOptions options = read_group_options(c);
+  Object stream = open_for_xgroup(c, options.makes_stream);
   if (c.count() > 8) fail_subcommand(c, "XGROUP");
   const StreamId last = c[4] == "$" ? stream.head.last : read_id(c[4]);
   if (ConsumerGroup::find(c, stream, c[3])) fail("BUSYGROUP Consumer Group name already exists");
-  ConsumerGroup::create(c, stream, c[3], is.position(c, stream, last));
+  ConsumerGroup::create(c, stream, c[3], options.position(c, stream, last));
   c.save(stream, "xgroup-create");
   c.out.ok();
 }
 
 void xgroup_setid(Call& c) {
-  const GroupOptions is = read_group_options(c);
+  const GroupOptions options = read_group_options(c);
   Object stream = open_for_xgroup(c);
   ConsumerGroup group = group_of_subcommand(c, stream);
   if (c.count() > 7) fail_subcommand(c, "XGROUP");
@@ -78,7 +78,7 @@ void xgroup_setid(Call& c) {
                         : c[4] == "-" ? StreamId{}
                         : c[4] == "+" ? kLastId
                                       : read_id(c[4]);
-  group.set_position(is.position(c, stream, last));
+  group.set_position(options.position(c, stream, last));
   c.save(stream, "xgroup-setid");
   c.out.ok();
 }

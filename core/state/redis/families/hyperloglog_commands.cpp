@@ -15,7 +15,7 @@ namespace patronus::redis {
 namespace {
 
 constexpr std::string_view kCorruptHll = "INVALIDOBJ Corrupted HLL object detected";
-// To read, write or count all registers.
+// The work of reading, writing or counting all registers.
 constexpr uint64_t kHllPassWork = 1'000;
 
 // The HyperLogLog of a key; an empty one if the key is missing.

@@ -39,7 +39,8 @@ void type_of(Call& c) {
   c.out.simple(value ? type_name(value.item.view().type) : "none");
 }
 
-// The lease of a key may be another client's, so the new key only gets its time.
+// The value under a new key name. The source's lease may belong to another client, so the new key gets only
+// its expiry time.
 KeyView content_as(const Call& c, std::string_view key, const Value& value) {
   KeyView content = value.item.view();
   content.key = key;
@@ -109,14 +110,14 @@ void copy_key(Call& c) {
   c.number(1);
 }
 
-// In the log it is one of the first keys: a rank would depend on which entries are applied when a script
-// runs.
+// Inside a log entry, the key is drawn from the first kRandomKeysSeen keys. A random rank would depend on how
+// many entries were applied when a script ran.
 void random_key(Call& c) {
   const auto& stored = c.keys.state().space(c.ns()).items;
   std::vector<std::string_view> found;
-  const auto collect = [&](const KeyView& entry, bool is_there) {
+  const auto collect = [&](const KeyView& entry, bool is_visible) {
     c.spend(limits::kRedisFindWork);
-    if (is_there) found.push_back(entry.key);
+    if (is_visible) found.push_back(entry.key);
     return found.size() < (c.context.is_in_log ? kRandomKeysSeen : 1);
   };
   if (!c.context.is_in_log && !stored.empty())
@@ -141,7 +142,7 @@ void flush_databases(Call& c) {
   c.out.ok();
 }
 
-// A dump has wall time, which means the same in another cluster.
+// Wall time minus lease time. A dump stores wall time, which means the same in another cluster.
 int64_t wall_ahead_ms(const Call& c) { return c.context.now.wall_ms - c.context.now.lease_ms; }
 
 void dump_key(Call& c) {
@@ -161,7 +162,7 @@ void restore_key(Call& c) {
     replaces = replaces || c.is(i, "replace");
     is_absolute = is_absolute || c.is(i, "absttl");
     if ((c.is(i, "idletime") || c.is(i, "freq")) && i + 1 < c.count()) {
-      (void)c.integer(++i);  // nothing is evicted by its use
+      (void)c.integer(++i);  // ignored, since eviction doesn't depend on access
     } else if (!c.is(i, "replace") && !c.is(i, "absttl")) {
       fail(kSyntaxError);
     }
@@ -215,7 +216,7 @@ void object_fact(Call& c) {
 
 constexpr KeyPositions kSecondWord{2, 2, 1};
 constexpr CommandInfo kKeyCommands[] = {
-    // The next step of any command that a long write has begun.
+    // Runs the next step of a command in a long write.
     {"@resume", resume_command, 1, kWrites, kNoKeys, "", protocol::kSteppedCommands},
     {"copy", copy_key, -3, kAdds, kTwoKeys, "Copies a key", kSince2, "db replace"},
     {"dbsize", database_size, 1, kReads, kNoKeys, "Counts the keys", kSince2},

@@ -24,7 +24,7 @@ void push_element(Call& c, Object& list, bool at_left, std::string_view element)
   put_row(c, list, at_left ? position_before(end) : position_after(end), element);
 }
 
-// Removes up to so many elements and saves the list. The views are valid as long as `before`.
+// Pops at most `count` elements and saves the list. The returned views point into `before`.
 std::vector<Tree::Entry> pop_elements(Call& c, const Object& before, bool at_left, size_t count) {
   count = std::min(count, before.size());
   const Ranks ranks = at_left ? Ranks{0, count} : Ranks{before.size() - count, before.size()};
@@ -156,7 +156,7 @@ void ltrim(Call& c) {
   c.out.ok();
 }
 
-// The ranks of at most so many equal elements, among the first that are looked at.
+// The ranks of at most `count_max` elements that equal `element`. It compares at most `looked_max` elements.
 std::vector<size_t> ranks_of(Call& c, const Object& list, std::string_view element, bool backwards,
                              size_t count_max, size_t looked_max = SIZE_MAX) {
   std::vector<size_t> found;

@@ -1,5 +1,5 @@
-// The texts of scripts, which are keys of the system: the application, '/' and the SHA-1 in hexadecimal. The
-// scripts themselves never run here (core/node/scripts).
+// The script cache. Each script is a system key named "<application>/<SHA-1 in hexadecimal>". Scripts never
+// run here, but in core/node/scripts.
 #include <algorithm>
 #include <cstdint>
 #include <limits>
@@ -20,9 +20,9 @@ std::string script_key(const Call& c, std::string_view digest) {
   return std::string(c.context.application) + '/' + ascii_lower(digest.substr(0, kDigestBytes + 1));
 }
 
-// What a script's key has as its content type.
+// A script's metadata, which is stored as the content type of its key.
 struct ScriptLabel {
-  uint64_t age = 0;  // the lowest is the oldest; the overlay has no revisions
+  uint64_t age = 0;  // load order, since keys in an overlay have no revisions
   // A bit for each database in which the script was loaded. A caller sees the script if it may read one of
   // them. 0: it was loaded before protocol::kRedis74, and all callers see it.
   uint16_t databases = 0;
@@ -53,7 +53,7 @@ uint16_t database_bit(int64_t database) {
   return static_cast<uint16_t>(1U << static_cast<unsigned>(database));
 }
 
-// Those of these databases to which the caller has the right.
+// The subset of the bit mask `databases` in which the caller may do `action`.
 uint16_t permitted_among(Call& c, uint16_t databases, Action action) {
   uint16_t permitted = 0;
   for (int64_t database = 0; database < limits::kRedisDatabases; ++database) {
@@ -74,7 +74,7 @@ Value find_script(Call& c, std::string_view digest) {
   return is_visible ? script : Value();
 }
 
-// The oldest first.
+// The application's scripts, the oldest first.
 std::vector<CachedScript> cached_scripts(Call& c) {
   std::vector<CachedScript> all;
   const std::string prefix = script_key(c, "");

@@ -20,7 +20,7 @@ std::vector<Object> open_sets(Call& c, Words keys) {
   return sets;
 }
 
-// A few members are sorted, by their value if all are numbers.
+// Sorts a small set: numerically if all members are integers, otherwise by bytes.
 std::vector<Named> sorted_if_few(Call& c, std::vector<Named> members) {
   if (members.size() > kSmallCollection) return members;
   c.spend(members.size() * limits::kRedisFindWork);
@@ -108,7 +108,8 @@ void srandmember(Call& c) {
   for (const Named& member : drawn) c.text(member.name);
 }
 
-// At most so many members of the first set that all the others have, or that none has.
+// At most `count_max` members of the first set that are in all other sets (`is_in_others`), or in none of
+// them.
 std::vector<Named> filtered(Call& c, const std::vector<Object>& sets, bool is_in_others, size_t count_max) {
   std::vector<Named> found;
   sets.front().elements.rows.for_each(0, SIZE_MAX, false, [&](const Tree::Entry& row) {
@@ -173,9 +174,9 @@ void combine_sets(Call& c) {
                                                                : set_union(c, sets);
   if (!stores) return reply_members(c, sorted_if_few(c, std::move(members)));
   c.expect_changes(members.size());
-  Object made{c[1], ValueType::kSet};
-  for (const Named& member : members) put_named(c, made, member.name, {});
-  c.replace(made, c.name());
+  Object result{c[1], ValueType::kSet};
+  for (const Named& member : members) put_named(c, result, member.name, {});
+  c.replace(result, c.name());
 }
 
 void sintercard(Call& c) {

@@ -24,31 +24,32 @@ struct SortOptions {
 };
 
 SortOptions read_sort_options(const Call& c) {
-  SortOptions is;
+  SortOptions options;
   for (size_t i = 2; i < c.count(); ++i) {
     const size_t left = c.count() - 1 - i;
     if (c.is(i, "asc") || c.is(i, "desc")) {
-      is.is_descending = c.is(i, "desc");
+      options.is_descending = c.is(i, "desc");
     } else if (c.is(i, "alpha")) {
-      is.is_alpha = true;
+      options.is_alpha = true;
     } else if (c.is(i, "limit") && left >= 2) {
-      is.offset = c.integer(++i);
-      is.count = c.integer(++i);
+      options.offset = c.integer(++i);
+      options.count = c.integer(++i);
     } else if (c.is(i, "store") && left >= 1) {
-      is.store = c[++i];
+      options.store = c[++i];
     } else if (c.is(i, "by") && left >= 1) {
-      is.by = c[++i];
-      is.keeps_order = is.keeps_order || !is.by->contains('*');
+      options.by = c[++i];
+      options.keeps_order = options.keeps_order || !options.by->contains('*');
     } else if (c.is(i, "get") && left >= 1) {
-      is.gets.push_back(c[++i]);
+      options.gets.push_back(c[++i]);
     } else {
       fail(kSyntaxError);
     }
   }
-  return is;
+  return options;
 }
 
-// The element stands for the '*' of a key's name, and "->" may name a field after it.
+// Resolves a BY or GET pattern. The element replaces the '*' in a key name, and a suffix "->name" selects a
+// hash field.
 std::optional<std::string> look_up(Call& c, std::string_view pattern, std::string_view element) {
   c.spend(1, pattern.size() + element.size());
   if (pattern == "#") return std::string(element);
@@ -82,52 +83,52 @@ std::vector<std::string_view> elements_to_sort(Call& c, const Object& source) {
   return elements;
 }
 
-void sort_elements(Call& c, std::vector<std::string_view>& elements, const SortOptions& is) {
+void sort_elements(Call& c, std::vector<std::string_view>& elements, const SortOptions& options) {
   c.spend(elements.size() * 2 * limits::kRedisFindWork);
   std::vector<std::tuple<double, std::optional<std::string>, std::string_view>> keyed;
   for (const std::string_view element : elements) {
-    std::optional<std::string> weight = look_up(c, is.by.value_or("#"), element);
+    std::optional<std::string> weight = look_up(c, options.by.value_or("#"), element);
     // Redis 7.0 ends a number at a zero byte, and takes an empty text for 0.
-    const bool is_lenient = weight && !is.is_alpha && !c.is_redis_74();
+    const bool is_lenient = weight && !options.is_alpha && !c.is_redis_74();
     if (is_lenient) weight->erase(std::min(weight->find('\0'), weight->size()));
-    const bool is_zero = is.is_alpha || !weight || (is_lenient && weight->empty());
+    const bool is_zero = options.is_alpha || !weight || (is_lenient && weight->empty());
     const std::optional<double> score = is_zero ? 0 : real_number(*weight);
     if (!score) fail("ERR One or more scores can't be converted into double");
-    keyed.emplace_back(*score, is.is_alpha ? std::move(weight) : std::nullopt, element);
+    keyed.emplace_back(*score, options.is_alpha ? std::move(weight) : std::nullopt, element);
   }
   std::ranges::sort(keyed);
   std::ranges::transform(keyed, elements.begin(), [](const auto& row) { return std::get<2>(row); });
 }
 
 void sort_key(Call& c) {
-  SortOptions is = read_sort_options(c);
+  SortOptions options = read_sort_options(c);
   Value value = c.find(c[1]);
   const ValueType type = value ? value.item.view().type : ValueType::kList;
   const bool is_sortable = type == ValueType::kSet || type == ValueType::kSortedSet;
   const Object source = c.open(c[1], is_sortable ? type : ValueType::kList, std::move(value));
   std::vector<std::string_view> elements = elements_to_sort(c, source);
   // A set has no order to keep.
-  if (is.keeps_order && type == ValueType::kSet) {
-    is.keeps_order = false;
-    is.is_alpha = true;
-    is.by.reset();
+  if (options.keeps_order && type == ValueType::kSet) {
+    options.keeps_order = false;
+    options.is_alpha = true;
+    options.by.reset();
   }
-  if (!is.keeps_order) sort_elements(c, elements, is);
-  if (is.is_descending) std::ranges::reverse(elements);
-  const size_t first = std::min(static_cast<size_t>(std::max<int64_t>(is.offset, 0)), elements.size());
-  const size_t count = std::min(static_cast<size_t>(is.count), elements.size() - first);
-  if (is.gets.empty()) is.gets.emplace_back("#");
-  Object made{is.store.value_or(""), ValueType::kList};
+  if (!options.keeps_order) sort_elements(c, elements, options);
+  if (options.is_descending) std::ranges::reverse(elements);
+  const size_t first = std::min(static_cast<size_t>(std::max<int64_t>(options.offset, 0)), elements.size());
+  const size_t count = std::min(static_cast<size_t>(options.count), elements.size() - first);
+  if (options.gets.empty()) options.gets.emplace_back("#");
+  Object result{options.store.value_or(""), ValueType::kList};
   std::string position;
-  if (!is.store) c.out.array(count * is.gets.size());
+  if (!options.store) c.out.array(count * options.gets.size());
   for (const std::string_view element : std::span(elements).subspan(first, count)) {
-    for (const std::string_view pattern : is.gets) {
+    for (const std::string_view pattern : options.gets) {
       const std::optional<std::string> found = look_up(c, pattern, element);
-      is.store ? put_row(c, made, position = position_after(position), found.value_or(""))
-               : c.text_or_null(found);
+      options.store ? put_row(c, result, position = position_after(position), found.value_or(""))
+                    : c.text_or_null(found);
     }
   }
-  if (is.store) c.replace(made, "sortstore");
+  if (options.store) c.replace(result, "sortstore");
 }
 
 constexpr CommandInfo kSortCommands[] = {

@@ -18,7 +18,8 @@ RangeBy range_named_in(std::string_view command) {
   return command.contains("lex") ? RangeBy::kLex : RangeBy::kRank;
 }
 
-// How many members are before this end of a range.
+// The rank at which a score range begins or ends (`is_upper`). `bound` is a score, with '(' if it is
+// exclusive.
 size_t rank_of_score(const Tree& by_score, std::string_view bound, bool is_upper) {
   const bool is_open = bound.starts_with('(');
   bound.remove_prefix(is_open ? 1 : 0);
@@ -28,7 +29,7 @@ size_t rank_of_score(const Tree& by_score, std::string_view bound, bool is_upper
   return by_score.rank(row_name(score_order(*score) + (is_open != is_upper ? 1 : 0)));
 }
 
-// It takes for granted that the order by scores is also that of the members, as it is with equal scores.
+// Like rank_of_score(), for a lexicographical range. It assumes that all members have the same score.
 size_t rank_of_member(const Tree& by_score, std::string_view bound, bool is_upper) {
   if (bound == "-" || bound == "+") return bound == "-" ? 0 : by_score.size();
   if (!bound.starts_with('(') && !bound.starts_with('[')) fail("ERR min or max not valid string range item");
@@ -79,55 +80,57 @@ struct RangeOptions {
 };
 
 RangeOptions read_range_options(const Call& c, size_t at) {
-  RangeOptions is{range_named_in(c.name()), c.name().starts_with("zrev")};
+  RangeOptions options{range_named_in(c.name()), c.name().starts_with("zrev")};
   for (; at < c.count(); ++at) {
     if (c.is(at, "withscores")) {
-      is.with_scores = true;
+      options.with_scores = true;
     } else if (c.is(at, "limit") && at + 2 < c.count()) {
-      is.offset = c.integer(++at);
-      is.count = c.integer(++at);
-    } else if (!is.is_reversed && c.is(at, "rev")) {
-      is.is_reversed = true;
-    } else if (is.by == RangeBy::kRank && (c.is(at, "byscore") || c.is(at, "bylex"))) {
-      is.by = c.is(at, "byscore") ? RangeBy::kScore : RangeBy::kLex;
+      options.offset = c.integer(++at);
+      options.count = c.integer(++at);
+    } else if (!options.is_reversed && c.is(at, "rev")) {
+      options.is_reversed = true;
+    } else if (options.by == RangeBy::kRank && (c.is(at, "byscore") || c.is(at, "bylex"))) {
+      options.by = c.is(at, "byscore") ? RangeBy::kScore : RangeBy::kLex;
     } else {
       fail(kSyntaxError);
     }
   }
-  if (is.count != -1 && is.by == RangeBy::kRank)
+  if (options.count != -1 && options.by == RangeBy::kRank)
     fail("ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
-  if (is.with_scores && is.by == RangeBy::kLex)
+  if (options.with_scores && options.by == RangeBy::kLex)
     fail("ERR syntax error, WITHSCORES not supported in combination with BYLEX");
-  return is;
+  return options;
 }
 
-Ranks limited(Ranks all, const RangeOptions& is, size_t size) {
-  if (is.by == RangeBy::kRank) return is.is_reversed ? Ranks{size - all.end, size - all.first} : all;
+Ranks limited(Ranks all, const RangeOptions& options, size_t size) {
+  if (options.by == RangeBy::kRank)
+    return options.is_reversed ? Ranks{size - all.end, size - all.first} : all;
   // As unsigned numbers, a negative offset passes all members, and a negative count takes all.
-  const size_t passed = std::min(static_cast<size_t>(is.offset), all.size());
-  const size_t taken = std::min(static_cast<size_t>(is.count), all.size() - passed);
-  const size_t first = is.is_reversed ? all.end - passed - taken : all.first + passed;
+  const size_t passed = std::min(static_cast<size_t>(options.offset), all.size());
+  const size_t taken = std::min(static_cast<size_t>(options.count), all.size() - passed);
+  const size_t first = options.is_reversed ? all.end - passed - taken : all.first + passed;
   return {first, first + taken};
 }
 
 void zrange(Call& c) {
   const bool stores = c.name() == "zrangestore";
   const size_t key_at = stores ? 2 : 1;
-  const RangeOptions is = read_range_options(c, key_at + 3);
-  const OpenRange range = open_range(c, key_at, is.by, is.is_reversed && is.by != RangeBy::kRank);
-  const Ranks ranks = limited(range.ranks, is, range.set.size());
-  if (!stores) return reply_score_range(c, range.set, ranks, is.is_reversed, is.with_scores);
+  const RangeOptions options = read_range_options(c, key_at + 3);
+  const OpenRange range =
+      open_range(c, key_at, options.by, options.is_reversed && options.by != RangeBy::kRank);
+  const Ranks ranks = limited(range.ranks, options, range.set.size());
+  if (!stores) return reply_score_range(c, range.set, ranks, options.is_reversed, options.with_scores);
   if (const std::vector<SourceRange> source{{range.set.elements.by_score, ranks}}; needs_steps(c, source)) {
     return store_in_steps(c, ValueType::kSortedSet, source,
                           [](Call& step, Object& result, size_t, const Tree::Entry& member) {
                             add_scored(step, result, member.key.substr(kScoreBytes), score_in(member.key));
                           });
   }
-  const std::vector<Named> members = scored_members(c, range.set, ranks, is.is_reversed);
+  const std::vector<Named> members = scored_members(c, range.set, ranks, options.is_reversed);
   c.expect_changes(members.size());
-  Object made{c[1], ValueType::kSortedSet};
-  for (const Named& member : members) add_scored(c, made, member.name, score_in(member.payload));
-  c.replace(made, "zrangestore");
+  Object result{c[1], ValueType::kSortedSet};
+  for (const Named& member : members) add_scored(c, result, member.name, score_in(member.payload));
+  c.replace(result, "zrangestore");
 }
 
 void zcount(Call& c) { c.number(open_range(c, 1, range_named_in(c.name())).ranks.size()); }

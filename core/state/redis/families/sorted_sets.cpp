@@ -23,48 +23,48 @@ struct AddOptions {
 };
 
 AddOptions read_add_options(const Call& c) {
-  AddOptions is{.incr = c.name() == "zincrby"};
-  for (;; ++is.pairs_at) {
+  AddOptions options{.incr = c.name() == "zincrby"};
+  for (;; ++options.pairs_at) {
     const auto flag = [&](std::string_view word, bool& value) {
-      return c.is(is.pairs_at, word) && (value = true);
+      return c.is(options.pairs_at, word) && (value = true);
     };
-    if (!flag("nx", is.nx) && !flag("xx", is.xx) && !flag("gt", is.gt) && !flag("lt", is.lt) &&
-        !flag("ch", is.ch) && !flag("incr", is.incr))
+    if (!flag("nx", options.nx) && !flag("xx", options.xx) && !flag("gt", options.gt) &&
+        !flag("lt", options.lt) && !flag("ch", options.ch) && !flag("incr", options.incr))
       break;
   }
-  const size_t arg_count = c.count() - is.pairs_at;
+  const size_t arg_count = c.count() - options.pairs_at;
   if (arg_count == 0 || arg_count % 2 == 1) fail(kSyntaxError);
-  if (is.nx && is.xx) fail("ERR XX and NX options at the same time are not compatible");
-  if ((is.nx && (is.gt || is.lt)) || (is.gt && is.lt))
+  if (options.nx && options.xx) fail("ERR XX and NX options at the same time are not compatible");
+  if ((options.nx && (options.gt || options.lt)) || (options.gt && options.lt))
     fail("ERR GT, LT, and/or NX options at the same time are not compatible");
-  if (is.incr && arg_count > 2) fail("ERR INCR option supports a single increment-element pair");
-  return is;
+  if (options.incr && arg_count > 2) fail("ERR INCR option supports a single increment-element pair");
+  return options;
 }
 
 void zadd(Call& c) {
-  const AddOptions is = read_add_options(c);
+  const AddOptions options = read_add_options(c);
   std::vector<double> scores;
-  for (size_t i = is.pairs_at; i < c.count(); i += 2) scores.push_back(c.real(i));
+  for (size_t i = options.pairs_at; i < c.count(); i += 2) scores.push_back(c.real(i));
   Object set = open_sorted(c, c[1]);
   size_t added = 0;
   size_t changed = 0;
   std::optional<double> last;
   for (size_t i = 0; i < scores.size(); ++i) {
-    const std::string_view member = c[is.pairs_at + 2 * i + 1];
+    const std::string_view member = c[options.pairs_at + 2 * i + 1];
     const Tree::Value payload = find_named(c, set, member);
-    if (payload ? is.nx : is.xx) continue;
+    if (payload ? options.nx : options.xx) continue;
     const double old = payload ? score_in(*payload) : 0;
-    const double score = is.incr ? old + scores[i] : scores[i];
+    const double score = options.incr ? old + scores[i] : scores[i];
     if (std::isnan(score)) fail("ERR resulting score is not a number (NaN)");
-    if (payload && ((is.gt && score <= old) || (is.lt && score >= old))) continue;
+    if (payload && ((options.gt && score <= old) || (options.lt && score >= old))) continue;
     last = score;
     if (payload && score == old) continue;
     if (payload) set.elements.by_score.erase(Collection::score_key(*payload, member));
     add_scored(c, set, member, score);
     ++(payload ? changed : added);
   }
-  if (added + changed > 0) c.save(set, is.incr ? "zincr" : "zadd");
-  if (!is.incr) return c.number(added + (is.ch ? changed : 0));
+  if (added + changed > 0) c.save(set, options.incr ? "zincr" : "zadd");
+  if (!options.incr) return c.number(added + (options.ch ? changed : 0));
   last ? c.out.real(*last) : c.out.null();
 }
 
@@ -107,7 +107,7 @@ void zrandmember(Call& c) {
   drawn.empty() ? c.out.null() : c.text(drawn.front().name);
 }
 
-// Removes up to so many members and saves the set. The views are valid as long as `before`.
+// Pops at most `count` members and saves the set. The returned views point into `before`.
 std::vector<Named> pop_scored(Call& c, const Object& before, bool lowest, size_t count) {
   count = std::min(count, before.size());
   const Ranks ranks = lowest ? Ranks{0, count} : Ranks{before.size() - count, before.size()};

@@ -90,7 +90,7 @@ bool has_whole_entries(Call& c, const Collection& stream) {
   stream.rows.for_each(0, length_of(ValueType::kStream, stream), false, [&](const Tree::Entry& entry) {
     Reader in(entry.value);
     uint64_t left = in.varint();
-    // No command could return an entry with more words.
+    // No command could return an entry with more fields and values.
     if (left > limits::kRedisWorkMax) return is_whole = false;
     c.spend(left / kWordsCheckedPerWork);
     for (; left > 0 && in.ok(); --left) (void)in.raw(in.varint());
@@ -132,57 +132,59 @@ struct Trim {
   std::optional<size_t> size_max = {};
   std::optional<StreamId> first_kept = {};
   std::optional<size_t> limit = {};
-  bool is_about = false;
+  bool is_approximate = false;
   bool needs_stream = false;
-  size_t end = 2;  // of the options, among the words
+  size_t end = 2;  // index of the first argument after the options
 };
 
 Trim read_trim(const Call& c) {
-  Trim is;
-  for (size_t& at = is.end; at < c.count(); ++at) {
+  Trim options;
+  for (size_t& at = options.end; at < c.count(); ++at) {
     const bool has_more = at + 1 < c.count();
     if ((c.is(at, "maxlen") || c.is(at, "minid")) && has_more) {
-      if (is.size_max || is.first_kept)
+      if (options.size_max || options.first_kept)
         fail("ERR syntax error, MAXLEN and MINID options at the same time are not compatible");
       const bool is_size = c.is(at, "maxlen");
       const bool has_sign = at + 2 < c.count() && (c[at + 1] == "~" || c[at + 1] == "=");
-      is.is_about = has_sign && c[at + 1] == "~";
+      options.is_approximate = has_sign && c[at + 1] == "~";
       at += has_sign ? 2 : 1;
       if (is_size && c.integer(at) < 0) fail("ERR The MAXLEN argument must be >= 0.");
-      if (is_size) is.size_max = static_cast<size_t>(c.integer(at));
-      if (!is_size) is.first_kept = read_id(c[at]);
+      if (is_size) options.size_max = static_cast<size_t>(c.integer(at));
+      if (!is_size) options.first_kept = read_id(c[at]);
     } else if (c.is(at, "limit") && has_more) {
       if (c.integer(++at) < 0) fail("ERR The LIMIT argument must be >= 0.");
-      is.limit = static_cast<size_t>(c.integer(at));
+      options.limit = static_cast<size_t>(c.integer(at));
     } else if (c.name() == "xtrim") {
       fail(kSyntaxError);
     } else if (c.is(at, "nomkstream")) {
-      is.needs_stream = true;
+      options.needs_stream = true;
     } else {
       break;
     }
   }
-  return is;
+  return options;
 }
 
-void check_trim(const Call& c, const Trim& is) {
-  const bool trims = is.size_max || is.first_kept;
-  if (is.limit.value_or(0) > 0 && !trims)
+void check_trim(const Call& c, const Trim& options) {
+  const bool trims = options.size_max || options.first_kept;
+  if (options.limit.value_or(0) > 0 && !trims)
     fail("ERR syntax error, LIMIT cannot be used without specifying a trimming strategy");
   if (!trims && c.name() == "xtrim") fail("ERR syntax error, XTRIM must be called with a trimming strategy");
-  if (is.limit && !is.is_about) fail("ERR syntax error, LIMIT cannot be used without the special ~ option");
+  if (options.limit && !options.is_approximate)
+    fail("ERR syntax error, LIMIT cannot be used without the special ~ option");
 }
 
 // How many of the first entries are to be removed.
-size_t count_to_trim(const Call& c, const Object& stream, const Trim& is) {
-  size_t count = is.size_max     ? c.length(stream) - std::min(c.length(stream), *is.size_max)
-                 : is.first_kept ? rank_of_id(stream, *is.first_kept, false)
-                                 : 0;
-  if (is.is_about && is.limit != 0U) count = std::min(count, is.limit.value_or(kTrimmedAtOnce));
+size_t count_to_trim(const Call& c, const Object& stream, const Trim& options) {
+  size_t count = options.size_max     ? c.length(stream) - std::min(c.length(stream), *options.size_max)
+                 : options.first_kept ? rank_of_id(stream, *options.first_kept, false)
+                                      : 0;
+  if (options.is_approximate && options.limit != 0U)
+    count = std::min(count, options.limit.value_or(kTrimmedAtOnce));
   return count;
 }
 
-// What XADD names of the id; the stream chooses the rest.
+// The parts of the id that the client has given to XADD. The stream generates the missing parts.
 struct DesiredId {
   std::optional<uint64_t> ms = {};
   std::optional<uint64_t> sequence = {};
@@ -281,37 +283,38 @@ struct ReadOptions {
 };
 
 ReadOptions read_xread_options(const Call& c) {
-  ReadOptions is;
-  for (size_t at = 1; is.keys_at == 0; at += 2) {
+  ReadOptions options;
+  for (size_t at = 1; options.keys_at == 0; at += 2) {
     if (c.is(at, "noack"))
       fail("ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead.");
     if (at + 1 >= c.count()) fail(kSyntaxError);
     if (c.is(at, "count")) {
-      is.count = c.integer(at + 1) > 0 ? static_cast<size_t>(c.integer(at + 1)) : SIZE_MAX;
+      options.count = c.integer(at + 1) > 0 ? static_cast<size_t>(c.integer(at + 1)) : SIZE_MAX;
     } else if (c.is(at, "block")) {
-      is.timeout_ms = c.integer(at + 1, "ERR timeout is not an integer or out of range");
-      if (*is.timeout_ms < 0) fail("ERR timeout is negative");
+      options.timeout_ms = c.integer(at + 1, "ERR timeout is not an integer or out of range");
+      if (*options.timeout_ms < 0) fail("ERR timeout is negative");
     } else if (c.is(at, "streams")) {
-      is.keys_at = at + 1;
+      options.keys_at = at + 1;
     } else if (c.is(at, "group") && at + 2 < c.count()) {
       fail("ERR The GROUP option is only supported by XREADGROUP. You called XREAD instead.");
     } else {
       fail(kSyntaxError);
     }
   }
-  if ((c.count() - is.keys_at) % 2 == 1) fail(unbalanced_streams(c));
-  return is;
+  if ((c.count() - options.keys_at) % 2 == 1) fail(unbalanced_streams(c));
+  return options;
 }
 
 void xread(Call& c) {
-  const ReadOptions is = read_xread_options(c);
-  const Words keys = c.from(is.keys_at).first((c.count() - is.keys_at) / 2);
-  // When it is repeated, $ must be what the last id is now.
+  const ReadOptions options = read_xread_options(c);
+  const Words keys = c.from(options.keys_at).first((c.count() - options.keys_at) / 2);
+  // If the command blocks and runs again, $ must still mean the current last id. So store a copy with
+  // explicit ids.
   std::vector<std::string> again(c.from(0).begin(), c.from(0).end());
   std::vector<std::pair<Object, size_t>> found;
   for (size_t i = 0; i < keys.size(); ++i) {
     Object stream = open_stream(c, keys[i]);
-    std::string& text = again[is.keys_at + keys.size() + i];
+    std::string& text = again[options.keys_at + keys.size() + i];
     if (text == ">")
       fail(
           "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> "
@@ -325,7 +328,7 @@ void xread(Call& c) {
     if (first < c.length(stream)) found.emplace_back(std::move(stream), first);
   }
   if (found.empty()) {
-    is.timeout_ms ? c.wait_for(keys, *is.timeout_ms) : c.out.null_array();
+    options.timeout_ms ? c.wait_for(keys, *options.timeout_ms) : c.out.null_array();
     std::string packed;
     pack(packed, again);
     if (c.wait) c.wait->again = Blob(std::move(packed));
@@ -335,7 +338,7 @@ void xread(Call& c) {
   for (const auto& [stream, first] : found) {
     if (c.out.protocol() < 3) c.out.array(2);
     c.text(stream.key);
-    reply_entries(c, stream, {first, c.length(stream)}, is.count);
+    reply_entries(c, stream, {first, c.length(stream)}, options.count);
   }
 }
 

@@ -22,68 +22,70 @@ KeyView new_string(std::string_view key, std::string_view value) {
   return {key, value, content_type_of(ValueType::kBytes)};
 }
 
-// A bitmap may be too long to be read whole, but then it is no number anyway.
+// The text to parse as a number. A bitmap may be too long to read whole; it gives "", which is not a number
+// either.
 std::string_view text_of_number(StoredString& stored) {
   if (!stored.exists()) return "0";
   return stored.size() > limits::kWideValueBytesMax ? "" : stored.text();
 }
 
-// Of SET and GETEX.
+// The options of SET and GETEX.
 struct SetOptions {
   bool nx = false;
   bool xx = false;
   bool get = false;
-  std::string life = {};  // the option that says when the key ends, in lower case
-  size_t time_at = 0;     // the position of its number
+  std::string expiry = {};  // the expiry option in lower case, such as "ex" or "keepttl"
+  size_t time_at = 0;       // index of that option's number; 0: there is none
 
   [[nodiscard]] int64_t end_ms(const Call& c) const {
-    return time_at == 0 ? 0 : read_end(c, time_at, {life.starts_with('e'), life.ends_with("at")});
+    return time_at == 0 ? 0 : read_end(c, time_at, {expiry.starts_with('e'), expiry.ends_with("at")});
   }
 };
 
 SetOptions read_set_options(const Call& c, size_t at) {
-  SetOptions is;
+  SetOptions options;
   for (; at < c.count(); ++at) {
     std::string word = ascii_lower(c[at].substr(0, 8));
     if (!c.is(at, word)) fail(kSyntaxError);
     const bool has_time =
         (word == "ex" || word == "px" || word == "exat" || word == "pxat") && at + 1 < c.count();
-    if (word == "nx" && !is.xx) {
-      is.nx = true;
-    } else if (word == "xx" && !is.nx) {
-      is.xx = true;
+    if (word == "nx" && !options.xx) {
+      options.nx = true;
+    } else if (word == "xx" && !options.nx) {
+      options.xx = true;
     } else if (word == "get") {
-      is.get = true;
-    } else if ((has_time || word == "keepttl" || word == "persist") && (is.life.empty() || is.life == word)) {
-      is.life = std::move(word);
-      if (has_time) is.time_at = ++at;
+      options.get = true;
+    } else if ((has_time || word == "keepttl" || word == "persist") &&
+               (options.expiry.empty() || options.expiry == word)) {
+      options.expiry = std::move(word);
+      if (has_time) options.time_at = ++at;
     } else {
       fail(kSyntaxError);
     }
   }
-  return is;
+  return options;
 }
 
-// False if a condition doesn't hold. With the option GET, it replies.
-bool set_string(Call& c, std::string_view value, const SetOptions& is) {
+// Returns false if NX or XX prevents the write. With the option GET, it replies with the old value.
+bool set_string(Call& c, std::string_view value, const SetOptions& options) {
   KeyView content = new_string(c[1], value);
-  content.expires_lease_ms = is.end_ms(c);
-  const bool keeps_life = is.life == "keepttl";
-  const Value found = is.get || is.nx || is.xx || keeps_life ? c.find(c[1]) : Value();
-  if (is.get) StoredString(c, c[1], found).reply();
+  content.expires_lease_ms = options.end_ms(c);
+  const bool keeps_ttl = options.expiry == "keepttl";
+  const Value found = options.get || options.nx || options.xx || keeps_ttl ? c.find(c[1]) : Value();
+  if (options.get) StoredString(c, c[1], found).reply();
   const Item& old = found.item;
-  if (old ? is.nx && !MUTANT(kSetExisting) : is.xx) return false;
-  if (old && keeps_life) {
+  if (old ? options.nx && !MUTANT(kSetExisting) : options.xx) return false;
+  if (old && keeps_ttl) {
     content.expires_lease_ms = old.expires_lease_ms();
     content.lease = old.view().lease;
   }
-  if (is.time_at != 0 && content.expires_lease_ms <= c.context.now.lease_ms) {
+  if (options.time_at != 0 && content.expires_lease_ms <= c.context.now.lease_ms) {
     if (c.erase(c[1])) c.notify('g', "del", c[1]);
     return true;
   }
   put_string(c, content);
   c.notify('$', "set", c[1]);
-  if (is.time_at != 0) c.notify('g', "expire", c[1]);
+  if (options.time_at != 0) c.notify('g', "expire", c[1]);
   return true;
 }
 
@@ -94,7 +96,7 @@ void set_value(Call& c) {
 }
 
 void setex(Call& c) {
-  set_string(c, c[3], {.life = c.name() == "setex" ? "ex" : "px", .time_at = 2});
+  set_string(c, c[3], {.expiry = c.name() == "setex" ? "ex" : "px", .time_at = 2});
   c.out.ok();
 }
 
@@ -103,7 +105,7 @@ void getex(Call& c) {
   const StoredString stored(c, c[1]);
   stored.reply();
   const Value& old = stored.value();
-  if (old && (options.time_at != 0 || (options.life == "persist" && old.item.view().is_temporary())))
+  if (old && (options.time_at != 0 || (options.expiry == "persist" && old.item.view().is_temporary())))
     set_end(c, old, options.end_ms(c));
 }
 
