@@ -10,7 +10,7 @@
 namespace patronus {
 
 #ifdef PATRONUS_MUTANTS
-// By which the pauses are divided. It is set before main(), or not at all.
+// The factor by which the pauses are divided. It is set before main(), or not at all.
 inline constinit TestHook<int> haste;
 
 inline Duration hastened(Duration pause) { return pause / std::max(1, haste.get()); }

@@ -33,7 +33,8 @@ bool append_v4_bytes(std::string_view text, std::vector<uint8_t>& bytes) {
   return parts.size() == 4;
 }
 
-// The groups on one side of "::". The last two of an address may be written like an IPv4 address.
+// Parses the groups on one side of "::". The last two groups of an address may be written like an IPv4
+// address.
 bool append_v6_bytes(std::string_view text, bool ends_address, std::vector<uint8_t>& bytes) {
   if (text.empty()) return true;
   const std::vector<std::string_view> groups = address_parts(text, ':');

@@ -11,7 +11,7 @@
 
 namespace patronus {
 
-// In their order, the networks that one contains follow it directly.
+// When networks are sorted, each network is directly followed by the networks that it contains.
 struct Network {
   static constexpr size_t kEncodedBytes = 18;
   bool is_v6 = false;
@@ -21,21 +21,22 @@ struct Network {
   // "10.1.0.0/16" or "2001:db8::/32"; an address alone has the full length. Bits beyond the length are kept,
   // so compare the result with masked(). nullopt for anything else, also for spaces or "010.0.0.0".
   [[nodiscard]] static std::optional<Network> parse(std::string_view text);
-  // The same, but only an address without a length.
+  // Like parse(), but accepts only an address without a prefix length.
   [[nodiscard]] static std::optional<Network> parse_address(std::string_view text);
   // From the 4 or 16 bytes of an address, in network order.
   [[nodiscard]] static std::optional<Network> from_bytes(std::string_view bytes);
   [[nodiscard]] std::string_view address_bytes() const;
-  // With the length; IPv6 as in RFC 5952.
+  // Formats the network with its prefix length; IPv6 as in RFC 5952.
   [[nodiscard]] std::string text() const;
   [[nodiscard]] std::string address_text() const;
   [[nodiscard]] uint8_t full_length() const { return is_v6 ? 128 : 32; }
-  // Without the bits beyond its length. Sites and policies have only such networks.
+  // Returns the network with all host bits cleared. Sites and policies have only such networks.
   [[nodiscard]] Network masked() const;
-  // Between 192.0.2.1 and ::ffff:192.0.2.1 (RFC 4291, section 2.5.5.2). Any other stays as it is.
+  // mapped() converts 192.0.2.1 to ::ffff:192.0.2.1 (RFC 4291, section 2.5.5.2), and unmapped() converts it
+  // back. Both return any other network unchanged.
   [[nodiscard]] Network mapped() const;
   [[nodiscard]] Network unmapped() const;
-  // Also true for an equal one; never across families.
+  // A network contains itself. An IPv4 network never contains an IPv6 network, nor the reverse.
   [[nodiscard]] bool contains(const Network& other) const;
   [[nodiscard]] bool overlaps(const Network& other) const { return contains(other) || other.contains(*this); }
 

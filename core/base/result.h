@@ -69,7 +69,7 @@ class [[nodiscard]] Result<void, E> {
     PATRONUS_ASSERT(error_.has_value(), "only a failure has an error");
     return *error_;
   }
-  // That of the error; empty for a success.
+  // The error's message; empty for a success.
   std::string message() const { return ok() ? "" : error_->message; }
   // For `if (const auto failure = call().failure())`.
   std::optional<E> failure() const { return error_; }
@@ -87,7 +87,8 @@ class [[nodiscard]] Result<void, E> {
 template <typename T, typename E>
 class [[nodiscard]] Result : private Result<void, E> {
  public:
-  // A text is a value only of Result<std::string>, so that a message can't be taken for one.
+  // Only Result<std::string> accepts a string as its value, so an error message that is returned by mistake
+  // doesn't compile.
   template <typename Value = T>
     requires(std::is_convertible_v<Value, T> && !std::is_same_v<std::remove_cvref_t<Value>, E> &&
              (std::is_same_v<T, std::string> || !std::is_convertible_v<Value, std::string_view>))

@@ -1,5 +1,6 @@
-// The unit in which a node counts what its one thread does, and the budgets by which it takes turns. The
-// count is deterministic, but not part of the state: it only decides when something is done.
+// Deterministic accounting of CPU time. A node counts estimated work instead of reading a clock, and gives
+// each kind of work a budget per turn (one iteration of the event loop). The count is not part of the
+// replicated state: it only decides when something is done.
 #pragma once
 
 #include <algorithm>
@@ -14,11 +15,11 @@
 
 namespace patronus {
 
-// Steps of about 25 ns.
+// One unit of work is about 25 ns of CPU time.
 using Work = uint64_t;
 inline constexpr Work kWorkPerMicrosecond = 40;
 
-// To copy, hash or encode so many bytes.
+// The work needed to copy, hash or encode this many bytes.
 [[nodiscard]] constexpr Work work_of_bytes(size_t bytes) { return bytes / limits::kRedisBytesPerWork; }
 
 class WorkMeter {
@@ -30,7 +31,8 @@ class WorkMeter {
     if (on_progress_) on_progress_();
   }
   [[nodiscard]] Work done() const { return done_; }
-  // For watchdogs. It is called in the middle of long work, so it must not use the node.
+  // Sets a callback that shows a watchdog that long work is progressing. It is called in the middle of that
+  // work, so it must not use the node.
   void report_progress_to(std::function<void()> on_progress) { on_progress_ = std::move(on_progress); }
 
  private:
@@ -39,11 +41,13 @@ class WorkMeter {
   std::function<void()> on_progress_;
 };
 
-// What one kind of work may take of a turn of the event loop. The last piece may exceed it, and the next
-// turns pay for that. So all kinds get equal parts of the thread, however large their pieces are.
+// The work that one kind of task may do per turn of the event loop. The last task of a turn may exceed the
+// budget; the excess is deducted from the next turns. So all kinds get equal shares of the thread, however
+// large their tasks are.
 class TurnBudget {
  public:
-  // Charges the budget with all that the meter counts while this lives. Pieces may be nested.
+  // A scope guard: all work that the meter counts during its lifetime is charged to the budget. Guards may be
+  // nested.
   class [[nodiscard]] Piece {
    public:
     explicit Piece(TurnBudget& budget) : budget_(budget) {
@@ -59,16 +63,17 @@ class TurnBudget {
     TurnBudget& budget_;
   };
 
-  // The meter must outlive it.
+  // The meter must outlive the budget.
   explicit TurnBudget(const WorkMeter& meter) : meter_(meter) {}
 
   [[nodiscard]] bool is_spent() const {
     return spent_ + (open_pieces_ > 0 ? meter_.done() - began_ : 0) >= of_turn() && !MUTANT(kEndlessTurn);
   }
-  // Another turn begins.
+  // Call this when a turn begins. Any excess of earlier turns is carried over.
   void renew() { spent_ = std::clamp(spent_, of_turn(), limits::kRedisWorkMax) - of_turn(); }
-  // The same, without paying for earlier turns.
+  // Like renew(), but discards the excess of earlier turns.
   void renew_in_full() { spent_ = 0; }
+  // The budget of one turn.
   [[nodiscard]] static Work of_turn() { return CEILING(kTurnWork, limits::kTurnWork); }
 
  private:

@@ -1,4 +1,5 @@
-// What a node starts with. It holds the whole state, so it is apart from the events, which many files need.
+// A node's initial options and state. This is a separate header because it includes the whole Store, while
+// many files need only the events.
 #pragma once
 
 #include <optional>
@@ -22,14 +23,13 @@ struct CheckpointPace {
   Duration interval = limits::kCheckpointInterval;
   size_t piece_rows = limits::kCheckpointPieceRows;  // at least 1; bounds how long the event loop is blocked
 };
-// Everything that a node is told when it starts.
 struct Boot : RaftOptions {
   std::string peer_address;
   std::string api_address;
   size_t founding_nodes = 1;  // all of them must be present and empty to bootstrap; 0: this node only joins
   bool founding_by_name = false;  // nodes find each other by a DNS name, not from a list
-  Duration leave_grace{};         // how long a node that is removed still serves, unready, before it leaves
-  std::string worker = {};  // the name of the bundled application's, which reports its health every second
+  Duration leave_grace{};         // how long a removed node keeps serving, as unready, before it exits
+  std::string worker = {};  // name of the bundled application's worker, which reports its health every second
   bool auto_join = true;    // admit empty nodes that connect, without asking an operator
   bool is_replica = false;  // it follows the log and serves clients, but never becomes a member
   // This node's disk was damaged, and its data directory was quarantined. The node is empty, doesn't

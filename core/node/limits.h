@@ -6,13 +6,15 @@
 namespace patronus::limits {
 
 // Membership.
-inline constexpr Duration kPromoteSteadyTime = 500ms;  // for a learner whose vote raises the majority
+// A learner whose vote raises the size of the majority must keep up this long before it is promoted.
+inline constexpr Duration kPromoteSteadyTime = 500ms;
 inline constexpr Duration kAdmitAgain = 500ms;         // until an empty node is proposed again
 inline constexpr Duration kAdmitRetry = 2s;            // until a node's addresses are written again
 inline constexpr int64_t kReplicaSilenceTimeouts = 4;  // contact timeouts until a replica is forgotten
 inline constexpr Duration kLeaveMargin = 500ms;        // to answer open requests before a node is removed
 
-// Of the writes that a leader has admitted and not applied: one of the largest, and small ones beside it.
+// The most work (core/base/work.h) that a leader has in appended but unapplied writes. It allows one write of
+// the largest size, plus some small writes.
 inline constexpr uint64_t kAdmittedWorkMax = 6'300'000;
 
 // Expiry.
@@ -22,15 +24,19 @@ inline constexpr Duration kExpiryRetry = 2s;  // until an expiry that wasn't app
 inline constexpr Duration kTransferRetry = 200ms;  // until the leader is asked again
 inline constexpr int64_t kTransferPatienceTimeouts =
     4;  // contact timeouts before a leader prefers another node
-inline constexpr int64_t kTransferBackOffFactorMax = 256;  // the pause doubles up to this many times that
-inline constexpr Duration kSlowDiskMin = 20ms;  // a tenth of the contact timeout is slow, within these
+// The backoff after failed transfers doubles up to this factor.
+inline constexpr int64_t kTransferBackOffFactorMax = 256;
+// A disk is slow if a write takes a tenth of the contact timeout, clamped to this range.
+inline constexpr Duration kSlowDiskMin = 20ms;
 inline constexpr Duration kSlowDiskMax = 100ms;
 
 // Reads.
-inline constexpr Duration kBoundedReadPatience = 1s;  // for the leader, if the state is older than asked for
+// How long a read with a staleness bound waits for the leader if the local state is too old.
+inline constexpr Duration kBoundedReadPatience = 1s;
 
 // Consensus.
-inline constexpr size_t kForwardedWritesMax = 256;  // in a message; the leader proposes them in one step
+// Per message; the leader proposes them in one step.
+inline constexpr size_t kForwardedWritesMax = 256;
 inline constexpr Duration kLeadershipTransferRetry = 200ms;  // until a draining leader tries again
 inline constexpr Duration kLeavePatience = 5s;  // a draining leader without a successor exits after this
 inline constexpr Duration kWallCheckInterval = 100ms;
@@ -49,24 +55,26 @@ inline constexpr Duration kProjectionHeartbeat = 10s;  // between transactions w
 // After damage, the database must pass this many checks before the node is ready again. The cause may
 // persist, and load balancers and people should notice it.
 inline constexpr uint32_t kIntactReportsAfterDamage = 3;
-inline constexpr Duration kDatabaseSilenceMax = 10s;  // then its thread counts as stuck
+inline constexpr Duration kDatabaseSilenceMax = 10s;  // a silent database thread counts as stuck after this
 
 // Large requests of Redis clients, and writes that take several entries (core/state/long_writes).
-inline constexpr Duration kLongStepSpacing = 25ms;  // of steps that a leader proposes before one is applied
+// The interval between steps that a leader proposes while earlier steps are not applied yet.
+inline constexpr Duration kLongStepSpacing = 25ms;
 inline constexpr uint64_t kLongStepsAheadMax = 8;
-inline constexpr Duration kLongWriteCheck = 250ms;   // whether those that wait can still be served
-inline constexpr Duration kLongWritePatience = 60s;  // of its client, and of those that it holds back
+inline constexpr Duration kLongWriteCheck = 250ms;  // interval of timeout checks for waiting requests
+// Timeout for the client of a long write, and for the requests that the write blocks.
+inline constexpr Duration kLongWritePatience = 60s;
 
 // Comparison of states.
-inline constexpr Duration kDisputeTimeout = 2s;   // for the hashes that would make a majority
-inline constexpr Duration kLaggardTimeout = 60s;  // for those of a connected voter that is behind
+inline constexpr Duration kDisputeTimeout = 2s;   // wait for hashes that would form a majority
+inline constexpr Duration kLaggardTimeout = 60s;  // the same wait if a connected voter is lagging
 inline constexpr Duration kDivergenceRetry = 2s;  // between proposals to record or rebuild
 
 // Health.
 inline constexpr Duration kEngineSilenceMax =
     10s;  // a silent SD-WAN engine makes the node unready after this
 
-// This part of a node's pending writes is kept for its own.
+// One sixteenth of a node's capacity for pending writes is reserved for the node's internal writes.
 inline constexpr size_t kOwnWritesShare = 16;
 
 static_assert(kForwardedWritesMax <= kWritesInFlightMax, "the leader can decode what is forwarded");

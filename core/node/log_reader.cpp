@@ -25,7 +25,7 @@ void LogReader::follow_needs(Now now, Effects& out) {
   if (reading_ || retry_at_ || MUTANT(kNeverReadBack)) return;
   std::erase_if(needed_, [&](Index index) { return log.is_loaded(index); });
   if (needed_.empty()) return;
-  // Those who need entries take turns.
+  // Serve the readers round-robin: take the next needed index after the last read, or wrap around.
   reading_ = last_read_ =
       std::ranges::min(needed_, {}, [&](Index index) { return std::pair(index <= last_read_, index); });
   out.emplace_back(ReadLog{*reading_});
@@ -38,7 +38,7 @@ void LogReader::on_read(Now now, LogRead&& read, Effects& out) {
   if (requested <= log.stored_base()) return;
   if (read.failure.empty()) {
     failures_ = 0;
-    // Later entries need not be committed.
+    // Entries after the base may be uncommitted, so their copies on disk are not used.
     std::erase_if(read.entries, [&](const Entry& entry) { return entry.index > log.base_index(); });
     if (!read.entries.empty()) last_read_ = read.entries.back().index.next();
     return raft_.load(now, std::move(read.entries), out);

@@ -1,4 +1,5 @@
-// Reads entries back that have left memory, for members that catch up and for the archive.
+// Reads old log entries, which are no longer in memory, back from disk. Lagging members and the backup
+// archive need them.
 #pragma once
 
 #include <optional>
@@ -31,7 +32,7 @@ class LogReader : public Duty {
   std::optional<Index> reading_;
   Index last_read_;
   std::optional<Instant> retry_at_;
-  int failures_ = 0;  // in a row
+  int failures_ = 0;  // consecutive failed reads
 };
 
 }  // namespace patronus

@@ -1,4 +1,5 @@
-// Applies committed entries, as many as fit into a turn, and tells the duties and the log what they did.
+// Applies as many committed entries as fit into one turn of the event loop, and passes their results to the
+// node's duties.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -30,7 +31,7 @@ void note_restored(const Store& store, Index at, Effects& out) {
 
 }  // namespace
 
-// Entries that can be applied are due at once, after other events that wait.
+// If entries can be applied, the deadline is immediate; other pending events are handled first.
 Instant Node::next_apply() const {
   const bool can_apply =
       store().applied() < raft().applicable() && !context_.is_stuck && !memory_.pauses_apply();
@@ -49,8 +50,7 @@ void Node::apply_committed(Now now, Effects& out) {
     const TurnBudget::Piece piece(for_applying_);
     const Entry& entry = raft().log().at(store().applied().next());
     if (undecodable_.stops_at(entry)) {
-      // A node that can't apply the log can't serve anybody, so it leaves leadership to others, like one that
-      // drains.
+      // A node that can't apply the log can't serve clients, so it gives up leadership like a draining node.
       if (!std::exchange(context_.is_stuck, true)) {
         leadership_.follow_ability(now, out);
         out.emplace_back(Notice{NoticeKind::kOperator, undecodable_.needs_version()});
@@ -61,7 +61,7 @@ void Node::apply_committed(Now now, Effects& out) {
     const bool has_long_writes = !store().long_writes().empty();
     const uint64_t releases = store().releases();
     apply(now, entry, out);
-    // Reads and checkpoints get their chance before the next one begins.
+    // A long write has ended. Let reads and checkpoints run before the next long write begins.
     if (has_long_writes && store().releases() != releases) break;
   }
   context_.raft.set_applied(store().applied());
@@ -90,13 +90,14 @@ void Node::apply(Now now, const Entry& entry, Effects& out) {
   memory_.applied(applied.result.work.value);
   applied_work_ += applied.result.work.value;
   comparison_.applied(stamp);
-  // Entries that were in the log at the start were reported then, or by other nodes.
-  const bool is_news = entry.index > last_index_at_start_;
-  if (applied.audit_record && is_news) {
+  // Don't log entries again that are replayed after a restart: this node or another node has logged them
+  // before.
+  const bool is_new_entry = entry.index > last_index_at_start_;
+  if (applied.audit_record && is_new_entry) {
     out.emplace_back(Notice{NoticeKind::kAudit, audit_text(*applied.audit_record, store().accounts()),
                             std::move(applied.x_request_id)});
   }
-  if (store().version() != version && is_news) {
+  if (store().version() != version && is_new_entry) {
     out.emplace_back(Notice{NoticeKind::kVersion,
                             "the cluster is now at version " + std::to_string(store().version()) +
                                 "; nodes that don't support this version can no longer participate"});

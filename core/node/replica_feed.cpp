@@ -64,7 +64,7 @@ void ReplicaFeed::admit_and_forget(Now now, Effects& out) {
         now.mono - peers.at(id).contact.last() >= limits::kReplicaSilenceTimeouts * raft_.contact_timeout();
     if (!is_silent) continue;
     due.emplace_back(ForgetReplicaOp{id, replica.admitted});
-    // The link of a process that hangs stays open, and would have it admitted again.
+    // Close the link: a hung process keeps it open, and the replica would be admitted again.
     if (links_.erase(id) > 0) out.emplace_back(Redial{id});
   }
   for (const auto& [id, replica] : links_) {

@@ -1,5 +1,6 @@
-// What a member does for replicas. A replica dials the members, and they dial it back. The leader admits it
-// by an entry, sends it the log as to a member that never counts, and forgets it when it falls silent.
+// A member's side of read replicas. A replica dials the members, and they dial it back. The leader admits it
+// with a log entry, replicates the log to it as to a non-voting member, and removes it when it stops
+// responding.
 //
 // Replicas are kept apart from the other links, so no rule about membership, bootstrapping or disks sees
 // them.
@@ -21,20 +22,20 @@ class ReplicaFeed : public Duty {
  public:
   ReplicaFeed(NodeContext& node, Requests& requests) : Duty(node), requests_(requests) {}
 
-  // The replica has connected to this node; its last connection has ended.
+  // came(): the replica has connected to this node. left(): its last incoming connection has closed.
   void came(const PeerIdentity& replica);
   void left(const NodeId& id);
-  // This node can send to the replica; it can't any more.
+  // linked(): this node's outgoing connection to the replica is up. link_lost(): it is down.
   void linked(Now now, const PeerIdentity& replica, Effects& out);
   void link_lost(const NodeId& id) { links_.erase(id); }
-  // The replica has said goodbye, and its process has ended.
+  // The replica has announced its shutdown, and its process has exited.
   void stopped(Now now, const NodeId& id, Effects& out);
 
-  // It has no deadline: only a leader acts, and that wakes for heartbeats.
+  // This duty needs no deadline: only a leader acts, and a leader wakes for heartbeats.
   void step(Now now, Effects& out);
 
   void add_targets(std::vector<PeerTarget>& targets) const;
-  // Changes whenever the targets may.
+  // This number changes whenever the result of add_targets() may change.
   [[nodiscard]] uint64_t version() const { return version_ + store_.replicas().version(); }
   // Null if this node has no link to that replica.
   [[nodiscard]] const PeerIdentity* link(const NodeId& id) const;
@@ -44,16 +45,17 @@ class ReplicaFeed : public Duty {
   void admit_and_forget(Now now, Effects& out);
 
   Requests& requests_;
+  // The replicas that have connected to this node.
   std::map<NodeId, PeerIdentity> callers_;
   std::map<NodeId, PeerIdentity> links_;
   uint64_t version_ = 0;
-  // The term, the configuration and the list for which consensus has its observers.
+  // The term, configuration index and replica list version for which Raft's observers were last set.
   std::optional<std::tuple<Term, Index, uint64_t>> followed_;
   Instant next_review_;
 };
 
-// True for what a replica may say: it acknowledges the log, forwards its clients' requests, and fetches
-// snapshots. It can neither vote nor accuse.
+// True for the messages that a replica may send: acknowledgements, its clients' requests, and snapshot
+// fetches. It can neither vote nor report other nodes.
 [[nodiscard]] bool is_for_replicas_to_send(const MessageBody& body);
 
 }  // namespace patronus

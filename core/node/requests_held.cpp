@@ -21,19 +21,19 @@ bool Requests::is_held(const ClientRead& read) const {
 bool Requests::holds_back(const WriteOp& op) const {
   const auto* piece = std::get_if<StagePieceOp>(&op);
   if (piece == nullptr || piece->offset > 0) return store_.holds_back(op);
-  size_t under_way = store_.staged_requests().announced_bytes();
-  for (const LongWrite& write : store_.long_writes()) under_way += write.job.own->memory_bytes() / 2;
-  return store_.holds_back(op) || !node_.memory.has_room_to_stage(under_way, piece->total_bytes);
+  size_t in_flight = store_.staged_requests().announced_bytes();
+  for (const LongWrite& write : store_.long_writes()) in_flight += write.job.own->memory_bytes() / 2;
+  return store_.holds_back(op) || !node_.memory.has_room_to_stage(in_flight, piece->total_bytes);
 }
 
 bool Requests::keeps_waiting(PendingWrite& write, const Applied& applied) {
   if (applied.is_long) write.stage = PendingWrite::Stage::kLong;
-  // Further copies of it change nothing.
+  // The long write has begun, so duplicates of its entry change nothing.
   if (write.stage == PendingWrite::Stage::kLong) return true;
   if (applied.result.outcome != Outcome::kHeldBack) return false;
   write.stage = PendingWrite::Stage::kHeldBack;
   write.proposed_in = {};
-  // If this was its only copy, it is certain that nothing was done.
+  // Unless the write was sent more than once, it is certain that nothing was done.
   write.sent = write.is_repeated;
   return true;
 }
@@ -56,20 +56,21 @@ void Requests::follow_releases(Now now, Effects& out) {
     released.push_back(&write);
     return true;
   });
-  // One that the log refuses is sent again like a lost one.
+  // If the log refuses a write, it is retried later like a lost write.
   for (PendingWrite* write : released) (void)send_write(now, *write, out);
 }
 
-// They wait beyond their deadlines for as long as the long write can go on.
+// Held requests may wait beyond their deadlines as long as the long write can make progress.
 void Requests::expire_held(Now now, Effects& out) {
-  const bool is_hopeless = node_.stops || node_.is_stuck || node_.has_no_leader(now);
-  if (!is_hopeless) writes_->be_patient(now.mono);
+  const bool cannot_progress = node_.stops || node_.is_stuck || node_.has_no_leader(now);
+  if (!cannot_progress) writes_->be_patient(now.mono);
   if (held_reads_.empty() || (now.mono < next_held_check_ && !node_.stops)) return;
   next_held_check_ = now.mono + limits::kLongWriteCheck;
   std::erase_if(held_reads_, [&](const ClientRead& read) {
-    if (!node_.stops && now.mono < read.deadline + (is_hopeless ? Duration{} : limits::kLongWritePatience))
+    if (!node_.stops &&
+        now.mono < read.deadline + (cannot_progress ? Duration{} : limits::kLongWritePatience))
       return false;
-    refuse_read(read.request, is_hopeless ? ReadFailure::kNoLeader : ReadFailure::kBusy, store_.applied(),
+    refuse_read(read.request, cannot_progress ? ReadFailure::kNoLeader : ReadFailure::kBusy, store_.applied(),
                 out);
     return true;
   });

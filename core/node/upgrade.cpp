@@ -14,7 +14,8 @@ bool knows_members(const NodeContext& node) {
          std::max(std::get<Leader>(node.raft.role()).first_index, node.last_member_op);
 }
 
-// The entry that raises the version is what an earlier version can't read, so apply() can't be left to refuse
+// True if an unapplied entry begins or ends an operator's hold on the version. The leader must check this
+// before it appends: earlier releases can't decode the entry that raises the version, even if apply() refuses
 // it.
 bool has_pending_hold(const NodeContext& node) {
   const Log& log = node.raft.log();

@@ -1,5 +1,5 @@
-// When the cluster's version rises. Until it does, nodes write nothing that the version before can't read, so
-// each of them can be downgraded.
+// Decides when the cluster's version may rise. Until it does, nodes write nothing that the previous version
+// can't read, so every node can be downgraded.
 #pragma once
 
 #include <optional>
@@ -10,8 +10,8 @@
 
 namespace patronus {
 
-// The highest version that all members speak, and all nodes that are about to become members. One without a
-// link counts as the oldest version: it may be in the middle of a downgrade.
+// The highest version that all members and all joining nodes support. An unreachable node counts as the
+// oldest version: it may be in the middle of a downgrade.
 [[nodiscard]] protocol::Version spoken_by_all(const NodeContext& node);
 
 // Why this leader must not raise the cluster's version to this one now; nullopt if it may.

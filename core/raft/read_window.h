@@ -1,7 +1,7 @@
-// When the next question for reads may begin: a leader's round of heartbeats, or a node's request for a read
-// index. A read needs a question that began after it. If answers come soon, one question is under way and the
-// reads gather behind it. If they come from far, questions follow each other at a fraction of the round trip,
-// so that a read doesn't wait for the line twice.
+// Paces the requests that confirm linearizable reads: a leader's rounds of heartbeats, or a follower's
+// ReadIndex requests. A read needs a request that began after the read arrived. With a short round trip, one
+// request is in flight, and new reads are batched for the next request. With a long round trip, requests are
+// pipelined at a fraction of the round trip, so that a read doesn't wait for two round trips.
 #pragma once
 
 #include <cstddef>
@@ -15,44 +15,44 @@ namespace patronus {
 
 class ReadWindow {
  public:
-  // Questions under way.
-  size_t size() const { return questions_.size(); }
+  // The number of requests in flight.
+  size_t size() const { return in_flight_.size(); }
   bool has(uint64_t number) const {
-    return !questions_.empty() && questions_.front().number <= number && number <= questions_.back().number;
+    return !in_flight_.empty() && in_flight_.front().number <= number && number <= in_flight_.back().number;
   }
-  // From then on, another question may begin.
+  // The earliest time at which another request may begin.
   Instant opens_at() const {
-    if (questions_.empty()) return Instant{};
+    if (in_flight_.empty()) return Instant{};
     if (quickest_ < limits::kFarRoundTrip || size() >= limits::kReadQuestionsMax) return Instant::never();
-    return questions_.back().began + quickest_ / limits::kReadQuestionsPerRoundTrip;
+    return in_flight_.back().began + quickest_ / limits::kReadQuestionsPerRoundTrip;
   }
 
   // Numbers must rise.
-  void begin(Instant now, uint64_t number) { questions_.push_back({number, now}); }
-  // An answer also counts for all earlier questions, since their reads began even earlier.
+  void begin(Instant now, uint64_t number) { in_flight_.push_back({number, now}); }
+  // A response also confirms all earlier requests, since their reads began even earlier.
   void answered(Instant now, uint64_t number) {
-    while (!questions_.empty() && questions_.front().number <= number) {
-      note_round_trip(now, now - questions_.front().began);
-      questions_.pop_front();
+    while (!in_flight_.empty() && in_flight_.front().number <= number) {
+      note_round_trip(now, now - in_flight_.front().began);
+      in_flight_.pop_front();
     }
   }
-  // No answers are expected any more.
-  void clear() { questions_.clear(); }
+  // Forgets all requests in flight.
+  void clear() { in_flight_.clear(); }
 
  private:
-  struct Question {
+  struct InFlight {
     uint64_t number;
     Instant began;
   };
 
-  // Under load most answers wait for a processor, so the quickest recent one counts.
+  // Tracks the minimum of recent round trips, because under load most responses also wait for a CPU.
   void note_round_trip(Instant now, Duration took) {
     if (took > quickest_ && now < quickest_until_) return;
     quickest_ = took;
     quickest_until_ = now + limits::kNearMemory;
   }
 
-  std::deque<Question> questions_;
+  std::deque<InFlight> in_flight_;
   Duration quickest_{};
   Instant quickest_until_;
 };

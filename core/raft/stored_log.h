@@ -1,5 +1,5 @@
-// The older part of a log, which is only on disk. It is committed, so it never changes. Memory has a short
-// description of it, and the few entries that were read back for somebody who lacks them.
+// The older part of a log, which is only on disk. It is committed, so it never changes. Memory has only its
+// terms and sizes, and the few entries that were read back for a lagging member or the archive.
 #pragma once
 
 #include <cstddef>
@@ -29,20 +29,21 @@ class StoredLog {
   [[nodiscard]] Index base() const { return base_.index; }
   [[nodiscard]] Index last() const { return empty() ? base_.index : stretches_.back().last; }
   [[nodiscard]] size_t bytes() const { return bytes_; }
-  // These take an index from base() to last(). The bytes are those of whole stretches.
+  // `index` must be from base() to last(). bytes_after() counts whole stretches, so it may be too high.
   [[nodiscard]] Term term_at(Index index) const;
   [[nodiscard]] size_t bytes_after(Index index) const;
 
-  // Adds the next entries. They join the last stretch if that has their term, and less than `joined_max`.
+  // Appends entries. They are merged into the last stretch if it has the same term and fewer than
+  // `joined_max` bytes.
   void add(const Stretch& next, size_t joined_max = 0);
   [[nodiscard]] const Stretch& first_stretch() const { return stretches_.front(); }
   void remove_first_stretch();
 
   // Keeps consecutive entries that were read from disk.
   void load(std::vector<Entry>&& entries);
-  // Forgets those that contain none of these indexes.
+  // Drops the loaded ranges that contain none of these indexes.
   void unload_except(std::span<const Index> needed);
-  // The loaded entries from this one on; empty if it isn't loaded.
+  // The consecutive loaded entries that begin at `first`; empty if that entry isn't loaded.
   [[nodiscard]] std::span<const Entry> loaded_from(Index first) const;
   [[nodiscard]] size_t loaded_bytes() const;
   [[nodiscard]] bool has_loaded() const { return !loaded_.empty(); }

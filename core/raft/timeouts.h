@@ -8,8 +8,8 @@ namespace patronus {
 struct Timeouts {
   Duration heartbeat{};  // the leader's interval
   Duration election{};   // a follower starts an election if its leader is silent for so long
-  // A node that is silent for so long counts as unreachable. All waits other than a follower's are derived
-  // from it, so a short election timeout makes no request fail and no node unready.
+  // A node that is silent for this long counts as unreachable. All timeouts except `election` are derived
+  // from it, so a short election timeout doesn't make requests fail or nodes unready.
   Duration contact{};
 
   [[nodiscard]] bool is_valid() const { return heartbeat * 5 <= election && election <= contact; }

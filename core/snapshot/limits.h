@@ -5,10 +5,12 @@
 
 namespace patronus::limits {
 
-inline constexpr Duration kSnapshotPartRetry = 2s;      // until a missing part is requested again
-inline constexpr Duration kSnapshotStallTimeout = 10s;  // without a part; then another offer counts
+inline constexpr Duration kSnapshotPartRetry = 2s;  // until a missing part is requested again
+// After this long without a part, another node's offer is accepted.
+inline constexpr Duration kSnapshotStallTimeout = 10s;
 inline constexpr Duration kSnapshotOfferInterval = 1s;
-inline constexpr Duration kSnapshotHold = 5min;  // keeps the log after a snapshot, from its last use
+// The log after a snapshot is kept this long from the snapshot's last use.
+inline constexpr Duration kSnapshotHold = 5min;
 inline constexpr Duration kSnapshotRetry = 10s;  // after a snapshot couldn't be written
 
 static_assert(kSnapshotStallTimeout > 2 * kSnapshotPartRetry);

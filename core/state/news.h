@@ -1,4 +1,5 @@
-// What an entry tells subscribers. It is not part of the state: each node passes it to its own clients.
+// A Pub/Sub message or keyspace notification that an entry produces. It is not part of the replicated state:
+// each node delivers it to its own subscribers.
 #pragma once
 
 #include <cstdint>

@@ -17,7 +17,7 @@ struct AuditedAction {
   std::string action;  // such as site.create
   std::string object;
   std::string detail;
-  std::string user;  // who did it, if Command::authority is empty
+  std::string user;  // the acting user, if Command::authority is empty
 };
 using Audited = std::optional<AuditedAction>;
 inline Audited audited(std::string action, std::string object, std::string detail = {},
@@ -25,18 +25,19 @@ inline Audited audited(std::string action, std::string object, std::string detai
   return AuditedAction{std::move(action), std::move(object), std::move(detail), std::move(user)};
 }
 
-// What changes no data that a restore could bring back, such as the renewal of a lease.
+// The name for operations that `patronusctl backup log` omits, because they change no data that a restore
+// could bring back. An example is the renewal of a lease.
 inline constexpr std::string_view kNotListed;
 inline constexpr std::nullptr_t kNeverAudited = nullptr;
 
 template <typename Op>
 struct Operation {
   using Audit = Audited (*)(const Op&, const WriteResult&);
-  // No parameter has a default, so that a new row decides each.
+  // No parameter has a default, so the author of a new row must choose each value.
   constexpr Operation(UserRole needed, std::string_view name, Audit record)
       : role(needed), listed_as(name), audit(record) {}
 
-  UserRole role;  // that a user needs; the system needs none
+  UserRole role;  // the role that a user needs; internal writes need none
   std::string_view listed_as;
   Audit audit;
 };

@@ -81,7 +81,7 @@ inline constexpr std::tuple kOperations = [] {
       Operation<RevokePersonalTokensOp>{
           kViewer, "accounts",
           [](const auto& op, auto&) { return audited("personal_token.revoke", op.user_id); }},
-      // The role is the kind of its records, which have a space of their own.
+      // The role also classifies audit records. Those with kMember have their own space in the audit log.
       Operation<UseApplicationOp>{kMember, kNotListed, audit_use},
 
       Operation<AdmitNodeOp>{kAdmin, "nodes",

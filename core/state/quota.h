@@ -1,4 +1,7 @@
 // How much a write may add to the state, or to a namespace.
+//
+// The reserve is extra space beyond the quota. A Share is a class of writes, which decides how much of quota
+// and reserve a write may fill. A Room has the free bytes for each class.
 #pragma once
 
 #include <algorithm>
@@ -14,8 +17,9 @@
 namespace patronus {
 
 namespace protocol {
-// Namespaces count in the cluster's quota, which the voters' memory can lower. What nodes hold for Redis
-// clients counts for their application. A key can be given a TTL in a full namespace.
+// From this version on: namespaces count in the cluster's quota; the voters' memory can lower that quota;
+// what nodes hold for Redis clients counts for their application; and a key can be given a TTL in a full
+// namespace.
 inline constexpr Version kCountedMemory = 5;
 }  // namespace protocol
 
@@ -24,8 +28,8 @@ inline constexpr Version kCountedMemory = 5;
   return quota + (version >= protocol::kQuotaByGrowth ? quota / limits::kStateReserveShare : 0);
 }
 
-// What the keys of a restore may count while they are staged. Long writes of cluster version 3 can take a
-// state to several times its quota.
+// The most quota bytes that the staged keys of a restore may have. It exceeds the quota, because in cluster
+// version 3 long writes can grow a state to several times its quota.
 [[nodiscard]] constexpr size_t staging_limit(size_t quota, protocol::Version version) {
   const size_t excess = version >= protocol::kOwnQuotaRestores
                             ? limits::kLongWritesMax * std::min(quota, limits::kStateBytesMax)
@@ -33,16 +37,16 @@ inline constexpr Version kCountedMemory = 5;
   return with_reserve(std::max(quota, limits::kStagingBytesMax), version) + excess;
 }
 
-// Up to where a write may fill a quota.
-// kUnlimited is for the cluster's settings, since the quota can't be raised without them, and for
-// revocations. Their size has other limits. kDeliveries is like kLeased in the quota of a namespace, and like
-// kOrdinary in that of the cluster.
+// The class of a write, which decides how far it may fill a quota (see Room). kUnlimited is for the cluster's
+// settings, since they are needed to raise the quota, and for revocations. Other limits bound their size.
+// kDeliveries is like kLeased in a namespace's quota, and like kOrdinary in the cluster's.
 enum class Share : uint8_t { kEdits, kOrdinary, kLeased, kSystem, kUnlimited, kDeliveries };
 
-// Beyond the quota there is a reserve for what keeps applications alive: leases, locks, and the system's
-// other keys. Keys with a lease may take half of it, so they can't push the leases themselves out.
+// The free bytes for each class of writes. The reserve beyond the quota is for what keeps applications alive:
+// leases, locks, and other system keys. Keys with a lease may use only half of it, so they can't crowd out
+// the leases themselves.
 struct Room {
-  size_t edits = 0;  // limits::kEditsReservedShare
+  size_t edits = 0;  // stops short of the quota by limits::kEditsReservedShare
   size_t ordinary = 0;
   size_t leased = 0;
   size_t system = 0;
@@ -63,12 +67,12 @@ struct Room {
   }
 };
 
-// For a write that takes access away, although it may add a record.
+// The class of a write that revokes access. It must succeed in a full cluster, even if it adds a record.
 [[nodiscard]] constexpr Share share_of_revocation(protocol::Version version) {
   return version >= protocol::kReservedQuota ? Share::kUnlimited : Share::kSystem;
 }
 
-// How much more `after` is; 0 if it is less.
+// Saturating subtraction: `after - before`, or 0 if that would be negative.
 [[nodiscard]] constexpr size_t growth(size_t before, size_t after) { return after - std::min(before, after); }
 
 [[nodiscard]] inline WriteResult namespace_is_full(std::string_view ns, size_t quota) {

@@ -38,14 +38,15 @@ class StateView : public BundledAccessors {
   const Base& base() const { return base_; }
   // The cluster's version. Whatever differs between versions in a result or in the hash depends on it.
   protocol::Version version() const { return members().protocol(); }
-  // True if an operator keeps it from rising.
+  // True if an operator keeps the cluster's version from rising.
   bool is_version_held() const { return get(kUpgradeNamespace, kHoldKey).has_value(); }
   // What counts in the quota, with an allowance for the overhead in memory.
   size_t bytes() const;
   size_t bytes_besides_keys() const { return bytes() - kv().quota_bytes() - kv().namespace_bytes(version()); }
   size_t quota() const { return registry().quota(); }
+  // The free bytes for each class of writes (quota.h).
   Room rooms() const { return Room::of(bytes(), quota(), version()); }
-  // What is left of the quota.
+  // The bytes that are left of the quota for ordinary writes.
   size_t room() const { return rooms().ordinary; }
   // Number of clients' keys, and of the system's own.
   size_t keys() const { return of<Keys>().count() - system_keys(); }

@@ -14,7 +14,8 @@
 
 namespace patronus {
 
-// Checkpoints need a moment without any.
+// A checkpoint can begin only while no long write runs. So new long writes may join running ones only for a
+// limited time.
 bool Store::may_begin_long_write() const {
   return long_writes_.empty() || (long_writes_.size() < limits::kLongWritesMax &&
                                   kv().lease_ms() - busy_since_ms_ < limits::kLongWritesJoinMs);
@@ -75,13 +76,14 @@ void Store::begin_long_write(const Command& command, BegunJob&& begun) {
       {applied(), command, std::move(begun.namespaces), LongWrite::Job(std::move(begun.job))});
 }
 
-// The time of a write's namespaces has stood still, and the next write may hold them again at once. So its
-// last step removes what has expired. That may begin the end of a large lease, for which no node waits.
+// Nothing expires in a namespace while a long write holds it, and the next long write may hold it again at
+// once. So the last step removes expired keys. That may start another long write, which ends a lease with
+// many keys and has no waiting client.
 void Store::execute_step(const Command& command, const Stamp& stamp, Applied& applied) {
   const Index revision = std::get<LongStepOp>(command.op).revision;
   const auto write = std::ranges::find(long_writes_, revision, &LongWrite::revision);
   if (write == long_writes_.end()) return;
-  // Such ends don't follow each other, since checkpoints need a pause.
+  // Such a lease expiry never starts a further long write, since checkpoints need a pause.
   const bool is_sequel = std::holds_alternative<LongStepOp>(write->command.op);
   step_long_write(revision, stamp, applied);
   if (!applied.finished) return;

@@ -1,4 +1,5 @@
-// How much memory the state takes. None of this is part of the state, so any release may estimate otherwise.
+// Estimates the memory that the state uses. The estimates are not part of the replicated state, so any
+// release may change them.
 #include <tuple>
 
 #include "core/state/kv/key_rows.h"

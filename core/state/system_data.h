@@ -19,8 +19,8 @@ struct SystemData {
     kWrappedSecrets,  // encrypted with the cluster secret; io/services/settings/wrapped_secrets.cpp lists
                       // them
   };
-  // Where a lost cluster that is restored from Litestream's copies gets it. A restore into a running cluster
-  // changes no system data except the settings of the namespaces that it restores.
+  // Where this data comes from when a lost cluster is restored from Litestream's copies. A restore into a
+  // running cluster changes no system data, except the settings of the namespaces that it restores.
   enum class Restore : uint8_t {
     kFromDatabase,  // it decides who has access, so it must be as recent as the users (kv/access_keys.h)
     kFromSnapshot,
@@ -28,7 +28,7 @@ struct SystemData {
   enum class Fork : uint8_t { kForked, kNotForked };
   enum class Audit : uint8_t { kAudited, kNotAudited };  // its batches; audit_batch() describes them
 
-  // No parameter has a default, so that a new row decides each.
+  // No parameter has a default, so the author of a new row must choose each value.
   consteval SystemData(std::string_view ns, protocol::Version first, Holds content, Restore on_restore,
                        Fork on_fork, Audit in_audit)
       : name(ns), since(first), holds(content), restore(on_restore), fork(on_fork), audit(in_audit) {}
@@ -93,9 +93,9 @@ inline constexpr auto kSystemData = [] {
       {"_redis_events", 2, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
       // What processes hold for Redis clients (redis/holdings.h).
       {"_redis_held", 2, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
-      // Those processes.
+      // The processes that hold data for Redis clients.
       {"_redis_holders", 2, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
-      // An index of what they hold.
+      // An index of `_redis_held`.
       {"_redis_index", 2, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
       // The scripts of Redis clients.
       {"_redis_scripts", 2, kNoSecrets, kFromSnapshot, kForked, kNotAudited},

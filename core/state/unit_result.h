@@ -10,8 +10,8 @@
 
 namespace patronus {
 
-// What it took this node to compute a result, in the unit of core/base/work.h. It is only for statistics and
-// may differ between nodes, so it is never encoded, and results are equal whatever it is.
+// The work (core/base/work.h) that this node needed to compute a result. It is only for statistics and may
+// differ between nodes, so it is never encoded, and comparisons ignore it.
 struct MeasuredWork {
   uint64_t value = 0;
 
@@ -22,11 +22,11 @@ struct MeasuredWork {
 
 namespace patronus::redis {
 
-// A blocking command has found nothing.
+// The result of a blocking command that found no data: the client must wait for these keys.
 struct Wait {
   std::vector<std::string> keys;
   int64_t timeout_ms = 0;  // 0: for ever
-  Blob again = {};         // the command to repeat, if it is another one
+  Blob again = {};         // the command to retry, if it differs from the original
 
   friend bool operator==(const Wait&, const Wait&) = default;
 };
@@ -36,11 +36,12 @@ struct KeyRead {
   std::string key;
 };
 
-// What a unit has read and changed, for a client that caches keys. A node fills it in only while it has such
-// clients, so results are equal whatever it is.
+// The keys that a command or transaction has read and changed, for client-side caching. A node fills this in
+// only while it has caching clients, so comparisons ignore it.
 struct Footprint {
   std::vector<KeyRead> reads = {};  // by the commands that don't write
-  // These three are for a write. Its changes in the KeyFeed come after the first number, up to the second.
+  // These three are set for a write. Its changes in the KeyFeed have the numbers after `change_before`, up to
+  // `last_change`.
   bool is_known = false;
   uint64_t change_before = 0;
   uint64_t last_change = 0;
@@ -49,11 +50,11 @@ struct Footprint {
 };
 
 struct UnitResult {
-  std::string reply;  // with `wait`, for when the time is over
+  std::string reply;  // if `wait` is set, the reply to send at the timeout
   std::optional<Wait> wait = {};
-  bool is_held = false;       // the popped elements return unless the node confirms their delivery
-  bool lacks_holder = false;  // the Waiter's has ended, so nothing was done
-  bool is_too_much = false;   // for one entry, so nothing was done
+  bool is_held = false;       // popped elements are put back unless the node confirms delivery
+  bool lacks_holder = false;  // the waiting node's holder record has expired, so nothing was done
+  bool is_too_much = false;   // too much work for one entry, so nothing was done
   MeasuredWork work = {};     // with the time of its scripts
   Footprint footprint = {};
 

@@ -10,7 +10,7 @@
 namespace patronus::wal {
 namespace {
 
-// Then the next batch begins another extent.
+// Once an extent has this size, the next batch begins a new extent.
 constexpr size_t kExtentBytes = limits::kAppendBytesMax;
 
 bool take_entries(std::string_view payload, const Extent& extent, std::vector<Entry>& entries) {
@@ -25,7 +25,7 @@ bool take_entries(std::string_view payload, const Extent& extent, std::vector<En
       auto entry = decode<Entry>(in);
       const Index next{extent.first.value + entries.size()};
       if (entry.index < extent.first || entry.index > std::min(next, extent.last)) continue;
-      // As in recovery, it replaces an earlier one with its index.
+      // As in recovery, an entry replaces an earlier entry with the same index.
       entries.resize(entry.index.value - extent.first.value);
       entries.push_back(std::move(entry));
     }

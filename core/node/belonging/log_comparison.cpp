@@ -19,12 +19,14 @@ TermStart term_start(Index index, Term term, const NodeId& leader, const Stamp& 
   return {index, term, hash64(leader + serialized(stamp))};
 }
 
-// A leader has all that was committed up to its term, so its whole log counts against a node of such a term.
+// Returns the index up to which the reported log is known to be valid. Usually that is the commit index. But
+// a leader has every entry committed up to its term, so its whole log counts against a node whose term is not
+// higher.
 Index certain_until(const LogReport& report, Term term, Term other_term) {
   return report.leads && term >= other_term ? Index{UINT64_MAX} : report.commit;
 }
 
-// For leaders that send no reports.
+// Finds a conflict in an append request, for leaders of earlier releases that send no LogReport.
 std::optional<Index> first_contradiction(const Raft& raft, const AppendRequest& append) {
   const auto differs = [&](Index index, Term term) {
     return index <= raft.commit() && raft.log().term_at(index).value_or(term) != term;
@@ -49,8 +51,8 @@ std::optional<Index> first_contradiction(const LogReport& own, Term term, const 
     for (const TermStart& start : starts) {
       const auto same = std::ranges::lower_bound(with, start.term, {}, &TermStart::term);
       const bool has_term = same != with.end() && same->term == start.term;
-      // Raft takes entries with the same index and term for equal, so two leaders of one term contradict each
-      // other even where nothing is committed.
+      // Raft assumes that entries with the same index and term are equal. So two leaders of one term are a
+      // conflict even if nothing is committed.
       const bool differs = has_term ? *same != start : start.index >= begin && start.index <= end;
       if (differs) first = std::min(start.index, first.value_or(start.index));
     }
@@ -128,7 +130,9 @@ void LogComparison::note(Now now, const NodeId& id, const Contradiction& found, 
                  "ignoring each other; run patronusctl doctor for recovery options"});
 }
 
-// Only a majority with rolled-back disks could elect such a node. The voter that has the entry can win too.
+// True if a reachable voter has reported a committed entry that this node lacks. This node then doesn't
+// campaign: only a majority with rolled-back disks could elect it, and that voter can win the election
+// instead.
 bool LogComparison::lacks_committed() const {
   const Log& log = raft_.log();
   return std::ranges::any_of(committed_, [&](const auto& pair) {
@@ -138,17 +142,18 @@ bool LogComparison::lacks_committed() const {
   });
 }
 
-// The record keeps the finding while the other node is down, and when this one restarts. It is deleted if
-// that node has this log after all, because its disk was rolled back too, or the other log was a clone's.
+// Stores conflicts in the replicated state, so they stay known while the other node is down and after this
+// node restarts. A record is deleted if the other node turns out to have our log: its disk was rolled back
+// too, or the conflicting log came from a clone.
 void LogComparison::record(Now now, Effects& out) {
   for (const Member& member : raft_.log().configuration().members) {
     const std::optional<Contradiction> known = recorded(store_, member.id, member.incarnation);
     const auto found = node_.contradictions.find(member.id);
-    const auto told = committed_.find(member.id);
+    const auto reported = committed_.find(member.id);
     if (!known && found != node_.contradictions.end() && found->second.incarnation == member.incarnation) {
       requests_.submit(now, record_of(member.id, found->second), limits::kContradictionInterval, out);
-    } else if (known &&
-               (member.id == boot_.id || (told != committed_.end() && told->second.index >= known->first))) {
+    } else if (known && (member.id == boot_.id ||
+                         (reported != committed_.end() && reported->second.index >= known->first))) {
       requests_.submit(now, delete_record_of(member.id), limits::kContradictionInterval, out);
     }
   }

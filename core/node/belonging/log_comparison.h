@@ -29,7 +29,7 @@ class LogComparison : public Duty {
   void on_report(Now now, const PeerMessage& event, const LogReport& report, Effects& out);
   // True if the sender's log contradicts this node's, so that the message must be ignored.
   [[nodiscard]] bool ignores(Now now, const PeerMessage& event, Effects& out);
-  // It has no deadline: a node that has peers is woken by heartbeats or by its election timer.
+  // This duty needs no deadline: heartbeats or the election timer wake a node that has peers.
   void step(Now now, Effects& out);
 
  private:

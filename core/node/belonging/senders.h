@@ -1,4 +1,5 @@
-// Whose messages a node reads, and to whom it sends its own. core/node/README.md has the rules.
+// Decides which peers a node accepts messages from, and which peers it may send to. core/node/README.md has
+// the rules.
 #pragma once
 
 #include "core/node/context.h"
@@ -8,11 +9,12 @@ namespace patronus {
 // True for a message of another cluster, or of a data directory that was removed.
 [[nodiscard]] bool is_from_outside(const NodeContext& node, const PeerMessage& event);
 
-// Requests ask for promises, such as votes and acknowledgements. They go only to members' data directories:
-// another disk under a member's name has forgotten what was promised.
+// True if the message may be sent to this peer. Requests for votes and acknowledgements go only to the data
+// directory that is a member: a node with the same id but another disk has forgotten its promises.
 [[nodiscard]] bool may_send(const NodeContext& node, const PeerIdentity& peer, const Message& message);
 
-// Nodes of release 20a673b follow a leader that they don't know only if another node lists it.
+// Sends our member list to a node. Nodes of release 20a673b follow an unknown leader only if another node
+// lists it as a member.
 void list_members(const NodeContext& node, const NodeId& to, Effects& out);
 
 }  // namespace patronus

@@ -14,7 +14,8 @@ void HashBook::note(const MemberName& member, std::vector<StateHash> hashes) {
   page.hashes = std::move(hashes);
 }
 
-// Entries of different terms are different entries. Their states may differ without any fault of apply().
+// The terms must match too: entries with the same index but different terms are different entries, so their
+// states may rightly differ.
 std::optional<uint64_t> HashBook::hash_at(const NodeId& id, const StateHash& own) const {
   const auto page = pages_.find(id);
   if (page == pages_.end()) return std::nullopt;
@@ -59,7 +60,7 @@ bool HashBook::knows(const MemberName& member) const {
   return page != pages_.end() && page->second.incarnation == member.incarnation;
 }
 
-bool HashBook::has_told(const NodeId& id, Index index) const {
+bool HashBook::has_reported(const NodeId& id, Index index) const {
   const auto page = pages_.find(id);
   return page != pages_.end() && std::ranges::count(page->second.hashes, index, &StateHash::index) > 0;
 }

@@ -1,4 +1,4 @@
-// The latest hashes of all members' states, and what follows from them.
+// Stores the state hashes that members have reported, and works out which members differ from the majority.
 #pragma once
 
 #include <cstdint>
@@ -14,27 +14,29 @@ namespace patronus {
 
 class HashBook {
  public:
-  // How a member compared with the majority, at the latest index at which that is known.
+  // Whether a member's hash differed from the majority's, at the latest index for which that is known.
   struct Standing {
     Index at;
     bool differs = false;
   };
 
-  // Replaces the hashes of this data directory.
+  // Stores the hashes that a member has reported, replacing its earlier report.
   void note(const MemberName& member, std::vector<StateHash> hashes);
-  // Compares at the indexes of `self`, which must have been noted. Forgets those that are no members.
+  // Compares all members' hashes at each index for which `self` has one; call note() for `self` first.
+  // Forgets nodes that are no longer members.
   void judge(const Configuration& configuration, const NodeId& self);
 
-  // True if what the book says about the node is about this data directory.
+  // True if the stored hashes of this node id come from this incarnation (data directory).
   [[nodiscard]] bool knows(const MemberName& member) const;
-  // Index 0 if nothing is known.
+  // Standing::at is 0 if nothing is known about the member.
   [[nodiscard]] Standing standing(const NodeId& id) const;
-  // True if the member has told its hash at this index, at which `self` has one.
-  [[nodiscard]] bool has_told(const NodeId& id, Index index) const;
+  // True if the member has reported a hash for this index.
+  [[nodiscard]] bool has_reported(const NodeId& id, Index index) const;
   // The members whose hash differs from that of `self` at the last index that both have, with that index.
   [[nodiscard]] const std::map<NodeId, Index>& others() const { return others_; }
 
  private:
+  // What is known about one member.
   struct Page {
     Incarnation incarnation;
     std::vector<StateHash> hashes;

@@ -11,8 +11,9 @@
 namespace patronus {
 namespace {
 
-// Two nodes may compare their present hashes while the others are at another entry. That is no dispute, so
-// they compare again before their patience ends: by then the others have got there, or all have moved on.
+// Two nodes may find that their hashes differ while the other members are at another index, so that there is
+// no majority yet. They compare again several times before kDisputeTimeout: by then the others have reached
+// that index, or all have moved on.
 constexpr Duration kUndecidedInterval = limits::kDisputeTimeout / 4;
 
 StateHash present_hash(const Store& store) { return {store.applied(), store.base().term, store.hash()}; }
@@ -63,7 +64,7 @@ void StateComparison::judge(Now now, Effects& out) {
   const std::map<NodeId, Index> before = book_.others();
   book_.note({boot_.id, boot_.incarnation}, own_hashes());
   book_.judge(configuration, boot_.id);
-  // The others need this node's hash to tell who is right.
+  // The other members need this node's hash to find the majority.
   if (!have_same_names(before, book_.others())) report_soon();
   std::erase_if(differs_since_, [&](const auto& node) { return !standing(node.first).differs; });
   for (const Member& member : configuration.members) {
@@ -78,7 +79,7 @@ void StateComparison::judge(Now now, Effects& out) {
   const std::vector<NodeId> names = undecided();
   if (names.empty()) {
     undecided_since_.reset();
-    is_disputed_ = told_of_dispute_ = false;
+    is_disputed_ = logged_dispute_ = false;
     return;
   }
   if (!undecided_since_) undecided_since_ = now.mono;
@@ -87,12 +88,13 @@ void StateComparison::judge(Now now, Effects& out) {
     is_disputed_ = true;
 }
 
-// A voter that is behind will decide, unless it gets its state from the leader. Only the leader knows that.
+// True if a lagging voter can still break the tie. A voter that gets its state from the leader's snapshot
+// can't, and only the leader knows which voters do.
 bool StateComparison::awaits_voter(Now now, Index disputed) const {
   const std::vector<NodeId> copiers = members_without_snapshot(raft_, now);
   return !MUTANT(kDisputeWithoutLaggard) &&
          std::ranges::any_of(raft_.log().configuration().members, [&](const Member& member) {
-           return member.state == MemberState::kVoter && !book_.has_told(member.id, disputed) &&
+           return member.state == MemberState::kVoter && !book_.has_reported(member.id, disputed) &&
                   node_.reaches(member.id, member.incarnation) &&
 
                   (std::ranges::count(copiers, member.id) == 0 || MUTANT(kAwaitCopiedState));
@@ -145,7 +147,7 @@ Healing StateComparison::healing(const NodeId& id) const {
                                                                             : Healing::kWaits;
 }
 
-// The reserve of a full quota may be used up too.
+// False if the record doesn't fit, because even the quota's reserve for system keys is used up.
 bool StateComparison::can_record(const Divergence& divergence) const {
   return store_.rooms().system >= limits::kKiB || is_recorded(store_, divergence);
 }
@@ -155,13 +157,13 @@ void StateComparison::record_once(Now now, const Divergence& divergence, Effects
     requests_.submit(now, record(divergence), limits::kDivergenceRetry, out);
 }
 
-// All who know write the record, since the leader may be the node that differs.
+// Every node that sees a divergence proposes the record, since the leader may be the diverged node.
 void StateComparison::record_and_heal(Now now, Effects& out) {
   next_proposal_ = now.mono + limits::kDivergenceRetry;
   if (node_.diverged_since) return;
   const int64_t wall_ms = raft_.cluster_stamp(now).wall_ms;
   if (const std::vector<NodeId> names = disputed_by(); !names.empty()) {
-    if (!std::exchange(told_of_dispute_, true))
+    if (!std::exchange(logged_dispute_, true))
       out.emplace_back(Notice{NoticeKind::kDivergence, "node " + boot_.id + ": " + complaint()});
     const Index at = book_.others().at(names.front());
     for (const Member& member : raft_.log().configuration().members) {
@@ -176,8 +178,8 @@ void StateComparison::record_and_heal(Now now, Effects& out) {
     if (member == nullptr || !book_.knows({id, member->incarnation})) continue;
     const Divergence divergence{id, member->incarnation, standing(id).at, wall_ms, true};
     record_once(now, divergence, out);
-    // Its clients need time to leave, from when it knows, which shows in that it declines leadership. A
-    // restart makes it forget.
+    // The grace period for the diverged node's clients starts when that node knows of its divergence, which
+    // it shows by draining. It forgets this when it restarts, so the period then starts again.
     if (!health.contains(id) || !health.at(id).draining) since = next_proposal_;
     // The record comes first, or the node could be rebuilt twice.
     const bool is_due =

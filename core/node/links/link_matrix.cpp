@@ -57,7 +57,7 @@ bool LinkMatrix::needs_slow_links(const NodeId& id) const {
 std::optional<Duration> LinkMatrix::time_to_majority(const NodeId& id) const {
   const LinkRow* own = row(id);
   if (own == nullptr) return std::nullopt;
-  // Negative, since the function looks for the highest value.
+  // The times are negated, because reached_by_majority() looks for the highest value.
   const auto reached = quorum::reached_by_majority<int64_t>(configuration_, [&](const Member& other) {
     if (other.id == id) return int64_t{0};
     const LinkReport* link = own->link_to(other.id);

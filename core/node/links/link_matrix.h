@@ -1,5 +1,6 @@
-// The links between all members as one node knows them, and which failures the cluster survives with them.
-// It refers to the configuration and the rows, so it is valid only until the node's next step.
+// The state of the links between all members, as one node knows it, and which node failures the cluster
+// survives with these links. A row is what one member has measured (link_row.h). The matrix refers to the
+// configuration and the rows, so it is valid only until the node's next step.
 #pragma once
 
 #include <array>
@@ -24,7 +25,8 @@ class LinkMatrix {
       : configuration_(configuration), rows_(rows) {}
 
   [[nodiscard]] const LinkRow* row(const NodeId& id) const;
-  // Down only if both ends say so, which proves that both are running. Slow if one of them says so.
+  // The link is down only if both ends report that, which proves that both are running. It is slow if either
+  // end reports that.
   [[nodiscard]] LinkState between(const NodeId& a, const NodeId& b) const;
   [[nodiscard]] bool has_broken_link(const NodeId& id) const;
   // True if the member has several links and none is good, so that the cause is probably at its end.
@@ -34,10 +36,11 @@ class LinkMatrix {
   // The round trip within which a majority responds to the member; nullopt if that isn't known.
   [[nodiscard]] std::optional<Duration> time_to_majority(const NodeId& id) const;
 
-  // True if `leader` can go on with only these members, or if they are certain to elect another one. Unknown
-  // links count as working.
+  // True if the cluster has a leader when only the members selected by `is_left` run: either `leader` keeps
+  // its majority, or they are certain to elect another leader. Unknown links count as working.
   [[nodiscard]] bool keeps_a_leader(const NodeId& leader, const Selection& is_left) const;
-  // How many more of these members may fail, whichever they are, while keeps_a_leader() holds.
+  // How many of the members selected by `is_left` may fail, in the worst case, while keeps_a_leader() stays
+  // true.
   [[nodiscard]] size_t spare(const NodeId& leader, const Selection& is_left) const;
 
  private:
@@ -47,7 +50,7 @@ class LinkMatrix {
   [[nodiscard]] Set bit_of(const Member& member) const;
   [[nodiscard]] Set set_of(const Selection& holds) const;
   [[nodiscard]] bool is_majority(Set members) const;
-  // Each member is its own neighbour too.
+  // For each member, the set of members that it can reach, including itself.
   [[nodiscard]] Neighbours neighbours() const;
   [[nodiscard]] bool keeps_a_leader(const NodeId& leader, Set left, const Neighbours& linked) const;
 

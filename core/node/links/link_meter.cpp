@@ -14,7 +14,7 @@ void LinkMeter::responded(Instant sent, Instant now) {
   // An earlier process of this node may have sent the probe.
   if (sent < began_ || sent > now) return;
   responded_at_ = now;
-  // One pause delays all probes that are under way, and must count only once.
+  // One stall delays all probes in flight, and must count only once.
   if (sent < sampled_at_) return;
   sampled_at_ = now;
   samples_.at(count_++ % samples_.size()) = now - sent;

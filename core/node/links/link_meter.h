@@ -1,5 +1,5 @@
-// Judges one link by the responses to its probes. Probes share the connection with consensus, so they wait
-// behind the same queues and lost segments as a write.
+// Measures one link by the responses to its probes. Probes share the connection with Raft, so queues and lost
+// segments delay them as much as a write.
 #pragma once
 
 #include <array>
@@ -13,14 +13,14 @@
 
 namespace patronus {
 
-// Rounds up, so that only no time at all gives 0.
+// Converts to microseconds. It rounds up, so only a zero duration gives 0.
 [[nodiscard]] uint32_t reported_us(Duration duration);
 
 class LinkMeter {
  public:
   explicit LinkMeter(Instant now) : began_(now) {}
 
-  // The response to the probe that was sent at `sent`.
+  // Records the response to the probe that was sent at `sent`.
   void responded(Instant sent, Instant now);
   // `silence`: how long a link may go without a response.
   [[nodiscard]] LinkState state(Instant now, Duration silence) const;

@@ -7,7 +7,8 @@
 namespace patronus {
 namespace {
 
-// A row that its own node has sent within this time is passed on, and no relayed one replaces it.
+// A row is first-hand for this long after its own node has sent it. Only first-hand rows are relayed, and a
+// relayed row never replaces a first-hand row.
 constexpr Duration kFirstHandRow = 2 * limits::kLinkProbeInterval;
 
 }  // namespace
@@ -109,7 +110,7 @@ void LinkProbes::step(Now now, Effects& out) {
   for (const Member& member : configuration.members) {
     if (!meters_.contains(member.incarnation) || !node_.reaches(member.id, member.incarnation)) continue;
     LinkProbe probe{.sent_ns = now.mono.ns};
-    // The receiver also gets the rows that can't reach it directly.
+    // Relay the rows of members whose link to the receiver is down.
     for (const auto& [id, heard] : rows_) {
       const bool is_first_hand = !heard.is_relayed && now.mono - heard.at <= kFirstHandRow;
       if (id == boot_.id || (is_first_hand && configuration.find(id) != nullptr &&

@@ -17,9 +17,9 @@ class LinkProbes : public Duty {
 
   void on_probe(Now now, const PeerMessage& event, LinkProbe&& probe, Effects& out);
   void on_response(Now now, const PeerMessage& event, const LinkProbeResponse& response);
-  // A write to the log is done, and `pace` is how long the latest ones took.
+  // Call this after a write to the log. `pace` is how long recent writes took.
   void synced(Now now, Duration pace);
-  // This node gives up leadership because of its links.
+  // Call this when this node gives up leadership because of slow links.
   void handed_over(Now now);
 
   void step(Now now, Effects& out);
@@ -39,6 +39,7 @@ class LinkProbes : public Duty {
   };
 
   [[nodiscard]] bool is_active() const;
+  // How long a link may go without a response before it counts as down.
   [[nodiscard]] Duration silence() const;
   [[nodiscard]] LinkRow own_row(Instant now);
   void probe_soon();

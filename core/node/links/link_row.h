@@ -34,9 +34,10 @@ struct LinkReport {
 
 struct LinkRow {
   NodeId node;
-  uint32_t sync_us = 0;  // how long a write to its log takes; 0 if it hasn't written recently
+  uint32_t sync_us = 0;  // how long a write to the node's log takes; 0 if there was no recent write
   bool has_slow_disk = false;
-  // It has given up leadership because of its links, and this much of the pause after that is left.
+  // After the node has given up leadership because of slow links: the time until it may do so again.
+  // Otherwise 0.
   uint32_t handover_pause_ms = 0;
   std::vector<LinkReport> links = {};
 

@@ -9,7 +9,7 @@
 namespace patronus {
 namespace {
 
-// What a node needs to work, however little is spare.
+// The working memory that a node always gets, even if no memory is spare.
 constexpr size_t kWorkingBytesMin = limits::kBacklogBytesMin + limits::kClientBytesMin;
 
 }  // namespace

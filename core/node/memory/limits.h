@@ -7,36 +7,38 @@
 
 namespace patronus::limits {
 
-// This part of the limit, but at least so much, is in no pool. It is for the allocator, and for copies that
-// last a moment.
+// One eighth of the memory limit, but at least 96 MiB, is in no pool. It is kept for the allocator and for
+// temporary copies.
 inline constexpr size_t kMemoryHeadroomShare = 8;
 inline constexpr size_t kMemoryHeadroomMin = 96 * kMiB;
-// No machine is too small for so much data and history.
+// A node is never judged too small for a state whose data and history take at most this much.
 inline constexpr size_t kSmallStateBytes = 16 * kMiB;
 
-// What waits for a checkpoint may take this part of the spare memory.
+// The backlog (changes that no checkpoint contains yet) may take a quarter of the spare memory.
 inline constexpr size_t kBacklogShare = 4;
 inline constexpr size_t kBacklogBytesMin = 16 * kMiB;
 inline constexpr size_t kBacklogBytesMax = kLogBytesMax;
-inline constexpr size_t kUrgentBacklogBytes = 256 * kMiB;  // then checkpoints hurry, however much is allowed
-inline constexpr size_t kUrgentPieceFactor = 8;            // by which their pieces are larger then
-// An application that has caused less than this part of the allowed backlog doesn't wait for checkpoints.
+// With this much backlog, checkpoints are urgent, even if the backlog's limit is higher.
+inline constexpr size_t kUrgentBacklogBytes = 256 * kMiB;
+inline constexpr size_t kUrgentPieceFactor = 8;  // urgent checkpoints write pieces this many times larger
+// An application that has caused less than 1/64 of the allowed backlog is never throttled for it.
 inline constexpr size_t kInnocentBacklogShare = 64;
-inline constexpr size_t kMemoryCountWork = 4'096;  // of entries, between two counts of the pools
+// Pools are measured again after applied entries have done this much work.
+inline constexpr size_t kMemoryCountWork = 4'096;
 
-// With less that waits for the leader, an application is never refused for lack of memory.
+// An application with fewer bytes of writes queued at the leader is never refused for lack of memory.
 inline constexpr size_t kWaitingBytesMin = kMiB;
 
-// Of committed entries. With more, a follower acknowledges no further ones.
+// A follower with more bytes of committed but unapplied entries stops acknowledging new entries.
 inline constexpr size_t kUnappliedBytesMax = 16 * kMiB;
-// However little is spare, clients can send the largest request and read the largest reply.
+// The minimum for client buffers: enough to send the largest request and read the largest reply.
 inline constexpr size_t kClientBytesMin = kRedisReplyBytesMax + 8 * kMiB;
 inline constexpr size_t kCachedLogBytesMax = 64 * kMiB;
-// A large request is in memory so many times until it is done.
+// The number of copies of a large request that are in memory until it is done.
 inline constexpr size_t kStagedCopies = 4;
-// A script can take so much before it is measured, so the pools that can wait leave it free.
+// A script can allocate this much before it is measured, so the throttled pools leave it free.
 inline constexpr size_t kScriptReserveBytes = 128 * kMiB;
-// One more process may run a script for each such part of the spare memory.
+// One script may run concurrently for each 256 MiB of spare memory.
 inline constexpr size_t kScriptJobBytes = 256 * kMiB;
 inline constexpr size_t kScriptJobsMin = 2;  // so that one application can't keep the others waiting
 

@@ -39,8 +39,8 @@ void MemoryKeeper::count() {
   count_work_ = std::min(limits::kMemoryCountWork, most / limits::kInnocentBacklogShare);
 }
 
-// The entry that completes the work between two counts answers for all of it. That is a fair sample, and a
-// large entry always does.
+// Charges the backlog's growth since the last measurement to the application of the last entry. That is a
+// fair sample, and a large entry is always charged because it triggers a measurement itself.
 void MemoryKeeper::count_growth() {
   const size_t before = node_.memory.of(MemoryPool::kCheckpoint);
   count();
@@ -62,8 +62,9 @@ void MemoryKeeper::on_report(const MemoryHeld& held) {
 void MemoryKeeper::step(Now, Effects& out) {
   if (raft_.is_leader()) return;
   const size_t limit = node_.memory.limit();
-  const bool tells_limit = store_.version() >= protocol::kCountedMemory && limit != MemoryBudget::kUnlimited;
-  node_.reports.set_memory_bytes(tells_limit ? std::optional(limit) : std::nullopt);
+  const bool reports_limit =
+      store_.version() >= protocol::kCountedMemory && limit != MemoryBudget::kUnlimited;
+  node_.reports.set_memory_bytes(reports_limit ? std::optional(limit) : std::nullopt);
   const bool is_behind = raft_.applicable() > store_.applied() &&
                          (pauses_apply() || raft_.log().memory_of(store_.applied(), raft_.applicable()) >
                                                 CEILING(kUnappliedBytes, limits::kUnappliedBytesMax));

@@ -1,6 +1,7 @@
-// Counts the pools of the node's budget, and slows down whatever outruns the checkpoints. As their backlog
-// nears its limit, a checkpoint begins; then it hurries; then the leader holds back the applications that
-// cause the backlog; and at the limit this node applies no more entries until some of it is written.
+// Measures the pools of the node's memory budget, and applies backpressure when writes outrun checkpoints.
+// The backlog is the changes that no checkpoint contains yet. As it nears its limit, a checkpoint begins;
+// then the checkpoint becomes urgent; then the leader throttles the applications that cause the backlog; and
+// at the limit this node stops applying entries until some of the backlog is written.
 #pragma once
 
 #include <cstddef>
@@ -14,9 +15,9 @@ class MemoryKeeper : public Duty {
  public:
   MemoryKeeper(NodeContext& node, Checkpointer& checkpointer) : Duty(node), checkpointer_(checkpointer) {}
 
-  // Call it whenever a pool may have shrunk.
+  // Measures the pools. Call this whenever a pool may have shrunk.
   void count();
-  // An entry has taken so much work.
+  // Call this after each applied entry, with the work that it took.
   void applied(Work work) {
     uncounted_ += work;
     if (uncounted_ >= count_work_) count_growth();
@@ -24,7 +25,7 @@ class MemoryKeeper : public Duty {
   void on_report(const MemoryHeld& held);
 
   [[nodiscard]] bool pauses_apply() const { return is_full_ && checkpointer_.can_go_on(store_); }
-  // True if applications wait for a checkpoint, or would if this node led.
+  // True if the backlog is so large that a leader throttles the applications that cause it.
   [[nodiscard]] bool is_backlogged() const { return is_backlogged_; }
 
   [[nodiscard]] size_t cached_log_max() const { return cached_log_max_; }

@@ -15,7 +15,7 @@ namespace patronus {
 
 class BoundedReads {
  public:
-  // A client has asked for this bound.
+  // Call this when a client reads with this staleness bound.
   void wanted(Instant now, Duration bound) {
     if (bound < limits::kStalenessKeptMin || (now < desired_until_ && bound > bound_)) return;
     bound_ = bound;
@@ -39,7 +39,7 @@ class BoundedReads {
   [[nodiscard]] std::optional<Instant> as_of() const { return as_of_; }
 
  private:
-  Duration bound_{};  // the lowest that was asked for lately
+  Duration bound_{};  // the lowest bound that a client has requested recently
   Instant desired_until_;
   Instant last_refresh_;
   std::optional<Instant> refresh_began_;

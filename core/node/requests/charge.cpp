@@ -17,7 +17,7 @@
 namespace patronus {
 namespace {
 
-// They are also sent to the other nodes, and written to disks.
+// Logged bytes cost more than copied bytes, because they are also replicated and written to disks.
 constexpr size_t kLoggedBytesPerWork = 2;
 
 // All ranges of a batch share one limit of keys.
@@ -117,8 +117,8 @@ uint32_t allowance_for(size_t arg_count, size_t bytes, int short_entries) {
   return work < limits::kRedisWorkMax ? static_cast<uint32_t>(work) : 0;
 }
 
-bool fits_beside(Work under_way, Work more) {
-  return under_way == 0 || under_way + more <= CEILING(kAdmittedWork, limits::kAdmittedWorkMax) ||
+bool fits_beside(Work in_flight, Work more) {
+  return in_flight == 0 || in_flight + more <= CEILING(kAdmittedWork, limits::kAdmittedWorkMax) ||
          MUTANT(kAdmitEverything);
 }
 

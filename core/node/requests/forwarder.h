@@ -1,5 +1,6 @@
-// What a leader remembers of another node's writes. "The disk is full" tells the client that nothing was
-// done, so it must hold for every copy of the write that arrives here.
+// What a leader remembers about the writes that another node forwards. The error "disk full" tells the client
+// that nothing was done. So once a write is refused with it, every retransmission of that write must be
+// refused too.
 #pragma once
 
 #include <algorithm>
@@ -15,10 +16,11 @@ namespace patronus {
 
 struct Forwarder {
   Incarnation origin;
-  uint64_t highest = 0;             // of the sequence numbers that have arrived
-  std::set<uint64_t> refused = {};  // for a full disk
+  uint64_t highest = 0;             // the highest sequence number that has arrived
+  std::set<uint64_t> refused = {};  // sequence numbers refused because the disk was full
 
-  // Why the write is refused, or nullopt. `propose` says that of this copy.
+  // Returns why the write is refused, or nullopt if it is accepted. `propose` tries to append this copy, and
+  // returns the same kind of result.
   std::optional<Outcome> offer(uint64_t sequence, const auto& propose) {
     if (refused.contains(sequence)) return Outcome::kFull;
     const bool is_first = sequence > highest;

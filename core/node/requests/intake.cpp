@@ -10,12 +10,13 @@
 namespace patronus {
 namespace {
 
-// For so long after two applications have written, the log counts as shared.
+// The log counts as shared for this long after two different applications have written.
 constexpr Duration kSharedPeriod = std::chrono::seconds(1);
-// An application may then have this much under way, or a step for each such time that a commit takes.
+// While the log is shared, an application may have one unit of work in flight for each kSharedStepTime that a
+// commit takes, but at least kSharedWorkMin.
 constexpr Work kSharedWorkMin = 64'000;
 constexpr Duration kSharedStepTime = std::chrono::nanoseconds(16);
-// The least that a write counts there: it is also parsed, sent to other nodes and answered.
+// The minimum charge of a write in a shared log, since every write is also parsed, replicated and answered.
 constexpr Work kSharedWriteWork = 2'000;
 
 std::pair<Incarnation, uint64_t> name_of_write(const Blob& command) {
@@ -41,12 +42,12 @@ void Intake::follow_term() {
   origins_.clear();
   admitted_.clear();
   admitted_work_ = 0;
-  under_way_.clear();
+  in_flight_.clear();
 }
 
-bool Intake::has_its_part(Instant now, uint64_t application) const {
-  const auto own = under_way_.find(application);
-  return own != under_way_.end() && now < shared_until_ && !MUTANT(kAdmitEverything) &&
+bool Intake::has_used_share(Instant now, uint64_t application) const {
+  const auto own = in_flight_.find(application);
+  return own != in_flight_.end() && now < shared_until_ && !MUTANT(kAdmitEverything) &&
          own->second >= std::max(kSharedWorkMin, static_cast<Work>(fastest_commit_ / kSharedStepTime));
 }
 
@@ -54,7 +55,7 @@ bool Intake::must_wait(Instant now, const Charge& write) const {
   if (holds_large_ && write.work > TurnBudget::of_turn()) return true;
   const auto debt = debt_max_ == SIZE_MAX ? debts_.end() : debts_.find(write.application);
   return (debt != debts_.end() && debt->second.earlier + debt->second.recent > debt_max_) ||
-         has_its_part(now, write.application);
+         has_used_share(now, write.application);
 }
 
 void Intake::add_debt(size_t bytes) {
@@ -78,9 +79,9 @@ Proposed Intake::add_entry(Now now, const Blob& command, bool is_of_reserve, Eff
                                           is_of_reserve && corrects_time(command.view()), continues);
   if (proposed == Proposed::kAccepted && !continues) remedy_bytes_ = 0;
   if (proposed != Proposed::kFull) return proposed;
-  // A small entry is mostly a batch of its own on disk.
+  // Count the header twice: a small entry is usually a WAL batch of its own.
   const size_t bytes = remedy_bytes_ + 2 * Entry::kHeaderBytes + command.size();
-  if (bytes > for_remedies_ || !is_remedy(command.view())) return proposed;
+  if (bytes > remedy_bytes_max_ || !is_remedy(command.view())) return proposed;
   remedy_bytes_ = bytes;
   return raft_.propose(now, EntryKind::kCommand, command, out, false, true);
 }
@@ -109,7 +110,7 @@ Proposed Intake::append(Now now, const Blob& command, Charge charge, Effects& ou
   const Proposed proposed = add_entry(now, command, false, out);
   if (proposed != Proposed::kAccepted) return proposed;
   const Work part = now.mono < shared_until_ ? std::max(charge.work, kSharedWriteWork) : 0;
-  if (part > 0) under_way_[charge.application] += part;
+  if (part > 0) in_flight_[charge.application] += part;
   admitted_.push_back({raft_.log().last_index(), charge, now.mono, part});
   admitted_work_ += charge.work;
   return proposed;
@@ -122,9 +123,9 @@ void Intake::applied(Instant now, Index index, Work work) {
   last_applied_ = charge.application;
   admitted_.pop_front();
   if (part > 0) {
-    const auto own = under_way_.find(charge.application);
+    const auto own = in_flight_.find(charge.application);
     own->second -= part;
-    if (own->second == 0) under_way_.erase(own);
+    if (own->second == 0) in_flight_.erase(own);
   }
   fastest_since_ = std::min(fastest_since_, now - since);
   if (now >= period_ends_) {

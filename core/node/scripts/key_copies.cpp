@@ -17,7 +17,8 @@
 namespace patronus::scripts {
 namespace {
 
-// Of a transaction, whose scripts mostly declare the same keys.
+// Only this many commands of a transaction are searched for declared keys; its scripts usually declare the
+// same keys.
 constexpr size_t kDeclaringCommandsMax = 1'024;
 constexpr size_t kChangesWorthDropping = 1'024;
 
@@ -25,7 +26,8 @@ KnownKey head_copy(const KeyView& view) {
   return {std::string(view.key), view.expires_lease_ms, std::string(1, static_cast<char>(view.type)), true};
 }
 
-// Only the state knows when a key with a lease ends.
+// Returns nullopt if the value is too large, or if the key has a lease: only the state knows when a lease
+// ends.
 std::optional<KnownKey> whole_copy(const redis::Overlay& keys, std::string_view ns, std::string_view key) {
   keys.state().meter().add(limits::kRedisFindWork);
   const redis::Value value = keys.find(ns, key);
@@ -39,7 +41,8 @@ std::optional<KnownKey> whole_copy(const redis::Overlay& keys, std::string_view 
   return copy;
 }
 
-// False if they are too many or too large. Some may be copied all the same.
+// Copies the keys that begin with "parent:". Returns false if they are too many or too large; some may have
+// been copied anyway.
 bool copy_children(const redis::Overlay& keys, std::string_view parent, Job& job) {
   const std::string prefix = std::string(parent) + kChildSeparator;
   size_t seen = 0;
@@ -90,7 +93,7 @@ std::vector<KnownKey> copy_wanted_keys(const redis::Overlay& keys, std::string_v
   size_t bytes = 0;
   keys.for_each(ns, query.key, [&](const KeyView& view, bool exists) {
     keys.state().meter().add(limits::kLookedKeyWork + work_of_bytes(view.key.size()));
-    // Only its fields tell whether a hash has expired with them.
+    // Skip hashes with expiring fields: only the fields show whether such a hash still exists.
     if (exists && !view.lease && first_field_end(view) == 0) {
       std::optional<KnownKey> whole =
           query.wanted == Wanted::kValues ? whole_copy(keys, ns, view.key) : std::nullopt;
@@ -114,7 +117,7 @@ void drop_replaced(redis::Overlay& keys, redis::Overlay::Mark& since) {
   const size_t count = keys.changes() - since.steps;
   if (count < kChangesWorthDropping) return;
   std::set<std::pair<std::string_view, std::string_view>> names;
-  std::vector<size_t> last;  // change of each name, the latest first
+  std::vector<size_t> last;  // the last change of each key, the latest first
   for (size_t number = keys.changes(); number-- > since.steps;) {
     if (names.emplace(keys.change(number).ns, keys.change(number).key).second) last.push_back(number);
   }

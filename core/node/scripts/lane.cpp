@@ -31,9 +31,10 @@ void Lane::add(const Blob& command, Charge charge) {
   Request request{decode_command(command.view()).value(), {}, command.size(), charge};
   RedisOp& op = op_of(request.command);
   if (op.staged != 0) {
-    // The pieces may be dropped while the request waits here. Without a unit, its node stages it again.
-    const bool has_room = staged_bytes_ < limits::kStagedRequestsBytesMax / 2;
-    std::optional<redis::Unit> unit = has_room ? node_.store.staged_requests().unit_of(op) : std::nullopt;
+    // Copy the staged pieces now, since they may be dropped while the request is queued. If the request ends
+    // up without a unit, its node stages it again.
+    const bool has_space = staged_bytes_ < limits::kStagedRequestsBytesMax / 2;
+    std::optional<redis::Unit> unit = has_space ? node_.store.staged_requests().unit_of(op) : std::nullopt;
     request.staged_bytes = unit ? unit->commands.size() : 0;
     node_.store.meter().add(work_of_bytes(request.staged_bytes));
     op.units.clear();
@@ -100,8 +101,8 @@ std::optional<redis::Context> Lane::context_of(const Command& command) const {
   return context.who ? std::optional(context) : std::nullopt;
 }
 
-// An entry that has done what the overlay foresaw needn't be taken out of it, which would mean running all
-// later ones again.
+// If an applied entry did what the overlay predicted, the overlay stays valid. Rebuilding it would mean
+// running all later entries again.
 void Lane::follow_applied(const WriteResult& result) {
   const Index index = node_.store.applied();
   for (; !proposed_.empty() && proposed_.front().index <= index; proposed_.pop_front()) {
@@ -116,8 +117,8 @@ void Lane::follow_applied(const WriteResult& result) {
   }
 }
 
-// After any other entry the overlay begins again, so a wrong guess, such as that a write fits the quota,
-// doesn't last.
+// Runs the application's unapplied entries on the overlay. If an entry that the overlay didn't predict was
+// applied, the overlay is rebuilt first, so a wrong guess (such as that a write fits the quota) doesn't last.
 void Lane::catch_up() {
   if (applied_ != node_.store.applied()) {
     applied_ = seen_ = node_.store.applied();
@@ -165,7 +166,8 @@ bool Lane::prepare(Now now, Effects& out) {
     propose_held(now, out);
     awaited_ = node_.intake.last_number();
   }
-  // An entry without units lets apply() judge the caller, and makes its node try again.
+  // Propose an entry without units for a request that can't run: apply() then checks the caller, and the
+  // request's node retries.
   while (!requests_.empty() && (requests_.front().units.empty() || !context_of(requests_.front().command)))
     propose_first(now, out);
   waits_for_intake_ =
@@ -178,9 +180,9 @@ bool Lane::prepare(Now now, Effects& out) {
   return !is_behind_;
 }
 
-// A script is outdated if a key that it has read expires before its entry. With many keys, that would happen
-// at each attempt. So the next attempt sees the keys as they will be a little after its end, and its entry
-// waits for that moment. The application's other writes are held until then.
+// A script's result is outdated if a key that it has read expires before its entry is applied. With many
+// keys, that would happen on every attempt. So the next attempt runs at a future time, a little after its
+// expected end, and its entry is delayed until then. The application's other writes are held meanwhile.
 Duration Lane::time_ahead(Now now) const {
   const Request& request = requests_.front();
   const redis::Unit& unit = request.units.front();
@@ -231,7 +233,7 @@ Job Lane::begin_job(Now now) {
     bytes += request.bytes + request.staged_bytes;
     const bool fits = job.units.size() + count <= units_max && bytes <= limits::kEntryBytesMax;
     if (count == 0 || request.command.authority != first.authority || (!fits && !job.units.empty())) break;
-    // It may need a time of its own.
+    // A slow script starts a job of its own, since it may have to run ahead of time.
     if (slow_ && !job.units.empty() && hash64(request.units.front().commands.view()) == slow_->hash) break;
     request.in_job = count;
     for (const redis::Unit& unit : std::span(request.units).first(count)) {

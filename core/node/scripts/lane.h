@@ -1,5 +1,11 @@
-// The scripts of one application on the leader. They run one after the other on an overlay that has all of
-// the application's entries in the log, so none waits for the commit of the one before.
+// A lane is the leader's queue of one application's scripts. They run one after the other on an overlay: the
+// state plus the application's unapplied log entries. So no script waits for the commit of the previous
+// script.
+//
+// A unit is one script or transaction. A request is a client's write with one or more units. A job is the
+// batch of units that a script process is running (messages.h). A reader is a caller without the right to
+// write. A result that is too large for one entry is staged: it enters the log in pieces
+// (core/state/long_writes).
 #pragma once
 
 #include <cstddef>
@@ -27,32 +33,33 @@ namespace patronus::scripts {
 using WriteName = std::pair<Incarnation, uint64_t>;  // its origin and its sequence number
 using Delayed = std::map<Incarnation, std::vector<uint64_t>>;
 
-// What all lanes of a leader use.
+// Data that all lanes of a leader share.
 struct LaneCommons {
   redis::ScanCursors cursors;
-  std::deque<std::unique_ptr<redis::Overlay>> litter;  // too large to be freed in one turn
+  std::deque<std::unique_ptr<redis::Overlay>> discarded;  // overlays too large to free in one turn
 };
 
 class Lane {
  public:
   enum class Next : uint8_t {
     kGoOn,
-    kForget,    // the process may have predicted a reply wrongly
+    kForget,    // the process may have mispredicted a reply, so it must drop what it has cached
     kStop,      // the job is over, although the process has further units
     kSetAside,  // a reader's result needs staging, which would keep writers waiting; the unit isn't finished
   };
 
-  // `is_aside`: it has only callers who may not write.
+  // `is_aside`: this is the application's second lane, which has only the requests of readers.
   Lane(NodeContext& node, LaneCommons& commons, std::string application, bool is_aside = false);
   Lane(const Lane&) = delete;
   Lane& operator=(const Lane&) = delete;
   ~Lane() { (void)undo_unit(); }
 
-  // True if this write waits here already.
+  // True if this write is already queued here.
   [[nodiscard]] bool has(const Blob& command) const;
-  // A command whose RedisOp has scripts.
+  // Queues a command whose RedisOp has scripts.
   void add(const Blob& command, Charge charge);
-  // Another write of the application. It waits while a job runs, as in Redis, so that it can't outdate it.
+  // Queues a write without scripts. As in Redis, it waits while a job runs, so that it can't change what the
+  // job has read.
   void hold(const Blob& command, Charge charge);
   [[nodiscard]] bool holds_writes() const {
     return is_running() || is_behind_ || waits_for_intake_ || (staging_ && !staging_->request.is_readers);
@@ -62,29 +69,31 @@ class Lane {
   [[nodiscard]] bool is_idle() const {
     return requests_.empty() && held_.empty() && proposed_.empty() && !staging_ && !slow_;
   }
-  // When a staged result is due.
+  // The time at which a staged result must be proposed.
   [[nodiscard]] Instant deadline() const { return staging_ ? due_ : Instant::never(); }
 
-  // Adds the writes that wait here, unless it is the log that they wait for.
+  // Adds the writes that wait for scripts to `delayed`. Adds nothing if the lane itself is waiting for the
+  // log.
   void list_delayed(Delayed& delayed) const;
-  // Of the job's current unit.
+  // The time limit of the job's current unit.
   [[nodiscard]] Duration time_limit() const;
 
-  // True if the job is one of a caller who may not write, and others wait for it.
+  // True if a reader's job is running while writers wait.
   [[nodiscard]] bool delays_writers() const;
-  // Moves the requests of callers who may not write, unless they are in the job.
+  // Moves the readers' requests to another lane, except those in the running job.
   void pass_readers_to(Lane& other);
 
   // Proposes the writes that have waited. True if a job can begin.
   [[nodiscard]] bool prepare(Now now, Effects& out);
   [[nodiscard]] Job begin_job(Now now);
-  // These concern the job's current unit. nullopt: it can't go on, and `why` is its error.
+  // Runs the calls that the current unit sends. Returns nullopt if the unit must be aborted; `why` is then
+  // its error message.
   [[nodiscard]] std::optional<Answer> answer(const Question& query, std::string& why);
   [[nodiscard]] Next finish(Now now, Done&& done, Effects& out);
-  // Ends the job. The current unit does nothing and gets this error; without one it waits for another job,
-  // like the others.
+  // Aborts the job. The current unit has no effect and gets `error` as its reply. If `error` is empty, the
+  // unit runs again in a later job, like the remaining units.
   void abandon(Now now, std::string_view error, Effects& out);
-  // A write has got its result.
+  // Call this with the result of each applied write.
   void on_result(const Origin& origin, const WriteResult& result);
   // Adds the pieces of a large result that this node should submit now.
   void take_pieces(Now now, std::vector<ClientWrite>& pieces);
@@ -95,15 +104,15 @@ class Lane {
     std::vector<redis::Unit> units;
     size_t bytes = 0;
     Charge charge = {};
-    size_t staged_bytes = 0;  // of its unit, if that came in pieces
+    size_t staged_bytes = 0;  // the size of its unit, if that was staged
     bool is_readers = false;  // its caller may not write
-    size_t in_job = 0;        // of its units
+    size_t in_job = 0;        // how many of its units are in the running job
     size_t finished = 0;
     size_t entry_bytes = 0;
     uint64_t work = 0;
     bool is_closed = false;  // its further units are left out; its node sends them again
   };
-  // Its entry follows when all pieces are in the state.
+  // A request whose result is being staged. Its entry is proposed when all pieces are in the state.
   struct Staging {
     Request request;
     StagedResult result;
@@ -118,7 +127,7 @@ class Lane {
   struct Slow {
     WriteName write;
     uint64_t hash = 0;  // of its commands
-    Duration took{};    // until its entry could be proposed
+    Duration took{};    // from its start until its entry could be proposed
     Instant noted;
   };
 
@@ -129,13 +138,14 @@ class Lane {
   void propose_held(Now now, Effects& out);
   void catch_up();
   void follow_applied(const WriteResult& result);
-  // How far in the future the next job runs. Mostly that is 0.
+  // How far in the future the clock of the next job is set. Usually 0.
   [[nodiscard]] Duration time_ahead(Now now) const;
   void note_slow(Now now);
   // Makes the current unit ready for its first question.
   void begin_unit(Now now);
   void run_call(redis::Words args);
-  // Undoes the calls of the current unit, which are little work, and tells the process to run it again.
+  // Undoes the calls of the current unit, and returns the answer that makes the process run it again. Only
+  // for a unit that has done little work.
   [[nodiscard]] Answer restart_unit();
   // ScriptRun::took_us of the current unit.
   [[nodiscard]] uint32_t time_taken(Now now) const;
@@ -144,16 +154,17 @@ class Lane {
   [[nodiscard]] redis::Unit failed_unit(std::string_view error) const;
   // How much work all calls of the current unit may do.
   [[nodiscard]] Work work_max() const;
-  // Takes the current unit's changes out of the overlay. False if they were so many that the overlay was
-  // given up instead, with the changes of earlier units.
+  // Removes the current unit's changes from the overlay. Returns false if they were so many that the whole
+  // overlay was discarded instead, including the changes of earlier units.
   [[nodiscard]] bool undo_unit();
-  // Like redis::run_unit(), but it doesn't repeat the calls that the process has asked for.
+  // Like redis::run_unit(), but skips the calls that answer() has already run.
   [[nodiscard]] redis::Ran complete(const redis::Unit& unit, const redis::Context& context);
-  // Puts the unit into its request's entry and the overlay. nullopt if it is too much for an entry.
+  // Adds the unit to its request's entry and to the overlay. Returns nullopt if the unit is too much work for
+  // one entry.
   [[nodiscard]] std::optional<Next> add_to_entry(const redis::Unit& unit, const redis::Context& context);
-  // Ends the job with the current unit, which is staged if it is given.
+  // Ends the job after the current unit. If `large` is not null, it is that unit, which is then staged.
   [[nodiscard]] Next cut_job(Now now, const redis::Unit* large, Effects& out);
-  // False while pieces are missing.
+  // Proposes the entry of the staged result. Returns false if it must still wait.
   [[nodiscard]] bool end_staging(Now now, Effects& out);
   // These append a request's entry.
   void propose(Now now, const Request& request, Effects& out);
@@ -165,22 +176,23 @@ class Lane {
   bool is_aside_;
   std::deque<Request> requests_;
   std::vector<std::pair<Blob, Charge>> held_;
-  size_t bytes_ = 0;         // of both
-  size_t staged_bytes_ = 0;  // of the requests, besides that
+  size_t bytes_ = 0;         // of `requests_` and `held_`
+  size_t staged_bytes_ = 0;  // of the requests' staged units; not in `bytes_`
   std::optional<Staging> staging_;
-  std::set<WriteName> origins_;  // of all three
+  std::set<WriteName> origins_;  // of `requests_`, `held_` and `staging_`
 
   bool waits_for_intake_ = false;  // writes that would outdate the next job are not in the log yet
-  uint64_t awaited_ = 0;           // the Intake::last_number() of those
+  uint64_t awaited_ = 0;           // Intake::last_number() when those writes were proposed
   std::unique_ptr<redis::Overlay> keys_;
   std::deque<Proposal> proposed_;
-  std::optional<Index> applied_;  // the overlay suits the state at this entry
-  Work kept_work_ = 0;            // of its entries that are applied
-  Index seen_;                    // it has the entries up to here
-  bool is_behind_ =
-      false;  // the others are too much work or staged, so the lane waits until more are applied
+  std::optional<Index> applied_;  // the overlay is valid on top of the state at this index
+  Work kept_work_ = 0;            // work of the overlay's entries that are already applied
+  Index seen_;                    // the overlay has the entries up to this index
+  // The remaining log entries are staged or too much work for the overlay, so the lane waits until more are
+  // applied.
+  bool is_behind_ = false;
 
-  std::string open_space_;  // of the job
+  std::string open_space_;  // the job's Job::open_space
 
   // The current unit.
   Stamp now_;
@@ -189,12 +201,12 @@ class Lane {
   redis::Overlay::Mark mark_;
   redis::Overlay::Mark tidy_;  // for drop_replaced()
   std::string calls_;
-  size_t asked_bytes_ = 0;  // of the calls, once the last ones have come
+  size_t executed_bytes_ = 0;  // how much of `calls_` answer() has already run
   uint64_t replies_hash_ = 0;
-  size_t looks_ = 0;  // for cursors
+  size_t scanned_keys_ = 0;  // keys that the unit has scanned to resolve SCAN cursors
   std::string reply_;
-  std::optional<redis::Call> call_;  // from its first question on
-  Instant due_ = Instant::never();   // when `now_` comes, if it is in the future
+  std::optional<redis::Call> call_;  // set by the unit's first question
+  Instant due_ = Instant::never();   // the real time that corresponds to `now_`, if that is in the future
   std::optional<Slow> slow_;
 };
 

@@ -1,4 +1,5 @@
-// The unit that a lane's process is running: its questions, and what becomes of its calls.
+// The parts of Lane that handle the running unit: they answer its questions, and turn its calls into a log
+// entry.
 #include <algorithm>
 #include <chrono>
 #include <variant>
@@ -19,7 +20,7 @@ constexpr std::string_view kScriptTooLong =
 
 }  // namespace
 
-// A transaction may have many thousands of scripts.
+// Allows one more second per MiB of commands, since a transaction may have many thousands of scripts.
 Duration Lane::time_limit() const {
   const Request& request = requests_.front();
   const size_t bytes = request.units[request.finished].commands.size();
@@ -29,7 +30,7 @@ Duration Lane::time_limit() const {
 
 uint32_t Lane::time_taken(Now now) const {
   const Duration took = std::min(now.mono - began_, time_limit());
-  // A shorter time is mostly that of passing messages to the process and back.
+  // Report 0 below a millisecond: such a time is mostly the round trip to the process.
   if (in_ms(took) == 0) return 0;
   return static_cast<uint32_t>(took.count() / 1'000);
 }
@@ -39,7 +40,7 @@ void Lane::begin_unit(Now now) {
   seed_ = redis::seed_of(node_.raft.log().last_index(), requests_.front().finished);
   mark_ = tidy_ = keys_->mark();
   calls_.clear();
-  replies_hash_ = looks_ = 0;
+  replies_hash_ = scanned_keys_ = 0;
 }
 
 Answer Lane::restart_unit() {
@@ -47,7 +48,7 @@ Answer Lane::restart_unit() {
   keys_->roll_back(mark_);
   tidy_ = mark_;
   calls_.clear();
-  replies_hash_ = looks_ = 0;
+  replies_hash_ = scanned_keys_ = 0;
   return {.reply = {}, .is_undone = true};
 }
 
@@ -71,7 +72,7 @@ std::optional<Answer> Lane::answer(const Question& query, std::string& why) {
   }
   context->database = request.units[request.finished].database;
   if (!call_) call_.emplace(*keys_, *context, reply_);
-  call_->context.who = context->who;  // the last one was valid until the next entry
+  call_->context.who = context->who;  // the previous principal was valid only until the next entry
   // This bounds the turn, whatever the process sends.
   call_->context.work_max = std::min(call_->work() + limits::kRedisWorkMax, work_max());
   const bool has_unread = !query.unread.empty() && call_->work() <= limits::kRedisWorkMax;
@@ -83,13 +84,14 @@ std::optional<Answer> Lane::answer(const Question& query, std::string& why) {
       const size_t at = calls_.size();
       redis::pack_with_place(calls_, args, commons_.cursors,
                              redis_database(application_, call_->context.database), node_.store.kv(),
-                             node_.store.change_log(), looks_);
+                             node_.store.change_log(), scanned_keys_);
       run_call(redis::Unpacker(std::string_view(calls_).substr(at)).next());
       if (call_->scanned) commons_.cursors.remember(*std::exchange(call_->scanned, std::nullopt));
       if (has_unread && !copy_unread_reply(query, position++, reply_, answer)) return restart_unit();
     }
   } catch (const redis::TooMuchWork&) {
-    // The process couldn't count the work of those calls. One at a time, they may fit.
+    // The process couldn't estimate the work of the calls that it sent without running them. They may fit if
+    // it sends them one at a time.
     if (has_unread) return restart_unit();
     why = call_->context.work_max == limits::kLongWorkMax ? kScriptTooLong : redis::too_much_work();
     return std::nullopt;
@@ -121,14 +123,14 @@ redis::Unit Lane::failed_unit(std::string_view error) const {
 }
 
 bool Lane::undo_unit() {
-  if (!call_) return true;  // it has asked nothing
+  if (!call_) return true;  // the unit has made no calls here
   const bool is_short = call_->work() <= limits::kRedisWorkMax;
   call_.reset();
   if (is_short) {
     keys_->roll_back(mark_);
     return true;
   }
-  commons_.litter.push_back(std::exchange(keys_, std::make_unique<redis::Overlay>(&node_.store.kv())));
+  commons_.discarded.push_back(std::exchange(keys_, std::make_unique<redis::Overlay>(&node_.store.kv())));
   applied_.reset();
   return false;
 }
@@ -143,7 +145,7 @@ redis::Ran Lane::complete(const redis::Unit& unit, const redis::Context& context
   call_->context.who = context.who;
   call_->context.work_max = limits::kRedisWorkMax;
   try {
-    redis::Unpacker calls(unit.commands.view().substr(asked_bytes_));
+    redis::Unpacker calls(unit.commands.view().substr(executed_bytes_));
     for (redis::Words args = calls.next(); !args.empty(); args = calls.next()) run_call(args);
     ran.is_outdated = replies_hash_ != unit.ran->replies_hash;
   } catch (const redis::TooMuchWork&) {
@@ -177,7 +179,7 @@ std::optional<Lane::Next> Lane::add_to_entry(const redis::Unit& unit, const redi
 Lane::Next Lane::finish(Now now, Done&& done, Effects& out) {
   Request& request = requests_.front();
   const bool is_short = !call_ || call_->work() <= limits::kRedisWorkMax;
-  asked_bytes_ = calls_.size();
+  executed_bytes_ = calls_.size();
   std::optional<Next> next = Next::kGoOn;
   if (const std::optional<redis::Context> context = context_of(request.command);
       context && !request.is_closed) {
@@ -212,7 +214,8 @@ Lane::Next Lane::cut_job(Now now, const redis::Unit* large, Effects& out) {
   Request& request = requests_.front();
   const bool is_last =
       request.finished + 1 == request.in_job && (requests_.size() == 1 || requests_[1].in_job == 0);
-  // A staged unit has its entry to itself. After others of its request, it runs again when its node sends it.
+  // A staged unit needs an entry of its own. If earlier units of its request have run, it is left out, and
+  // runs again when its node resends it.
   if (large != nullptr && std::get<RedisOp>(request.command.op).units.empty()) {
     const uint64_t id = hash64(application_, std::get<RedisOp>(request.command.op).request_hash ^ seed_) | 1U;
     request.in_job = 0;

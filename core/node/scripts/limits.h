@@ -16,20 +16,22 @@
 
 namespace patronus::limits {
 
-// What one answer brings along of the keys that a script has listed. It ends after either.
+// Limits of the keys that one answer prefetches for a script. Prefetching stops at either limit.
 inline constexpr size_t kScriptKeysAhead = 256;
 inline constexpr size_t kScriptBytesAhead = 256 * kKiB;
-// A key that a script declares comes with its children, if it has no more than these.
+// A declared key is sent with its children (kChildSeparator) if it has at most this many.
 inline constexpr size_t kScriptChildrenMax = 4;
-// A process tells the leader of its calls once they have so many bytes, or the work of a turn.
+// A process sends its buffered calls to the leader once they reach this size, or the work of one turn.
 inline constexpr size_t kScriptUntoldBytes = 256 * kKiB;
-// A lane's overlay keeps entries that are applied already, until they are so much work.
+// A lane's overlay keeps already applied entries until their work reaches this limit; then it is rebuilt.
 inline constexpr Work kScriptKeptWork = kRedisEntryWork;
-// A script that took so long, and was outdated, runs ahead of time at its next attempt (Lane::time_ahead()).
+// If a script took this long and its result was outdated, its next attempt runs ahead of time
+// (Lane::time_ahead()).
 inline constexpr Duration kSlowScriptTime = std::chrono::milliseconds(50);
 inline constexpr Duration kSlowScriptKept = std::chrono::seconds(20);
 inline constexpr Duration kScriptAheadMax = std::chrono::milliseconds(kStagedRequestIdleMs * 4 / 5);
-// A leader says so often which writes wait for scripts, and their nodes believe it for so long.
+// At this interval, a leader tells other nodes which of their writes wait for scripts. A node extends the
+// timeout of such a write by at most kWriteDelayMax.
 inline constexpr Duration kDelayReportInterval = std::chrono::milliseconds(250);
 inline constexpr Duration kWriteDelayMax = 2 * std::chrono::seconds(kScriptSecondsMax) + kLongWritePatience;
 
@@ -40,7 +42,7 @@ namespace patronus::scripts {
 inline constexpr std::string_view kTooLarge =
     "ERR a script's calls and its reply have at most 32 MiB each, so nothing was done";
 
-// How long a script may run whose database 0 is this namespace.
+// The time limit for scripts of the application whose Redis database 0 is this namespace.
 [[nodiscard]] inline Duration time_limit(const Registry& registry, std::string_view first_namespace) {
   const Application* owner = registry.application(registry.owner_of(first_namespace));
   return std::chrono::seconds(owner != nullptr ? owner->script_seconds.value_or(limits::kScriptSeconds)

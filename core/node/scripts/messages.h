@@ -1,10 +1,12 @@
-// What a leader and a process for scripts (io/node/scripts) say to each other. The leader sends a job. For
-// each of its units in turn, the process asks any number of questions, each of which the leader answers, and
-// then says that the unit is done.
+// The messages between a leader and a script process (io/node/scripts). A unit is one script or transaction,
+// and a job is a batch of units. A call is a Redis command that a script runs. The leader sends a Job. For
+// each unit in turn, the process sends any number of Questions with calls, gets an Answer to each, and then
+// sends Done.
 //
-// Jobs and answers bring copies of keys. The process runs the calls that need only those by itself, and tells
-// of them with its next message. That is only a prediction: the leader runs every call again, and compares
-// the replies. A write whose reply the script doesn't read can wait for the next question too.
+// Jobs and answers carry copies of keys. The process runs calls that need only these keys locally, and
+// reports them in its next message. That is only a prediction: the leader runs every call again, and compares
+// the replies. A write whose reply the script doesn't read (an unread call) is also deferred to the next
+// question.
 #pragma once
 
 #include <cstdint>
@@ -19,10 +21,10 @@
 
 namespace patronus::scripts {
 
-// Of an encoded message, in either direction.
+// The largest encoded message, in either direction.
 inline constexpr size_t kMessageBytesMax = 80 * limits::kMiB;
 static_assert(kMessageBytesMax > limits::kStagedRequestBytesMax + limits::kMiB);
-// Of the calls in one question whose replies the script hasn't read, and of each such reply.
+// The most unread calls in one question, and the largest reply to such a call.
 inline constexpr size_t kUnreadCallsMax = 64;
 inline constexpr size_t kUnreadReplyBytesMax = 4 * limits::kKiB;
 // Redis users name the children of a key like this: "job:7:lock" is one of "job:7".
@@ -33,7 +35,7 @@ struct KnownKey {
   int64_t expires_lease_ms = 0;
   std::string dump = {};         // redis::dump_value(); empty: there is no such key
   bool is_head = false;          // the dump has the type, but not the content
-  bool brings_children = false;  // all that it has are among the copies
+  bool brings_children = false;  // all of the key's children are among the copies
 
   void serialize(auto& ar) {
     ar(key, limits::kWideKeyBytesMax);
@@ -46,7 +48,7 @@ struct KnownKey {
 
 // A script, SCRIPT LOAD, or a transaction that has such commands among others.
 struct JobUnit {
-  uint8_t protocol = 2;  // of the client
+  uint8_t protocol = 2;  // the client's RESP version
   uint8_t database = 0;
   bool is_transaction = false;
   Blob commands;  // packed
@@ -61,12 +63,12 @@ struct JobUnit {
 
 struct Job {
   static constexpr uint8_t kTag = 0;
-  std::string caller;  // the id of a token; scripts of different ones share nothing
+  std::string caller;  // the id of a token; scripts of different callers share nothing
   std::string application;
   Stamp now;
-  // A prediction was wrong, so the process must not take for granted which scripts are loaded.
+  // A prediction was wrong, so the process must forget which scripts it believes to be loaded.
   bool forgets = false;
-  std::string open_space = {};  // redis::Context::open_space, in which the keys are
+  std::string open_space = {};  // the namespace of `keys` (redis::Context::open_space)
   std::vector<KnownKey> keys = {};
   std::vector<JobUnit> units = {};
   protocol::Version version = protocol::kPrevious;  // of the cluster
@@ -89,10 +91,11 @@ struct Answer {
   std::string reply;
   std::vector<KnownKey> keys = {};       // as they are after that call, in ascending order
   std::vector<std::string> unread = {};  // the replies of Question::unread
-  // One of those is an error or too large, or the calls were too much work at once. The leader has undone the
-  // unit's calls, and the unit begins again.
+  // The leader has undone the unit's calls, and the process must run the unit again: an unread reply was an
+  // error or too large, or the calls were too much work at once.
   bool is_undone = false;
-  bool takes_unread = true;  // false once the unit is too long to be undone in one turn
+  // False once the unit is too long to undo in one turn. The process must then send no more unread calls.
+  bool takes_unread = true;
 
   void serialize(auto& ar) {
     ar(reply, kMessageBytesMax);
@@ -103,12 +106,12 @@ struct Answer {
   }
 };
 
-// Which keys of the job's open space an answer should bring.
+// Which keys of Job::open_space the answer should carry.
 enum class Wanted : uint8_t {
   kNothing = 1,
   kKey,     // Question::key, if it is small
-  kHeads,   // of that key and of those that follow it
-  kValues,  // the same with their contents, where those are small
+  kHeads,   // type and expiry of Question::key and of the keys that follow it
+  kValues,  // like kHeads, plus the values that are small
 };
 
 struct Question {
@@ -116,8 +119,8 @@ struct Question {
   std::string calls;  // packed: those since the unit's last question
   Wanted wanted = Wanted::kNothing;
   std::string key = {};
-  // The positions of those among the calls that the process has not run, and has assumed to succeed. They
-  // ascend.
+  // The positions in `calls` of the unread calls, in ascending order. The process has not run them, and
+  // assumes that they succeed.
   std::vector<uint32_t> unread = {};
 
   void serialize(auto& ar) {
@@ -133,7 +136,7 @@ struct Done {
   std::string calls;          // packed: those since the unit's last question
   uint64_t replies_hash = 0;  // redis::with_reply() of all its calls
   std::string reply;          // for the client
-  bool is_void = false;       // it went beyond a limit: none of its calls counts
+  bool is_void = false;       // the script exceeded a limit, so none of its calls takes effect
 
   void serialize(auto& ar) {
     ar(calls, kMessageBytesMax);

@@ -37,7 +37,7 @@ std::optional<Outcome> ScriptRuns::take(const Blob& command, Charge charge, Effe
   if (!head) return std::nullopt;
   follow_term(out);
   const auto found = lanes_.find(head->application);
-  // Its node repeats a write that it hears nothing of.
+  // This is a retransmission of a write that is already queued.
   if (found != lanes_.end() && found->second.has(command)) return Outcome::kOk;
   if (!head->has_scripts && (found == lanes_.end() || !found->second.holds_writes())) return std::nullopt;
   if (raft_.is_transferring()) return Outcome::kNoLeader;
@@ -57,7 +57,8 @@ ScriptRuns::Process* ScriptRuns::process_numbered(uint64_t number) {
   return number == 0 || found == processes_.end() ? nullptr : &*found;
 }
 
-// The application's own, or else an empty place, or that of the process that has been idle longest.
+// Prefers the application's own process, then an empty slot, then the process that has been idle longest.
+// Returns null if too many jobs are running.
 ScriptRuns::Process* ScriptRuns::free_process_for(std::string_view application) {
   const auto busy = std::ranges::count_if(processes_, &Process::is_busy);
   if (std::cmp_greater_equal(busy, node_.memory.script_jobs_max())) return nullptr;
@@ -69,7 +70,7 @@ ScriptRuns::Process* ScriptRuns::free_process_for(std::string_view application) 
 void ScriptRuns::begin_job(Now now, const std::string& application, scripts::Lane& lane, Effects& out) {
   Process* process = free_process_for(application);
   if (!lane.prepare(now, out) || process == nullptr) return;
-  // Its memory has values of the other application.
+  // Never reuse another application's process: its memory has that application's values.
   if (process->number != 0 && process->application != application) end_process(now, *process, {}, out);
   if (process->number == 0) process->number = ++last_number_;
   process->application = last_begun_ = application;
@@ -87,7 +88,7 @@ void ScriptRuns::end_process(Now now, Process& process, std::string_view error, 
   process = {};
 }
 
-Instant ScriptRuns::end_of_patience(const Process& process) const {
+Instant ScriptRuns::yield_deadline(const Process& process) const {
   return process.is_busy() && lanes_.at(process.application).delays_writers() ? process.timeout_at
                                                                               : Instant::never();
 }
@@ -139,16 +140,16 @@ void ScriptRuns::on_applied(const Applied& applied) {
 }
 
 void ScriptRuns::sweep(Now now) {
-  if (commons_.litter.empty() || now.mono < next_sweep_) return;
+  if (commons_.discarded.empty() || now.mono < next_sweep_) return;
   next_sweep_ = now.mono + kSweepInterval;
-  redis::Overlay& keys = *commons_.litter.front();
+  redis::Overlay& keys = *commons_.discarded.front();
   const size_t count = std::min(keys.changes(), kSweptChanges);
   store_.meter().add(count * limits::kRedisFindWork);
   keys.roll_back({keys.changes() - count, keys.news().size() - std::min(keys.news().size(), kSweptChanges)});
-  if (keys.changes() == 0 && keys.news().empty()) commons_.litter.pop_front();
+  if (keys.changes() == 0 && keys.news().empty()) commons_.discarded.pop_front();
 }
 
-// What idle processes keep is only a cache.
+// Stops idle processes when scripts use too much memory. They hold only caches.
 void ScriptRuns::shrink(Now now, Effects& out) {
   if (!node_.memory.has_large_scripts()) return;
   for (Process& process : processes_) {
@@ -164,7 +165,7 @@ void ScriptRuns::step(Now now, Effects& out) {
   if (node_.memory.of(MemoryPool::kScripts) > 0 && now.mono >= next_shrink_) shrink(now, out);
   if (lanes_.empty()) return;
   for (Process& process : processes_) {
-    if (now.mono >= end_of_patience(process)) set_readers_aside(now, process, out);
+    if (now.mono >= yield_deadline(process)) set_readers_aside(now, process, out);
     if (now.mono < process.deadline) continue;
     const std::string limit = std::to_string(in_ms(lanes_.at(process.application).time_limit())) + " ms";
     out.emplace_back(
@@ -199,12 +200,12 @@ scripts::Delayed ScriptRuns::take_delayed(Now now) {
 }
 
 Instant ScriptRuns::deadline() const {
-  Instant next = commons_.litter.empty() ? Instant::never() : next_sweep_;
+  Instant next = commons_.discarded.empty() ? Instant::never() : next_sweep_;
   if (lanes_.empty()) return next;
   next = std::min(next, next_report_);
   for (const auto& [name, lane] : lanes_) next = std::min(next, lane.deadline());
   for (const Process& process : processes_)
-    next = std::min({next, process.deadline, end_of_patience(process)});
+    next = std::min({next, process.deadline, yield_deadline(process)});
   return next;
 }
 

@@ -7,7 +7,7 @@
 namespace patronus::scripts {
 namespace {
 
-// Abandoned requests that take the room are dropped before this is over.
+// Longer than kStagedRequestIdleMs, so abandoned requests that fill the staging space are dropped first.
 constexpr Duration kPieceTimeout = std::chrono::milliseconds(limits::kStagedRequestIdleMs * 3 / 2);
 
 }  // namespace
@@ -23,7 +23,7 @@ std::optional<StagePieceOp> StagedResult::take_piece(const StagedRequests& state
     arrived_ = arrived;
     deadline_ = now + kPieceTimeout;
   }
-  // Two are under way at a time. The first goes alone, since it may have to wait for room.
+  // At most two pieces are in flight. The first piece goes alone, since it may have to wait for space.
   if (pieces_.is_done() || arrived_ < last_offset_ || (arrived_ == 0 && taken_ > 0)) return std::nullopt;
   StagePieceOp piece = pieces_.next();
   last_offset_ = piece.offset;

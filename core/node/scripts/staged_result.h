@@ -1,4 +1,5 @@
-// What a script has done, on its way into the state in pieces (core/state/long_writes).
+// A script's calls and reply that are too large for one entry, while they are written to the log in pieces
+// (core/state/long_writes).
 #pragma once
 
 #include <cstddef>
@@ -16,10 +17,11 @@ class StagedResult {
   // `id` must be one that no other staged request has.
   StagedResult(const std::string& application, uint64_t id, const redis::Unit& unit, Instant now);
 
-  // The next piece, unless enough are under way. `state` shows which have arrived.
+  // Returns the next piece to propose; nullopt if all are sent or enough are in flight. `state` shows which
+  // pieces have been applied.
   [[nodiscard]] std::optional<StagePieceOp> take_piece(const StagedRequests& state, Instant now);
   [[nodiscard]] bool is_complete(const StagedRequests& state) const { return state.bytes_of(id_) == bytes_; }
-  // Without a further piece in the state by then, one of them was refused or finds no room.
+  // If no further piece is applied by this time, a piece was refused or finds no space.
   [[nodiscard]] Instant deadline() const { return deadline_; }
   void name_in(RedisOp& op) const { pieces_.name_in(op); }
 

@@ -13,7 +13,8 @@ const PersonalToken* User::personal_token(std::string_view token_id) const {
 }
 
 bool User::has_shown_factor(std::string_view session_id) const {
-  // The first factor has ended all other sessions, and none opens without one.
+  // If the user has a second factor, every session has used it: adding the first factor ended all other
+  // sessions, and later logins need a factor.
   return login.factors.any() || std::ranges::count(access.factor_sessions, session_id) > 0;
 }
 

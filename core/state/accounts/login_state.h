@@ -1,6 +1,6 @@
-// What a user logs in with besides a password, and what of it is used up. The node that takes a request
-// checks codes and signatures. The log decides whether they were used before, so each works once in the whole
-// cluster.
+// A user's second factors and identity provider account, and which one-time codes the user has spent. The
+// node that receives a login verifies codes and signatures. apply() decides whether they were used before, so
+// each works only once in the whole cluster.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace patronus {
 
-// Something random that a client was given to answer once.
+// A nonce that a client may respond to only once.
 struct Challenge {
   std::string id;
   int64_t expires_lease_ms = 0;
@@ -27,10 +27,10 @@ struct Challenge {
 };
 
 struct Passkey {
-  std::string id;          // as the authenticator has chosen it
+  std::string id;          // the credential id that the authenticator has chosen
   std::string public_key;  // a SubjectPublicKeyInfo in DER
   std::string name;
-  uint64_t uses = 0;  // as the authenticator counts them; many always say 0
+  uint64_t uses = 0;  // the authenticator's signature counter; many always report 0
   int64_t created_wall_ms = 0;
 
   void serialize(auto& ar) {
@@ -43,7 +43,7 @@ struct Passkey {
   friend bool operator==(const Passkey&, const Passkey&) = default;
 };
 
-// For an authenticator app.
+// Time-based one-time passwords (RFC 6238) for an authenticator app.
 struct Totp {
   std::string seed;   // its secret is derived from this and the cluster secret
   uint64_t step = 0;  // the time of the last code that was used; only later ones count
@@ -74,7 +74,7 @@ struct Factors {
 struct ProviderAccount {
   std::string issuer;
   std::string subject;
-  bool has_role_by_group = false;  // so the role ends when no group gives one any more
+  bool has_role_by_group = false;  // the role comes from a group, so it ends when no group grants a role
 
   void serialize(auto& ar) {
     ar(issuer, limits::kIssuerBytesMax);
@@ -87,7 +87,7 @@ struct ProviderAccount {
 struct LoginState {
   Factors factors;
   std::optional<ProviderAccount> provider;
-  std::vector<Challenge> answered;  // until they expire
+  std::vector<Challenge> answered;  // used challenges, kept until they expire
 
   void serialize(auto& ar) {
     ar(factors);
@@ -97,7 +97,7 @@ struct LoginState {
   friend bool operator==(const LoginState&, const LoginState&) = default;
 };
 
-// What a login has shown, besides a password.
+// The credential that a login has presented, besides a password.
 struct LoginProof {
   enum class Kind : uint8_t {
     kNone = 1,
@@ -105,12 +105,12 @@ struct LoginProof {
     kRecoveryCode = 3,  // `id` is its hash
     kPasskey = 4,       // `id` is that of the passkey, `number` its count of uses
     kProvider = 5,
-    kConfirmed = 6,  // by the user in the session `id`
+    kConfirmed = 6,  // the user has confirmed the login in the session `id`
   };
   Kind kind = Kind::kNone;
   std::string id = {};
   uint64_t number = 0;
-  Challenge challenge = {};  // for kPasskey and later ones
+  Challenge challenge = {};  // for kPasskey, kProvider and kConfirmed
 
   void serialize(auto& ar) {
     ar(kind, Kind::kConfirmed);
@@ -121,8 +121,8 @@ struct LoginProof {
   friend bool operator==(const LoginProof&, const LoginProof&) = default;
 };
 
-// These return kUnauthorized for what is used, expired or not the user's. After a failure, `state` must be
-// dropped.
+// These mark a challenge or proof as used. They return kUnauthorized if it was used before, has expired, or
+// is not the user's. After a failure, the caller must discard `state`.
 [[nodiscard]] Outcome use_up(LoginState& state, const Challenge& challenge, int64_t lease_ms);
 [[nodiscard]] Outcome use_up(LoginState& state, const LoginProof& proof, int64_t lease_ms);
 

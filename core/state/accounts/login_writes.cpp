@@ -31,7 +31,7 @@ Outcome use_up(LoginState& state, const LoginProof& proof, int64_t lease_ms) {
       return holds(std::erase(factors.recovery_codes, proof.id) > 0);
     case LoginProof::Kind::kPasskey: {
       const auto key = std::ranges::find(factors.passkeys, proof.id, &Passkey::id);
-      // A count that doesn't rise is that of a copy of the authenticator.
+      // A signature counter that doesn't rise indicates a cloned authenticator.
       if (key == factors.passkeys.end() || (key->uses != 0 && proof.number <= key->uses))
         return Outcome::kUnauthorized;
       key->uses = proof.number;
@@ -75,14 +75,15 @@ WriteResult Accounts::execute(const ChangeFactorsOp& op, Index at, const Stamp& 
   if (!factors.any()) factors = {};
   changed.mod_revision = at;
   put(std::move(changed));
-  // So every session of a user who has factors has shown one.
+  // End the other sessions when the first factor is added, so that every session of a user with factors has
+  // used a factor.
   if (!had_any) (void)end_sessions_of(op.user_id, op.keep_session);
   return done(op.user_id, has_new_codes ? 1 : 0);
 }
 
 WriteResult Accounts::execute(const PutProviderUserOp& op, Index at, const Stamp& stamp) {
   const User* found = user_of_provider(op.account.issuer, op.account.subject);
-  // Without a role, the node has seen a user who is gone.
+  // The proposing node omits the role only for an existing user, so that user was deleted meanwhile.
   if (found == nullptr && !op.role) return refused(Outcome::kNotFound);
   if (op.email.empty() || (found == nullptr && (op.id.empty() || users_.contains(op.id))))
     return refused(Outcome::kRefused);

@@ -1,5 +1,5 @@
-// What a user has for web applications: a name, personal tokens, and the times of the latest uses. It is part
-// of the user's row, so it reaches backups with the user and ends with the account.
+// A user's data for logging in to web applications: a username, personal tokens, and the times of the latest
+// logins. It is part of the user's row, so it is backed up and deleted with the user.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 namespace patronus {
 
-// With its time of creation, since a later application may get the same name.
+// Identifies an application by name and creation time, since a later application may get the same name.
 struct ChosenApplication {
   std::string name;
   int64_t created_wall_ms = 0;
@@ -25,14 +25,14 @@ struct ChosenApplication {
   friend bool operator==(const ChosenApplication&, const ChosenApplication&) = default;
 };
 
-// Stands for its user at the login of some applications, and nowhere else.
+// A token that authenticates as its user at the login of the listed applications, and nowhere else.
 struct PersonalToken {
-  std::string id;  // made from the secret, which it doesn't reveal
+  std::string id;  // derived from the secret, which it doesn't reveal
   std::string name;
   std::vector<ChosenApplication> applications;
   int64_t created_wall_ms = 0;
   int64_t expires_wall_ms = 0;
-  bool has_factor = false;  // the session that has created it had shown a second factor
+  bool has_factor = false;  // the session that created the token had used a second factor
   int64_t used_wall_ms = 0;
 
   void serialize(auto& ar) {
@@ -58,12 +58,12 @@ struct ApplicationUse {
   friend bool operator==(const ApplicationUse&, const ApplicationUse&) = default;
 };
 
-// What limits a user's earlier credentials, from protocol::kClosedAccess on.
+// Restrictions on a user's existing credentials, from protocol::kClosedAccess on.
 struct CredentialLimits {
-  // The ids of passkeys from before the password was reset. Each may be an intruder's, so it doesn't log in
-  // alone until it has been used with the new password.
+  // The ids of passkeys that were added before the last password reset. An intruder may have added them, so
+  // each must be used once together with the new password before it works alone.
   std::vector<std::string> doubted_passkeys = {};
-  int64_t provider_wall_ms = 0;  // of the latest login at the provider, on which personal tokens depend
+  int64_t provider_wall_ms = 0;  // the latest login at the identity provider; personal tokens depend on it
 
   void serialize(auto& ar) {
     ar(doubted_passkeys, limits::kPasskeysMax, 4, limits::kPasskeyIdBytesMax);

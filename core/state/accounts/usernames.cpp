@@ -12,9 +12,9 @@
 namespace patronus {
 namespace {
 
-// Followed by the revision that has created the user, it is unique without being reserved.
+// This prefix plus the user's create_revision is a unique name that needs no reservation.
 constexpr std::string_view kNumberedPrefix = "user-";
-// Of a part of an address, so that a suffix fits.
+// The longest stem that is taken from an email address, so that a suffix still fits.
 constexpr size_t kStemBytesMax = 24;
 constexpr int kNumberedTriesMax = 9;
 
@@ -46,7 +46,7 @@ bool is_special_name(std::string_view name) {
          std::ranges::any_of(kSpecialEndings, [&](std::string_view end) { return name.ends_with(end); });
 }
 
-// The letters and digits, with single separators between them.
+// Reduces text to lower-case letters and digits, with single separators between them.
 std::string stem_of(std::string_view text) {
   std::string stem;
   for (const char c : username_key(text)) {
@@ -57,13 +57,15 @@ std::string stem_of(std::string_view text) {
   return stem;
 }
 
-// The best one first. A user who could choose the address could otherwise choose an application's account.
-std::vector<std::string> names_for(const User& user, bool is_vouched_for) {
+// Returns candidate usernames, the best first. If the email address is unverified, the only candidate has a
+// number: otherwise a user could pick an address that yields the name of somebody else's account in an
+// application.
+std::vector<std::string> names_for(const User& user, bool is_email_trusted) {
   const std::string_view email = user.email;
   const std::string stem = stem_of(email.substr(0, email.find_first_of("+@")));
   if (stem.empty()) return {};
   std::vector<std::string> names;
-  if (is_vouched_for) {
+  if (is_email_trusted) {
     const std::string_view domain = email.substr(email.find('@') + 1);
     names = {stem, stem + "-" + stem_of(domain.substr(0, domain.find('.')))};
     for (int number = 2; number <= kNumberedTriesMax; ++number)
@@ -73,13 +75,13 @@ std::vector<std::string> names_for(const User& user, bool is_vouched_for) {
   return names;
 }
 
-void derive_username(const std::string& id, bool is_vouched_for, Accounts& accounts, Transaction& keys) {
+void derive_username(const std::string& id, bool is_email_trusted, Accounts& accounts, Transaction& keys) {
   const User& user = *accounts.user(id);
-  const bool has_room = keys.keys().count(kUsernameNamespace) < limits::kUsernamesMax;
-  const std::vector<std::string> names = names_for(user, is_vouched_for);
+  const bool has_space = keys.keys().count(kUsernameNamespace) < limits::kUsernamesMax;
+  const std::vector<std::string> names = names_for(user, is_email_trusted);
   const auto chosen = std::ranges::find_if(names, [&](const std::string& name) {
     keys.keys().meter().add(limits::kRedisFindWork);
-    return has_room && !username_fault(name) && !is_special_name(name) &&
+    return has_space && !username_fault(name) && !is_special_name(name) &&
            (!keys.keys().get(kUsernameNamespace, name) || MUTANT(kReuseUsernames));
   });
   keys.keys().meter().add(2 * limits::kChangedRowWork);

@@ -1,6 +1,6 @@
-// The names by which applications know users. An application gives an account to whoever has its name, so a
-// name is never given to a second user: it stays a key of kUsernameNamespace, in lower case, whose value is
-// the user's id.
+// Usernames, by which web applications know users. An application gives an account to anybody who has its
+// name, so a username is never assigned to a second user. Each stays reserved as a lower-case key of
+// kUsernameNamespace, whose value is the user's id.
 #pragma once
 
 #include <optional>
@@ -17,9 +17,11 @@ namespace patronus {
 
 // kNameTaken if the operation chooses a name that another user has or had.
 [[nodiscard]] Outcome check_username(const AccountOp& op, const Keys& keys);
-// After an operation that has succeeded: reserves the name that it has chosen, or derives one for a new user.
+// Call this after an operation has succeeded. It reserves the username that the operation has chosen, or
+// derives a username for a new user.
 void settle_username(const AccountOp& op, const WriteResult& result, Accounts& accounts, Transaction& keys);
-// When the cluster reaches protocol::kUsernames. Earlier users choose first.
+// Assigns usernames to all users when the cluster reaches protocol::kUsernames. Older users get the better
+// names.
 void name_all_users(Accounts& accounts, Transaction& keys);
 
 }  // namespace patronus

@@ -27,13 +27,14 @@ struct NamedToken {
   friend bool operator==(const NamedToken&, const NamedToken&) = default;
 };
 
-// Creates or changes an application. kNameTaken: another one has one of its namespaces or hosts.
+// Creates or changes an application. Fails with kNameTaken if another application owns one of its namespaces
+// or hosts.
 struct PutApplicationOp {
   static constexpr uint8_t kTag = 0;
   std::string name;
   Application application;
   Index expected;                        // its mod_revision; 0: it must be new
-  std::optional<NamedToken> token = {};  // of a new one, unless it adopts tokens that exist
+  std::optional<NamedToken> token = {};  // a new application's first token, unless it adopts existing tokens
 
   void serialize(auto& ar) {
     ar(name, limits::kNamespaceBytesMax);
@@ -45,13 +46,14 @@ struct PutApplicationOp {
   friend bool operator==(const PutApplicationOp&, const PutApplicationOp&) = default;
 };
 
-// Adds a token, and lets others of the application expire. Those that have expired by then are deleted.
+// Adds a token to an application, and shortens the lifetime of the tokens that it replaces. Also deletes the
+// application's expired tokens.
 struct RotateApplicationOp {
   static constexpr uint8_t kTag = 1;
   std::string name;
   NamedToken token;
   std::vector<std::string> replaced;  // ids
-  int64_t overlap_ms = 0;             // for so long they stay valid at most
+  int64_t overlap_ms = 0;             // how long the replaced tokens stay valid at most
 
   void serialize(auto& ar) {
     ar(name, limits::kNamespaceBytesMax);
@@ -64,8 +66,8 @@ struct RotateApplicationOp {
   friend bool operator==(const RotateApplicationOp&, const RotateApplicationOp&) = default;
 };
 
-// Deletes an application with its tokens, and the keys, histories, locks and settings of its namespaces. The
-// result's number is that of the keys.
+// Deletes an application with its tokens, and the keys, histories, locks and settings of its namespaces.
+// WriteResult::number is the number of deleted keys.
 struct RemoveApplicationOp {
   static constexpr uint8_t kTag = 2;
   std::string name;
@@ -79,7 +81,7 @@ struct RemoveApplicationOp {
   friend bool operator==(const RemoveApplicationOp&, const RemoveApplicationOp&) = default;
 };
 
-// An administrator answers for any API token from now on, as if they had created it.
+// Makes the administrator `user_id` the owner of an API token, as if they had created it.
 struct ConfirmTokenOp {
   static constexpr uint8_t kTag = 3;
   std::string id;

@@ -84,7 +84,8 @@ WriteResult change(const RotateApplicationOp& op, Transaction& keys) {
   return keys.commit(kApiTokenNamespace, share_of_revocation(keys.terms().version)).value_or(WriteResult());
 }
 
-// A later application of this name must not find them.
+// Deletes the application's scripts and keyspace event settings, so that a later application with this name
+// doesn't inherit them.
 void remove_redis_state(const std::string& name, Transaction& keys) {
   keys.erase(kKeyEventsNamespace, name);
   std::vector<std::string> scripts;
@@ -105,7 +106,7 @@ WriteResult change(const RemoveApplicationOp& op, Transaction& keys) {
   for (const std::string& ns : namespaces) {
     const size_t count = keys.keys().count(ns);
     deleted += count;
-    // Even an empty one has values in its history.
+    // Even an empty namespace may have old values in its history.
     count > 0 ? keys.clear(ns) : keys.end_history(ns);
   }
   if (keys.terms().version >= protocol::kWholeRemovals) {

@@ -18,17 +18,17 @@
 namespace patronus {
 namespace {
 
-using Words = std::vector<std::string>;
+using Phrases = std::vector<std::string>;
 
 constexpr int64_t kAuditDayMs = 86'400'000;
 
-// A detail such as "users: 2; added ada@example.org; removed grace@example.org". Long lists end with a count,
-// and leave room for those that follow.
+// Builds an audit record's detail, such as "users: 2; added ada@example.org; removed grace@example.org". A
+// long list is cut off with "and N more", so that later lists still fit.
 class Detail {
  public:
   explicit Detail(std::string head = {}) : text_(std::move(head)) {}
 
-  Detail& add(std::string_view label, const Words& items, size_t bytes_max = limits::kAuditDetailBytesMax) {
+  Detail& add(std::string_view label, const Phrases& items, size_t bytes_max = limits::kAuditDetailBytesMax) {
     constexpr size_t kCountBytes = 40;
     if (items.empty()) return *this;
     text_.append(text_.empty() ? "" : "; ").append(label);
@@ -41,7 +41,7 @@ class Detail {
     }
     return *this;
   }
-  Detail& add_changes(const Words& added, const Words& removed) {
+  Detail& add_changes(const Phrases& added, const Phrases& removed) {
     const size_t share =
         removed.empty() ? limits::kAuditDetailBytesMax : limits::kAuditDetailBytesMax * 5 / 8;
     return add("added", added, share).add("removed", removed);
@@ -52,35 +52,35 @@ class Detail {
   std::string text_;
 };
 
-// In the order of `all`.
-Words without(const Words& all, const Words& others) {
+// Returns the items of `all` that are not in `others`, in their order.
+Phrases without(const Phrases& all, const Phrases& others) {
   const std::set<std::string_view> left_out(others.begin(), others.end());
-  Words rest;
+  Phrases rest;
   std::ranges::copy_if(all, std::back_inserter(rest),
                        [&](const std::string& item) { return !left_out.contains(item); });
   return rest;
 }
 
-std::string either_of(const Words& items) {
+std::string either_of(const Phrases& items) {
   std::string text;
   for (const std::string& word : items) text += (text.empty() ? "" : " or ") + word;
   return text;
 }
 
-std::string rule_words(const LoginHost& host, const LoginRule& rule) {
+std::string rule_phrase(const LoginHost& host, const LoginRule& rule) {
   std::string text =
       host.host + rule.path + (rule.is_public ? " public" : " for " + std::string(role_text(rule.role)));
   if (!rule.groups.empty()) text += " in " + either_of(rule.groups);
   if (!rule.conditions.methods.empty()) text += " by " + either_of(rule.conditions.methods);
-  Words networks;
+  Phrases networks;
   for (const Network& network : rule.conditions.networks) networks.push_back(network.text());
   if (!networks.empty()) text += " from " + either_of(networks);
   return text + (rule.conditions.needs_factor ? " with a second factor" : "") +
          (rule.is_widened ? " (widened)" : "");
 }
 
-Words application_words(const Application& application) {
-  Words parts;
+Phrases application_phrases(const Application& application) {
+  Phrases parts;
   const auto add_number = [&](const char* name, const std::optional<uint64_t>& number, const char* unit) {
     if (number) parts.push_back(name + std::to_string(*number) + unit);
   };
@@ -95,13 +95,13 @@ Words application_words(const Application& application) {
   add_number("scripts ", application.script_seconds, " s");
   for (const LoginHost& host : application.hosts) {
     parts.push_back("host " + host.host);
-    for (const LoginRule& rule : host.rules) parts.push_back(rule_words(host, rule));
+    for (const LoginRule& rule : host.rules) parts.push_back(rule_phrase(host, rule));
     for (const std::string& upstream : host.upstreams) parts.push_back(host.host + " to " + upstream);
   }
   return parts;
 }
 
-std::string lifetime_words(int64_t created_ms, int64_t expires_ms) {
+std::string lifetime_phrase(int64_t created_ms, int64_t expires_ms) {
   const int64_t days = (expires_ms - created_ms + kAuditDayMs / 2) / kAuditDayMs;
   return days < 1 ? "less than a day" : days == 1 ? "1 day" : std::to_string(days) + " days";
 }
@@ -135,11 +135,11 @@ class Describer {
   }
 
   std::string operator()(const PutApplicationOp& op) const {
-    const Words after = application_words(op.application);
+    const Phrases after = application_phrases(op.application);
     meter_.add(after.size() * limits::kChangedRowWork);
     const Application* present = registry_.application(op.name);
     if (present == nullptr) return Detail(op.token ? "token " + op.token->id : "").add("", after).text();
-    const Words before = application_words(*present);
+    const Phrases before = application_phrases(*present);
     if (before == after) return "unchanged";
     return Detail().add_changes(without(after, before), without(before, after)).text();
   }
@@ -152,7 +152,7 @@ class Describer {
   std::string operator()(const UpdateUserOp& op) const {
     const User* user = accounts_.user(op.id);
     if (user == nullptr) return {};
-    Words earlier;
+    Phrases earlier;
     if (op.email && *op.email != user->email) earlier.push_back("email " + user->email);
     if (op.role && *op.role != user->role) earlier.push_back("role " + std::string(role_text(user->role)));
     if (!op.username.empty() && op.username != user->access.username)
@@ -167,8 +167,8 @@ class Describer {
         .add(op.keeps_tokens ? "took over the API tokens"
              : is_disabled   ? "suspended the API tokens"
                              : "capped the API tokens",
-             op.keeps_tokens || caps ? tokens_of(op.id, is_affected) : Words())
-        .add("ended the personal tokens", op.ends_logins() ? personal_tokens_of(*user, "") : Words())
+             op.keeps_tokens || caps ? tokens_of(op.id, is_affected) : Phrases())
+        .add("ended the personal tokens", op.ends_logins() ? personal_tokens_of(*user, "") : Phrases())
         .text();
   }
 
@@ -186,15 +186,15 @@ class Describer {
         .add(op.keeps_tokens ? "took over the API tokens" : "kept the API tokens",
              tokens_of(op.id, std::not_fn(ends)))
         .add("ended the personal tokens", personal_tokens_of(*user, ""))
-        .add("groups", Words(groups.begin(), groups.end()))
+        .add("groups", Phrases(groups.begin(), groups.end()))
         .text();
   }
 
   std::string operator()(const AddPersonalTokenOp& op) const {
-    Words applications;
+    Phrases applications;
     for (const ChosenApplication& chosen : op.token.applications) applications.push_back(chosen.name);
     return Detail(op.token.name)
-        .add("valid for", {lifetime_words(op.token.created_wall_ms, op.token.expires_wall_ms)})
+        .add("valid for", {lifetime_phrase(op.token.created_wall_ms, op.token.expires_wall_ms)})
         .add("applications", applications)
         .text();
   }
@@ -214,10 +214,10 @@ class Describer {
   }
 
  private:
-  [[nodiscard]] Words tokens_of(const std::string& creator,
-                                const std::function<bool(const ApiToken&)>& is_wanted) const {
+  [[nodiscard]] Phrases tokens_of(const std::string& creator,
+                                  const std::function<bool(const ApiToken&)>& is_wanted) const {
     meter_.add(registry_.tokens().size() * limits::kRedisFindWork);
-    Words names;
+    Phrases names;
     for (const std::string& id : registry_.tokens_created_by(creator)) {
       if (const ApiToken& token = *registry_.token(id); is_wanted(token)) names.push_back(token.name);
     }
@@ -225,8 +225,8 @@ class Describer {
   }
 
   // An empty id stands for all.
-  static Words personal_tokens_of(const User& user, const std::string& id) {
-    Words names;
+  static Phrases personal_tokens_of(const User& user, const std::string& id) {
+    Phrases names;
     for (const PersonalToken& token : user.access.tokens) {
       if (id.empty() || token.id == id) names.push_back(token.name);
     }
@@ -234,21 +234,22 @@ class Describer {
   }
 
   static std::string of_token(const ApiToken& token) {
-    const auto if_any = [](const std::string& word) { return word.empty() ? Words() : Words{word}; };
+    const auto if_any = [](const std::string& word) { return word.empty() ? Phrases() : Phrases{word}; };
     const bool expires = token.expires_wall_ms > token.created_wall_ms && token.created_wall_ms >= 0 &&
                          token.expires_wall_ms <= limits::kStampMax;
     return Detail(token.name + ", " + std::string(role_text(token.full_role())))
-        .add("valid for", if_any(expires ? lifetime_words(token.created_wall_ms, token.expires_wall_ms) : ""))
+        .add("valid for",
+             if_any(expires ? lifetime_phrase(token.created_wall_ms, token.expires_wall_ms) : ""))
         .add("Redis databases", if_any(token.redis_namespace))
         .add("etcd namespace", if_any(token.etcd_namespace))
         .add("namespaces", token.namespaces)
-        .add("hosts", token.hosts.value_or(Words()))
+        .add("hosts", token.hosts.value_or(Phrases()))
         .text();
   }
 
   // Users who were removed are left out.
-  [[nodiscard]] Words emails_of(const Words& ids) const {
-    Words emails;
+  [[nodiscard]] Phrases emails_of(const Phrases& ids) const {
+    Phrases emails;
     for (const std::string& id : ids) {
       if (const User* user = accounts_.user(id)) emails.push_back(user->email);
     }
@@ -257,16 +258,16 @@ class Describer {
 
   [[nodiscard]] std::string of_group(const std::string& name, bool deletes, std::string_view value) const {
     const Group* present = registry_.group(name);
-    const Words before = present != nullptr ? present->users : Words();
-    const Words after = deletes ? Words() : deserialized<Group>(value).value_or(Group{}).users;
+    const Phrases before = present != nullptr ? present->users : Phrases();
+    const Phrases after = deletes ? Phrases() : deserialized<Group>(value).value_or(Group{}).users;
     meter_.add((before.size() + after.size()) * 3 * limits::kRedisFindWork);
     return Detail(deletes ? "" : "users: " + std::to_string(after.size()))
         .add_changes(emails_of(without(after, before)), emails_of(without(before, after)))
         .text();
   }
 
-  [[nodiscard]] Words settings_words(const NamespaceSettings& settings) const {
-    Words parts;
+  [[nodiscard]] Phrases settings_phrases(const NamespaceSettings& settings) const {
+    Phrases parts;
     if (settings.quota_bytes) parts.push_back("quota " + std::to_string(*settings.quota_bytes));
     if (settings.history_bytes) parts.push_back("history " + std::to_string(*settings.history_bytes));
     if (settings.eviction != Eviction::kNone) {
@@ -289,8 +290,9 @@ class Describer {
   [[nodiscard]] std::string of_settings(const std::string& ns, std::string_view value) const {
     const NamespaceSettings desired = deserialized<NamespaceSettings>(value).value_or(NamespaceSettings{});
     const auto present = registry_.configured().find(ns);
-    const Words before = present != registry_.configured().end() ? settings_words(present->second) : Words();
-    const Words after = settings_words(desired);
+    const Phrases before =
+        present != registry_.configured().end() ? settings_phrases(present->second) : Phrases();
+    const Phrases after = settings_phrases(desired);
     const bool was_private = registry_.settings(ns).is_private;
     return Detail(std::string(was_private == desired.is_private ? "" : "made ") +
                   (desired.is_private ? "private" : "not private"))

@@ -10,8 +10,8 @@
 
 namespace patronus {
 
-// The detail of the operation's record, by the state before it is applied. Empty if the record keeps the
-// detail of operation_table.h.
+// Returns the detail for the operation's audit record. Call this before the operation is applied. An empty
+// result means that the record keeps the detail from operation_table.h.
 [[nodiscard]] std::string describe_access_change(const WriteOp& op, const Accounts& accounts,
                                                  const Keys& keys, protocol::Version version);
 

@@ -1,4 +1,5 @@
-// The operation that lets a namespace take the place of another etcd. The keys are copied by batches.
+// The operation that prepares a namespace to replace an existing etcd cluster: it adopts that cluster's
+// revision and leases. The keys are copied separately, by batches.
 #pragma once
 
 #include <cstdint>
@@ -17,8 +18,8 @@ struct ImportEtcdOp {
   std::string ns;
   // For etcd's clients, all revisions up to this one become compacted, and later ones are higher.
   uint64_t compacted_revision = 0;
-  // These are created for the namespace, or renewed if it has them. One whose id is taken gets another stored
-  // id, while etcd's clients keep using this one.
+  // These leases are created in the namespace, or renewed if they exist there. If a lease's id is taken, the
+  // lease is stored under another id, but etcd's clients keep using the original id.
   std::vector<GrantLeaseOp> leases = {};
 
   void serialize(auto& ar) {

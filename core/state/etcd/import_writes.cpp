@@ -13,9 +13,9 @@
 namespace patronus {
 namespace {
 
-// False if the namespace has too many leases with another id that still live.
+// Maps the lease to another stored id. Returns false if the namespace then has too many such leases.
 bool rename_lease(LeaseId id, std::string_view ns, EtcdNumbering& numbering, const Keys& keys) {
-  // etcd's own ids are positive, and stay so.
+  // etcd's lease ids are positive, so the mask leaves the sign bit alone.
   numbering.mask = (hash64(ns) & uint64_t{INT64_MAX}) | 1;
   std::vector<LeaseId>& renamed = numbering.renamed;
   renamed.insert(std::ranges::lower_bound(renamed, id), id);
@@ -65,7 +65,7 @@ WriteResult run(const ImportEtcdOp& op, Transaction& keys) {
   }
   if (std::optional<WriteResult> refusal = keys.commit(kEtcdNumberingNamespace, Share::kLeased))
     return *refusal;
-  // The history may begin later already.
+  // This fails harmlessly if the history is already compacted further.
   if (op.compacted_revision != 0) (void)keys.compact(op.ns, numbering.index_from(op.compacted_revision + 1));
   return {};
 }

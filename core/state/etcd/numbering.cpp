@@ -24,7 +24,8 @@ Index EtcdNumbering::index_from(uint64_t revision) const {
   return revision == 0 ? Index{} : index_up_to(revision - 1).next();
 }
 
-// The two ids change places, since the HTTP API can attach a key of this namespace to either lease.
+// The two ids are swapped, not just mapped one way, since the HTTP API can attach a key of this namespace to
+// either lease.
 LeaseId EtcdNumbering::stored_id(LeaseId visible) const {
   const LeaseId other{visible.value ^ mask};
   const auto is_renamed = [this](LeaseId id) { return std::ranges::binary_search(renamed, id); };

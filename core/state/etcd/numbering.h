@@ -13,10 +13,10 @@
 namespace patronus {
 
 namespace limits {
-// They determine what an entry does.
+// apply() reads these limits, so changing one needs a new cluster version.
 inline constexpr size_t kRevisionJumpsMax = 64;      // of a namespace
 inline constexpr size_t kRenamedLeasesMax = 32'768;  // of a namespace
-inline constexpr size_t kEtcdNumberingsMax = 4'096;  // namespaces that have either
+inline constexpr size_t kEtcdNumberingsMax = 4'096;  // namespaces with jumps or renamed leases
 inline constexpr size_t kImportedLeasesMax = 128;    // in one entry
 inline constexpr uint64_t kImportedRevisionMax = uint64_t{1} << 61;
 }  // namespace limits
@@ -41,11 +41,12 @@ struct EtcdNumbering {
   uint64_t mask = 0;
 
   [[nodiscard]] uint64_t revision_of(Index index) const;
-  // The last entry whose revision is at most this one, and the first whose revision is at least this one.
-  // They differ only for a skipped revision.
+  // index_up_to() returns the last entry whose revision is at most `revision`, and index_from() the first
+  // whose revision is at least that. They differ only for a skipped revision.
   [[nodiscard]] Index index_up_to(uint64_t revision) const;
   [[nodiscard]] Index index_from(uint64_t revision) const;
 
+  // These convert between the lease id that etcd's clients see and the id in the state.
   [[nodiscard]] LeaseId stored_id(LeaseId visible) const;
   [[nodiscard]] LeaseId shown_id(LeaseId stored) const;
 

@@ -25,7 +25,7 @@ struct KeyChange {
   void forget_replaced() { before = Item(KeyView{key()}); }
 };
 
-// Then they need the value only once.
+// True if both have the same large value, which then needs to be stored only once.
 [[nodiscard]] inline bool has_same_large_value(const KeyView& a, const KeyView& b) {
   return a.value.size() > Item::kInlineBytesMax && a.value.size() == b.value.size() &&
          (a.value.data() == b.value.data() || a.value == b.value);
@@ -36,7 +36,7 @@ class ChangeList {
  public:
   using Iterator = std::deque<KeyChange>::const_iterator;
 
-  // `wanted` is the oldest revision that a client has wanted to keep, if any.
+  // `keep_from` is the revision to which a client has compacted the history; 0 if no client has.
   ChangeList(Index compacted, const std::deque<KeyChange>* changes, Index keep_from = {})
       : compacted_(keep_from ? std::max(compacted, keep_from.prev()) : compacted),
         oldest_(std::max(compacted, keep_from)) {
@@ -44,15 +44,15 @@ class ChangeList {
     changes_ = changes == nullptr ? &kNone : changes;
   }
 
-  // The same list, which lacks the changes after a revision.
+  // Returns the same list, marked as complete only up to this revision.
   [[nodiscard]] ChangeList up_to(Index revision) const {
     ChangeList part = *this;
     part.last_ = revision;
     return part;
   }
-  // The latest revision whose changes it has.
+  // The revision up to which the list is complete: that of up_to(), or else `applied`.
   [[nodiscard]] Index last(Index applied) const { return last_ ? last_ : applied; }
-  // It has all changes after this revision.
+  // The list has all changes after this revision.
   [[nodiscard]] Index compacted() const { return compacted_; }
   // The oldest revision that can be read.
   [[nodiscard]] Index oldest() const { return oldest_; }

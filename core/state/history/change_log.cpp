@@ -23,7 +23,8 @@ bool ChangeLog::for_each_changed(Index after, const std::function<void(std::stri
 }
 
 void ChangeLog::note_recent(std::string_view ns, Index revision) {
-  // The changes of a long write have an earlier revision. Readers learn of them when its hold ends.
+  // The changes of a long write carry the revision of its first entry. Keep `recent_` sorted: readers learn
+  // of these changes only when the write ends.
   if (!recent_.empty()) revision = std::max(revision, recent_.back().first);
   if (recent_.empty() || recent_.back().second != ns) recent_.emplace_back(revision, ns);
   recent_.back().first = revision;

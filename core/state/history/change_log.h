@@ -1,5 +1,6 @@
-// The latest changes of keys. Clients watch them and read old revisions, on any node, because they are part
-// of the replicated state. They are in histories.h, or while the cluster has version 1 in shared_log.h.
+// The recent changes of keys. They are part of the replicated state, so clients can watch them and read old
+// revisions on any node. Each namespace has its own history (histories.h), except in cluster version 1, which
+// has one log for all (shared_log.h).
 #pragma once
 
 #include <cstddef>
@@ -29,7 +30,8 @@ class ChangeLog : public StateComponent {
   static auto tables(auto& log) { return std::tie(log.compacted_, log.shared_, log.histories_); }
 
   ChangeList of(std::string_view ns) const;
-  // For a watch that has all changes up to `seen`. If the history lacks the next ones, they may be kept.
+  // Returns the changes for a watch that has seen all changes up to `seen`. If the history has dropped the
+  // next changes, they may come from KeptChanges.
   ChangeList to_watch(std::string_view ns, Index seen) const;
   KeptChanges& kept() { return kept_; }
   const KeptChanges& kept() const { return kept_; }
@@ -37,26 +39,27 @@ class ChangeLog : public StateComponent {
     kept_.expire(stamp.lease_ms);
     feed_.set_time(stamp.lease_ms);
   }
-  // Visits at least the namespaces whose changes or compactions are later than this revision. Returns false
-  // if it can't tell which those are.
+  // Visits every namespace that was changed or compacted after this revision, and perhaps others. Returns
+  // false if that is no longer known.
   [[nodiscard]] bool for_each_changed(Index after,
                                       const std::function<void(std::string_view ns)>& visit) const;
-  // What the changes count in their budgets. In version 1, none are a namespace's own.
+  // The bytes that the changes count in their budgets. In version 1, bytes(ns) is always 0.
   size_t bytes() const { return shared_.bytes() + histories_.bytes(); }
   size_t bytes(std::string_view ns) const { return histories_.bytes(ns); }
-  // What is used of the shared budget, and what this object has given back to it in all.
+  // The bytes in use in the shared budget, and the total that this process has dropped from it.
   size_t shared_bytes() const { return shared_.bytes() + histories_.shared_bytes(); }
   uint64_t dropped_bytes() const { return shared_.dropped_bytes() + histories_.dropped_bytes(); }
   uint64_t hash() const { return compacted_.hash() + shared_.hash() + histories_.hash(); }
-  // Not part of the state, so readers may change it.
+  // The feed is not part of the replicated state, so readers may change it.
   KeyFeed& feed() const { return feed_; }
 
   // The changes of an entry come in order. `before_hash` is that of the replaced value, if it is at hand.
   void add(std::string_view ns, KeyChange change, const Registry& registry,
            std::optional<uint64_t> before_hash = {});
-  // Compacts a namespace up to this entry, which changed more keys than can be listed.
+  // Discards a namespace's history up to this revision, because that entry changed too many keys to list.
   void end(std::string_view ns, Index revision, const Registry& registry);
-  // The entry `at` makes a revision the namespace's oldest. False if that is compacted, or was named before.
+  // Compacts the namespace so that `oldest` is its oldest readable revision; `at` is the current entry.
+  // Returns false if the namespace is already compacted that far.
   [[nodiscard]] bool compact(std::string_view ns, Index oldest, Index at, const Registry& registry);
   // As end() for all namespaces, which keep their budgets.
   void forget(Index revision, const Registry& registry);

@@ -1,4 +1,5 @@
-// The revision up to which no change is known in namespaces that have no history of their own.
+// The global compaction floor: a namespace without a history of its own has no known changes up to this
+// revision.
 #pragma once
 
 #include <cstdint>

@@ -15,8 +15,9 @@ constexpr size_t kHistoryOverheadBytes = 512;
 
 size_t shared_budget() { return CEILING(kChangeLogBytes, limits::kChangeLogBytesMax); }
 
-// After a mass deletion, the few keys that the history has of it would each keep a page of the allocator in
-// use. So those of the last `count` changes are moved together, unless an earlier change shares them.
+// After a mass deletion, each deleted key that the history still holds would pin a page of the allocator. So
+// this packs the deleted keys of the last `count` changes into one allocation, except those that an earlier
+// change shares.
 void pack_deleted(std::deque<KeyChange>& changes, size_t count) {
   std::vector<Item*> deleted;
   for (auto change = changes.end() - static_cast<std::ptrdiff_t>(count); change != changes.end(); ++change) {
@@ -31,7 +32,7 @@ void pack_deleted(std::deque<KeyChange>& changes, size_t count) {
 ChangeList Histories::of(std::string_view ns, Index floor) const {
   const auto at = all_.find(ns);
   return at == all_.end() ? ChangeList(floor, nullptr)
-                          : ChangeList(at->second.compacted, &at->second.changes, at->second.wanted);
+                          : ChangeList(at->second.compacted, &at->second.changes, at->second.keep_from);
 }
 
 size_t Histories::bytes(std::string_view ns) const {
@@ -58,8 +59,8 @@ void Histories::add(std::string_view ns, KeyChange change, std::optional<uint64_
   History& own = history->second;
   if (change.revision < own.compacted) return trim(history, floor);  // of a long write
   if (std::exchange(own.latest, change.revision) != change.revision) own.latest_bytes = 0;
-  // One entry that deletes many large values would push itself out before any watch has seen it. Only an
-  // earlier change needs the value, as its new content.
+  // An entry that deletes many large values would push its own changes out of the history before any watch
+  // has seen them. So drop the deleted value, unless an earlier change needs it as its new content.
   if (!change.after && own.latest_bytes > budget.value_or(shared_budget()) / 2 &&
       (own.changes.empty() || change.before.mod_revision() < own.changes.front().revision))
     change.forget_replaced();
@@ -125,7 +126,7 @@ void Histories::set_head(All::iterator history, Index compacted, Index keep_from
   if (std::exchange(own.touched, changes_.mark()) != changes_.mark()) changes_.touch(head_key(ns), *this);
   hash_ -= head_hash(ns, own);
   own.compacted = compacted;
-  own.wanted = keep_from;
+  own.keep_from = keep_from;
   hash_ += head_hash(ns, own);
 }
 
@@ -134,7 +135,7 @@ void Histories::drop_chunk(All::iterator history) {
   const Chunk chunk = own.chunks.front();
   changes_.touch(chunk_key(ns, chunk.number), *this);
   share(history, false);
-  set_head(history, own.changes[chunk.count - 1].revision, own.wanted);
+  set_head(history, own.changes[chunk.count - 1].revision, own.keep_from);
   const auto end = own.changes.begin() + static_cast<std::ptrdiff_t>(chunk.count);
   for (auto change = own.changes.begin(); change != end; ++change) {
     change->before.prefetch();
@@ -167,7 +168,7 @@ void Histories::trim(All::iterator history, Compacted& floor) {
     const bool is_unfair = size > shared_budget() / limits::kHistoryFairShare;
     const auto loser = all_.find(is_unfair ? largest : by_age_.begin()->second);
     if (loser->second.chunks.empty()) {
-      floor.raise(std::max(loser->second.compacted, loser->second.wanted));
+      floor.raise(std::max(loser->second.compacted, loser->second.keep_from));
       remove(loser);
     } else {
       drop_chunk(loser);
@@ -176,7 +177,8 @@ void Histories::trim(All::iterator history, Compacted& floor) {
 }
 
 void Histories::set_budget(std::string_view ns, Budget budget, Compacted& floor) {
-  // One with a budget of its own must not depend on the floor, which other namespaces raise.
+  // A namespace with its own budget needs a history at once, so that it doesn't depend on the floor, which
+  // other namespaces raise.
   const auto history = budget ? make(ns, budget, floor.revision()) : all_.find(ns);
   if (history == all_.end()) return;
   share(history, false);
@@ -199,7 +201,7 @@ bool Histories::compact(std::string_view ns, Index oldest, Budget budget, Compac
   if (!oldest) return true;
   const auto history = make(ns, budget, floor.revision());
   const History& own = history->second;
-  if (oldest == own.wanted) return false;
+  if (oldest == own.keep_from) return false;
   set_head(history, own.compacted, oldest);
   while (!own.chunks.empty() && own.changes[own.chunks.front().count - 1].revision < oldest)
     drop_chunk(history);

@@ -1,12 +1,13 @@
 // The latest changes of each namespace, from protocol::kNamespaces on. A history stores only what each change
 // has replaced, since the new content is what the key's next change replaces, or the key itself.
 //
-// A history has a budget of its own, or shares one with all others that have none. If that is used up, the
-// largest gives way; if none has more than a fair share, the oldest changes go. So a busy namespace doesn't
-// shorten the history of a quiet one.
+// A history has its own budget of bytes, or uses the shared budget. When the shared budget is full, the
+// largest history is trimmed; if none exceeds a fair share, the oldest changes are dropped. So a busy
+// namespace doesn't shorten the history of a quiet namespace. The floor (compacted.h) is the compacted
+// revision of all namespaces without a history.
 //
-// Rows (history_rows.cpp): for each namespace the revision up to which it is compacted and perhaps the one
-// that a client wanted, then its chunks: runs of changes that are stored and dropped together.
+// A chunk is a run of changes that are stored in one row and dropped together. Each namespace has a head row
+// with History::compacted and History::keep_from, followed by the rows of its chunks (history_rows.cpp).
 #pragma once
 
 #include <cstddef>
@@ -33,7 +34,8 @@ class Histories : public CustomComponent {
   static constexpr RowKinds kRows{RowKind::kHistory, RowKind::kHistory};
   using Budget = std::optional<uint64_t>;  // nullopt: the shared one
 
-  // `budget` is the namespace's present one. A history begins where `floor` is, and raises it when it ends.
+  // `budget` is the namespace's current budget. A new history starts at `floor`. Removing a history to make
+  // space raises `floor`.
   void add(std::string_view ns, KeyChange change, std::optional<uint64_t> before_hash, Budget budget,
            Compacted& floor);
   // Takes over changes as they are, even if they exceed the budget.
@@ -46,7 +48,7 @@ class Histories : public CustomComponent {
   void remove_all();
 
   ChangeList of(std::string_view ns, Index floor) const;
-  // What they count in their budgets.
+  // The bytes that the histories count in their budgets.
   size_t bytes(std::string_view ns) const;
   size_t bytes() const { return bytes_; }
   size_t shared_bytes() const { return shared_bytes_; }
@@ -63,7 +65,7 @@ class Histories : public CustomComponent {
  private:
   struct Chunk {
     uint64_t number = 0;
-    size_t first = 0;  // of its changes, counting those that were dropped
+    size_t first = 0;  // position of its first change, counting dropped changes too
     size_t count = 0;
     size_t bytes = 0;
     uint64_t hash = 0;     // of its changes, each chained to the one before
@@ -71,14 +73,14 @@ class Histories : public CustomComponent {
   };
   struct History {
     Index compacted;
-    Index wanted;                   // by the last compact(); earlier revisions are hidden
+    Index keep_from;                // set by the last compact(); earlier revisions are hidden
     std::deque<KeyChange> changes;  // the first ones may be the rest of a revision that is compacted
-    std::deque<Chunk> chunks;       // their numbers follow each other
+    std::deque<Chunk> chunks;       // with consecutive numbers
     size_t bytes = 0;               // of the chunks
     Budget budget;
     uint64_t touched = 0;
     // These are not part of the state.
-    Index latest;  // revision, and what its changes count
+    Index latest;  // the latest revision, and the bytes of its changes
     size_t latest_bytes = 0;
   };
   using All = std::map<std::string, History, std::less<>>;
@@ -90,7 +92,8 @@ class Histories : public CustomComponent {
   void set_head(All::iterator history, Index compacted, Index keep_from);
   // Drops chunks until this history and the shared budget are within their limits.
   void trim(All::iterator history, Compacted& floor);
-  // Enters a history in the shared budget, or takes it out while anything but its last chunk changes.
+  // Adds a history to the accounting of the shared budget, or removes it. Remove it before, and add it after,
+  // any change other than an append to its last chunk.
   void share(All::iterator history, bool enters);
 
   // history_rows.cpp
@@ -98,11 +101,11 @@ class Histories : public CustomComponent {
   static std::string chunk_key(std::string_view ns, uint64_t number);
   static uint64_t head_hash(std::string_view ns, const History& own);
   static uint64_t first_hash(std::string_view ns, uint64_t number);
-  // Adds the change to the chunk's hash, and returns what it counts.
+  // Adds the change to the chunk's hash, size and count. Returns the change's bytes in the budget.
   size_t count_in(Chunk& chunk, const KeyChange& change, std::optional<uint64_t> before_hash);
 
   All all_;
-  // Those that share a budget: by the bytes before their last chunk, and by their oldest revision.
+  // The histories in the shared budget: by their bytes without the last chunk, and by their oldest revision.
   std::set<std::pair<size_t, std::string>> by_size_;
   std::set<std::pair<Index, std::string>> by_age_;
   size_t shared_bytes_ = 0;

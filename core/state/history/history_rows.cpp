@@ -22,7 +22,7 @@ enum class Replaced : uint8_t {
 
 // What a change takes of the budget besides its bytes.
 constexpr size_t kHistoryChangeBytes = 192;
-// What it takes of a row.
+// The usual encoded size of a change besides its key and value.
 constexpr size_t kUsualNumbersBytes = 32;
 
 // A change as it is in a row.
@@ -61,7 +61,7 @@ std::string_view take_text(Reader& in, size_t size_max) {
   return in.raw(size);
 }
 
-// All but the value.
+// Writes all fields of a change except the replaced value.
 void put_head(BufferWriter& out, const Stored& stored) {
   out.varint(stored.revision.value);
   out.boolean(stored.is_put);
@@ -107,8 +107,8 @@ uint64_t chained(uint64_t hash, const Stored& stored, ByteBuffer& scratch) {
   return hash64(scratch.view(), hash + stored.before.value_hash());
 }
 
-// Until finish_loading(), the `after` of a put is a mere mark. Its version says whether it has kept the
-// value.
+// Until finish_loading(), the `after` of a put is a placeholder. Its version is 1 if the put has kept the old
+// value, else 0.
 KeyChange unfinished_change(const Stored& stored) {
   const KeyView mark{.key = stored.before.key,
                      .version = stored.replaced == Replaced::kRecordWithoutValue ? 1U : 0U};
@@ -140,7 +140,7 @@ std::string Histories::chunk_key(std::string_view ns, uint64_t number) {
 }
 
 uint64_t Histories::head_hash(std::string_view ns, const History& own) {
-  return hash64(ns, ~own.compacted.value) + (own.wanted ? hash64(head_key(ns), own.wanted.value) : 0);
+  return hash64(ns, ~own.compacted.value) + (own.keep_from ? hash64(head_key(ns), own.keep_from.value) : 0);
 }
 
 uint64_t Histories::first_hash(std::string_view ns, uint64_t number) { return hash64(ns, number); }
@@ -156,7 +156,7 @@ size_t Histories::count_in(Chunk& chunk, const KeyChange& change, std::optional<
 
 namespace {
 
-// Of a chunk; 0 for the row before them.
+// Returns the chunk number in a row's name; 0 for the head row.
 uint64_t number_in(std::string_view name) { return row_number(" " + std::string(name)).value_or(0); }
 
 }  // namespace
@@ -168,7 +168,7 @@ std::optional<RowValue> Histories::row(std::string_view key) const {
   const History& own = history->second;
   if (name.key.empty()) {
     RowValue head = row_value(own.compacted);
-    if (own.wanted) Writer(head.head).u64(own.wanted.value);
+    if (own.keep_from) Writer(head.head).u64(own.keep_from.value);
     return head;
   }
   const uint64_t number = number_in(name.key);
@@ -211,14 +211,14 @@ std::optional<std::string> Histories::load_row(std::string_view key, std::string
   if (name.key.empty()) {
     Reader in(value);
     const Index compacted{in.u64()};
-    const bool has_desired = in.remaining() > 0;
-    const Index keep_from{has_desired ? in.u64() : 0};
-    if (!in.ok() || in.remaining() > 0 || (has_desired && !keep_from) ||
+    const bool has_keep_from = in.remaining() > 0;
+    const Index keep_from{has_keep_from ? in.u64() : 0};
+    if (!in.ok() || in.remaining() > 0 || (has_keep_from && !keep_from) ||
         std::max(compacted, keep_from) > how.applied)
       return kFault;
     History& made = all_[std::string(name.ns)];
     made.compacted = made.latest = compacted;
-    made.wanted = keep_from;
+    made.keep_from = keep_from;
     hash_ += head_hash(name.ns, made);
     return std::nullopt;
   }
@@ -247,7 +247,7 @@ std::optional<std::string> Histories::finish_loading(const Keys& keys) {
   for (auto history = all_.begin(); history != all_.end(); ++history) {
     auto& [ns, own] = *history;
     const Space& space = keys.space(ns);
-    // By key, the latest first. Searches in that order find most of their way in the processor's cache.
+    // Sort by key, the latest change first. Lookups in key order mostly hit the CPU cache.
     std::vector<KeyChange*> sorted;
     sorted.reserve(own.changes.size());
     for (auto change = own.changes.rbegin(); change != own.changes.rend(); ++change)

@@ -8,9 +8,10 @@
 namespace patronus {
 namespace {
 
-constexpr int64_t kKeptChangesMs = 60'000;             // of lease time, after the last of them
-constexpr std::ptrdiff_t kKeptEarlierChanges = 1'024;  // for watches that were about to get them
-constexpr size_t kKeptValuesShare = 4;   // beyond this part of the limit, a change lacks what it replaced
+constexpr int64_t kKeptChangesMs = 60'000;  // lease time for which a deletion is kept after its last change
+constexpr std::ptrdiff_t kKeptEarlierChanges = 1'024;  // earlier changes kept for lagging watches
+// Once a quarter of the limit is used, changes are kept without their old values.
+constexpr size_t kKeptValuesShare = 4;
 constexpr size_t kKeptChangeBytes = 80;  // besides key and values
 constexpr size_t kKeptChangesFreedAtOnce = 1'024;
 
@@ -53,7 +54,7 @@ void KeptChanges::append(Kept& kept, KeyChange change) {
 std::optional<ChangeList> KeptChanges::after(std::string_view ns, Index seen) const {
   for (auto at = all_.lower_bound({seen.next(), ""}); at != all_.end(); ++at) {
     const auto& [name, kept] = *at;
-    // A deletion that was refused has no change of its own, and its list must not hide a later one.
+    // A refused deletion has no changes, and its list must not hide a later deletion.
     const bool has_unseen = !kept.changes.empty() && kept.changes.back().revision > seen;
     if (name.second == ns && kept.after <= seen && has_unseen)
       return ChangeList(kept.after, &kept.changes).up_to(name.first);

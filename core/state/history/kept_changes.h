@@ -1,6 +1,7 @@
-// A long deletion may have more changes than its namespace's history holds, and would cancel all watches. So
-// each node also keeps these changes for a while, with the latest ones before them. They are not part of the
-// state: a node that lacks them tells its watches that the revision is compacted.
+// A deletion that takes several entries (a long write) may have more changes than its namespace's history
+// holds, which would cancel all watches. So each node also keeps these changes for a while, together with
+// some changes before them. They are not part of the replicated state: a node that lacks them tells its
+// watches that the revision is compacted.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +22,7 @@ class KeptChanges {
  public:
   static constexpr size_t kBytesMax = 256 * limits::kMiB;
 
-  // Keeps the namespace's changes of this revision, which is the latest of `history`, or a later one.
+  // Starts to keep the namespace's changes of `revision`. `history` must have no later revision.
   void begin(std::string_view ns, Index revision, const ChangeList& history, WorkMeter& meter);
   void add(std::string_view ns, const KeyChange& change) {
     if (!all_.empty() && change.revision <= all_.rbegin()->first.first) add_if_kept(ns, change);
@@ -29,13 +30,13 @@ class KeptChanges {
   // All changes after `seen` up to a long deletion; nullopt if they aren't kept.
   [[nodiscard]] std::optional<ChangeList> after(std::string_view ns, Index seen) const;
 
-  // Without a namespace, those of all.
+  // Drops the kept changes of one namespace, or of all if `ns` is nullopt.
   void drop(std::optional<std::string_view> ns);
   void expire(int64_t lease_ms);
   [[nodiscard]] size_t bytes() const { return bytes_; }
-  // The oldest deletion is dropped while they take more.
+  // Sets the memory limit, and drops the oldest deletions until it is met.
   void set_bytes_max(size_t bytes_max);
-  // What is dropped is freed in steps.
+  // Dropped changes are garbage that free_some() frees in small steps.
   [[nodiscard]] bool has_garbage() const { return !garbage_.empty(); }
   void free_some(WorkMeter& meter);
 

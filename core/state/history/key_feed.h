@@ -1,6 +1,6 @@
-// Tells this node's clients that cache keys which keys have changed. Unlike a history it is not part of the
-// state and has no gaps. It has only the namespaces that somebody follows, and apply() never reads it.
-// It also counts the expired keys of all namespaces.
+// Reports changed keys to this node's clients that use client-side caching. Unlike a history, the feed is not
+// part of the replicated state and has no gaps. It has only the namespaces that a client follows, and apply()
+// never reads it. It also counts the expired keys of all namespaces.
 #pragma once
 
 #include <algorithm>
@@ -48,7 +48,7 @@ class KeyFeed {
   [[nodiscard]] bool empty() const { return changes_.empty(); }
   [[nodiscard]] std::vector<Change> take() { return std::exchange(changes_, {}); }
 
-  // The time of the entry whose changes follow.
+  // Sets the lease time of the entry whose changes are added next.
   void set_time(int64_t lease_ms) { lease_ms_ = std::max(lease_ms_, lease_ms); }
   // How many keys of the namespace have expired since this object was created.
   [[nodiscard]] uint64_t expired(std::string_view ns) const {
@@ -57,7 +57,7 @@ class KeyFeed {
   }
 
  private:
-  // Clients can use any number of namespaces. With more of them, all counts begin again.
+  // Bounds memory, since clients can use any number of namespaces. At this limit, all counts are reset.
   static constexpr size_t kCountedNamespacesMax = 65'536;
 
   void count_expired(std::string_view ns) {

@@ -1,6 +1,6 @@
-// The keys of a namespace as they are, or as they were at an earlier revision: the present ones that haven't
-// changed since, and what the later changes have replaced. The past is what watches were told: a key that
-// expires is there until the entry that removes it.
+// A view of a namespace's keys, now or at an earlier revision. An earlier view consists of the current keys
+// that haven't changed since, plus the old values from the change log. It agrees with what watches have seen:
+// an expired key exists until the entry that removes it.
 #pragma once
 
 #include <cstddef>
@@ -24,8 +24,8 @@ class KeysAt {
   // The present keys of the range.
   KeysAt(const Keys& keys, std::string_view ns, const KeyRange& range)
       : keys_(keys), space_(keys.space(ns)), range_(range) {}
-  // `revision` must be applied; 0 is the present. nullopt if the history doesn't reach back so far. It looks
-  // at all later changes of the namespace.
+  // The keys at `revision`, which must be applied; 0 means now. Returns nullopt if the history doesn't reach
+  // back that far. It scans all later changes of the namespace.
   [[nodiscard]] static std::optional<KeysAt> of(const Keys& keys, const ChangeLog& log, std::string_view ns,
                                                 const KeyRange& range, Index revision);
 
@@ -33,14 +33,15 @@ class KeysAt {
   bool for_each(size_t looked_max, const Keys::KeyVisitor& visit) const;
   // The range must be the ListRange of the query.
   [[nodiscard]] ListPage list(const ListQuery& query) const;
-  // Visits the keys in order, also those that didn't exist, until `visit` returns false.
+  // Visits the keys in order until `visit` returns false. Stored keys that are expired, or didn't exist at
+  // the revision, are visited with `exists` false.
   void scan(const std::function<bool(const KeyView& view, bool exists)>& visit) const;
   // The same in either order, with the item, which the visitor may keep.
   enum class Order : uint8_t { kAscending, kDescending };
   using ItemVisitor = std::function<bool(const Item& item, const KeyView& view, bool exists)>;
   void scan(Order order, const ItemVisitor& visit) const;
-  // How many keys the range has, without a pass over them. It includes those that had expired and were not
-  // removed yet. nullopt while the namespace is being cleared.
+  // Counts the keys in the range without scanning them. The count includes expired keys that are not removed
+  // yet. Returns nullopt while the namespace is being cleared.
   [[nodiscard]] std::optional<size_t> count_stored() const;
 
  private:

@@ -11,7 +11,7 @@
 
 namespace patronus {
 
-// The next bytes of a request. The result is kNotFound if those before them aren't there.
+// Stages the next piece of a large request. The result is kNotFound if the previous pieces are missing.
 struct StagePieceOp {
   static constexpr uint8_t kTag = 17;
   std::string application;  // as in the RedisOp that follows
@@ -33,7 +33,7 @@ struct StagePieceOp {
   friend bool operator==(const StagePieceOp&, const StagePieceOp&) = default;
 };
 
-// The leader proposes these until the long write is done.
+// Runs the next step of a long write. The leader proposes these until the write is done.
 struct LongStepOp {
   static constexpr uint8_t kTag = 18;
   Index revision;  // of its first entry

@@ -1,5 +1,5 @@
-// The writes that have begun and need further entries. They have no rows: no checkpoint begins meanwhile, so
-// a node that starts again finds their first entries in its log.
+// A long write is a write that has begun and needs further entries (README.md). It has no rows: no checkpoint
+// begins while it runs, so a node that restarts replays it from its first entry in the log.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 namespace patronus {
 
 struct LongWrite {
-  // Copies of a state go on by themselves.
+  // Owns the job, and copies it deeply, so that a copy of the state continues independently.
   struct Job {
     explicit Job(std::unique_ptr<LongJob> its_own) : own(std::move(its_own)) {}
     Job(const Job& other) : own(other.own->copy()) {}
@@ -30,13 +30,13 @@ struct LongWrite {
 
   Index revision;  // of its first entry, and of all its changes
   Command command;
-  std::vector<std::string> namespaces;  // that it holds
+  std::vector<std::string> namespaces;  // locked until the write ends
   Job job;
   uint64_t steps = 0;
   Work work = 0;
 };
 
-// For the node that waits for a long write.
+// The result of a long write, for the node whose client waits for it.
 struct FinishedWrite {
   Origin origin;
   WriteResult result;

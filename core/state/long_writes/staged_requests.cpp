@@ -10,8 +10,8 @@ namespace {
 
 std::string name_of_piece(uint64_t request, uint64_t offset) { return row_name(request) + row_name(offset); }
 
-// So their number is bounded too.
-size_t room_of_request(size_t total_bytes) { return std::max(total_bytes, limits::kRequestPieceBytes); }
+// A request reserves at least one piece, which also bounds the number of requests.
+size_t space_for_request(size_t total_bytes) { return std::max(total_bytes, limits::kRequestPieceBytes); }
 
 }  // namespace
 
@@ -44,12 +44,12 @@ void UnitPieces::name_in(RedisOp& op) const {
 bool StagedRequests::has_room_for(const StagePieceOp& op) const {
   if (op.offset > 0 || requests_.contains(op.request)) return true;
   size_t own = 0;
-  size_t all = room_of_request(op.total_bytes);
+  size_t all = space_for_request(op.total_bytes);
   for (const auto& [id, request] : requests_.rows()) {
-    all += room_of_request(request.total_bytes);
-    if (request.application == op.application) own += room_of_request(request.total_bytes);
+    all += space_for_request(request.total_bytes);
+    if (request.application == op.application) own += space_for_request(request.total_bytes);
   }
-  if (own > 0) own += room_of_request(op.total_bytes);
+  if (own > 0) own += space_for_request(op.total_bytes);
   return all + own <= limits::kStagedRequestsBytesMax;
 }
 

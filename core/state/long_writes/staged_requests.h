@@ -1,5 +1,6 @@
-// The bytes of large requests, from their first piece until an entry runs them or they are abandoned. They
-// have a limit of their own, and don't count in the quota: a full cluster must still take a large deletion.
+// Stores requests that are too large for one entry, from their first piece until an entry runs them or they
+// are abandoned. They have their own limit and don't count in the quota: a full cluster must still accept a
+// large deletion. A unit is one Redis command, script or transaction.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +22,7 @@ namespace patronus {
 struct StagedRequest {
   std::string application;
   uint32_t total_bytes = 0;
-  uint32_t bytes = 0;  // so far
+  uint32_t bytes = 0;  // received so far
   int64_t used_lease_ms = 0;
 
   void serialize(auto& ar) {
@@ -44,7 +45,7 @@ class UnitPieces {
 
   [[nodiscard]] bool is_done() const { return offset_ == total_bytes(); }
   [[nodiscard]] StagePieceOp next();
-  // Gives the operation the unit without its bytes, and the name of the pieces.
+  // Makes `op` refer to the staged pieces: it gets the unit without its bytes, and the request's id.
   void name_in(RedisOp& op) const;
 
  private:
@@ -61,27 +62,29 @@ class StagedRequests : public TableComponent<StagedRequests> {
  public:
   static auto tables(auto& staged) { return std::tie(staged.requests_, staged.pieces_); }
 
-  // False for a first piece that must wait. An application may take as much as it leaves to the others.
+  // False for a first piece that must wait for space. With more than one request, an application may use only
+  // as much space as it leaves free.
   [[nodiscard]] bool has_room_for(const StagePieceOp& op) const;
   WriteResult apply(const StagePieceOp& op, Index, const Stamp& stamp);
-  // The unit of an operation that names a staged request; nullopt unless all of it is there.
+  // Reassembles the unit of an operation that refers to a staged request. Returns nullopt if any piece is
+  // missing.
   [[nodiscard]] std::optional<redis::Unit> unit_of(const RedisOp& op) const;
-  // Nothing happens if it is unknown, or of another application.
+  // Deletes a request. Does nothing if the request is unknown or belongs to another application.
   void drop(std::string_view application, uint64_t request);
-  // Drops one that is abandoned.
+  // Drops at most one request that has been idle for too long.
   void expire(const Stamp& stamp);
   [[nodiscard]] std::optional<NextExpiry> next_expiry() const;
 
-  // How many bytes of the request are there.
+  // How many bytes of the request have been staged.
   [[nodiscard]] size_t bytes_of(uint64_t request) const {
     const StagedRequest* known = requests_.find(request);
     return known != nullptr ? known->bytes : 0;
   }
   [[nodiscard]] size_t count() const { return requests_.size(); }
-  // Of all requests once they are complete.
+  // The total size that all staged requests will have when they are complete.
   [[nodiscard]] size_t announced_bytes() const;
   [[nodiscard]] size_t bytes() const { return pieces_.bytes(); }
-  // How many this process has dropped. It is not part of the state.
+  // How many requests this process has dropped. It is not part of the replicated state.
   [[nodiscard]] uint64_t dropped() const { return dropped_; }
 
   bool load(uint64_t id, StagedRequest request, const Loading&);

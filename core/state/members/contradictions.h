@@ -1,5 +1,5 @@
-// Members whose log contradicts the cluster's (core/node/belonging/log_comparison.h). Each record is a key of
-// the system, which every version can store. apply() never reads them.
+// Records of members whose log conflicts with the cluster's (core/node/belonging/log_comparison.h). Each
+// record is an ordinary system key, so every cluster version can store it. apply() never reads the records.
 #pragma once
 
 #include <optional>
@@ -18,7 +18,8 @@ struct Contradiction {
   Incarnation incarnation;  // of the other node
   Index first;              // from here on the logs differ
   Index last;               // the other node's commit index, and at least `first`
-  bool is_reported = true;  // false: only a leader's entries show it, so the other node doesn't know
+  // False if only the leader's append requests show the conflict, so the other node doesn't know of it.
+  bool is_reported = true;
   WallTime since;
 
   void serialize(auto& ar) {
@@ -29,7 +30,7 @@ struct Contradiction {
   }
 };
 
-// A node's id has one record. It counts as long as that data directory is a member.
+// There is one record per node id. It is valid as long as that incarnation (data directory) is a member.
 [[nodiscard]] BatchOp record_of(const NodeId& id, const Contradiction& contradiction);
 [[nodiscard]] BatchOp delete_record_of(const NodeId& id);
 [[nodiscard]] std::optional<Contradiction> recorded(const StateView& store, const NodeId& id,

@@ -1,5 +1,6 @@
-// The history of states that differed. Each record is a key of the system, which every version can store:
-// most states differ during an upgrade. apply() never reads them.
+// Records of nodes whose state hash has differed from other members'. Each record is an ordinary system key,
+// so every cluster version can store it; that matters because most divergences occur during an upgrade.
+// apply() never reads the records.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +22,8 @@ struct Divergence {
   Incarnation incarnation;
   Index index;  // at which it was noticed
   int64_t wall_ms = 0;
-  bool has_majority = false;  // the node differed from a majority; else from some node, and no hash had one
+  // True if the node differed from a majority; false if no hash had a majority.
+  bool has_majority = false;
 
   void serialize(auto& ar) {
     ar(node, limits::kNodeIdBytesMax);
@@ -33,10 +35,10 @@ struct Divergence {
   friend bool operator==(const Divergence&, const Divergence&) = default;
 };
 
-// A data directory has one record with a majority at most, and one without.
+// Each incarnation (data directory) has at most two records: one with `has_majority`, and one without.
 [[nodiscard]] bool is_recorded(const StateView& store, const Divergence& divergence);
 [[nodiscard]] BatchOp record(const Divergence& divergence);
-// The latest first.
+// Returns all records, the latest first.
 [[nodiscard]] std::vector<Divergence> divergences_in(const StateView& store);
 
 }  // namespace patronus

@@ -12,7 +12,7 @@
 
 namespace patronus {
 
-// Replaces another process with this id.
+// Admits a replica. It replaces any other incarnation with this id.
 struct AdmitReplicaOp {
   static constexpr uint8_t kTag = 0;
   NodeId id;
@@ -32,7 +32,7 @@ struct AdmitReplicaOp {
 struct ForgetReplicaOp {
   static constexpr uint8_t kTag = 1;
   NodeId id;
-  Index admitted;  // a later admission under this id stays
+  Index admitted;  // the index of the admission to end; a later admission is not affected
 
   void serialize(auto& ar) {
     ar(id, limits::kNodeIdBytesMax);

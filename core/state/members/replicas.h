@@ -1,5 +1,5 @@
-// The replicas that the leader sends its log to, and whose writes count. They are no members: nothing waits
-// for them, and nothing of them remains once they are forgotten.
+// The list of read replicas: the leader sends them its log, and accepts the writes that they forward. They
+// are not members: no commit waits for them, and nothing of a replica remains once it is removed.
 #pragma once
 
 #include <cstdint>
@@ -23,8 +23,8 @@ struct Replica {
   std::string api_address;
   Index admitted;
 
-  // Stands for the incarnation in the origin of its writes. It differs for each admission, so a write from
-  // before the replica was forgotten is refused even if the replica is admitted again.
+  // The value that the replica uses as Origin::incarnation of its writes. It differs for each admission, so a
+  // write from before a removal is refused even if the replica is admitted again.
   [[nodiscard]] Incarnation origin() const {
     return MUTANT(kSameOriginAgain) ? incarnation : Incarnation{~admitted.value};
   }
@@ -43,7 +43,7 @@ class Replicas : public TableComponent<Replicas> {
 
   // kLimitReached: there are kReplicasMax already. kNotFound: this admission has ended already.
   WriteResult apply(const ReplicaOp& op, Index at, const Stamp&);
-  // For a new cluster that continues a lost one.
+  // Removes all replicas, when a new cluster is forced from a lost cluster's state.
   void forget_all();
 
   [[nodiscard]] const std::map<NodeId, Replica>& all() const { return all_.rows(); }

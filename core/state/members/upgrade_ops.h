@@ -1,4 +1,4 @@
-// What the log says about upgrades: the cluster's version rises, unless an operator holds it.
+// The log operations for upgrades: the cluster's version rises, unless an operator holds it.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +12,8 @@
 
 namespace patronus {
 
-// From this entry on, apply() works as this version does. No earlier version can decode it, so none gets past
-// it. The version never goes back.
+// From this entry on, apply() behaves as this version defines. Earlier releases can't decode the entry, so
+// they stop at it. The version never decreases.
 struct RaiseVersionOp {
   static constexpr uint8_t kTag = 10;
   protocol::Version version = protocol::kNewest;
@@ -28,7 +28,7 @@ struct RaiseVersionOp {
 
 inline constexpr std::string_view kHoldKey = "hold";
 
-// Begins or ends the hold.
+// Returns the write that begins or ends an operator's hold, which keeps the cluster's version from rising.
 [[nodiscard]] inline BatchOp hold_version(bool holds) {
   const BatchStep step{holds ? StepKind::kPut : StepKind::kDelete, std::string(kHoldKey), {}, {}};
   return {std::string(kUpgradeNamespace), {}, {step}, std::nullopt};

@@ -12,7 +12,7 @@
 namespace patronus {
 namespace {
 
-// A key that expires, or whose fields do, gets its time anew, so it is never the same.
+// A restore restarts the TTLs of keys and fields, so a key with any TTL never counts as unchanged.
 bool has_same_content(const KeyView& old, const Elements& old_elements, const KeyView& next,
                       const Elements& elements) {
   if (old.type != next.type || old.content_type != next.content_type || old.lease != next.lease ||
@@ -67,7 +67,7 @@ void NextKeys::step(const Staging& staging, const Keys& present) {
     if (unseen_.empty()) {
       find_next_space(present);
     } else {
-      left -= look_at_unseen(present, left - 1);
+      left -= scan_unseen(present, left - 1);
     }
   }
   if (keys_.is_unordered()) keys_.order_some(present.meter());
@@ -150,18 +150,18 @@ void NextKeys::find_next_space(const Keys& present) {
   next_space_ = at->first + '\0';
 }
 
-size_t NextKeys::look_at_unseen(const Keys& present, size_t count_max) {
+size_t NextKeys::scan_unseen(const Keys& present, size_t count_max) {
   auto& [ns, next] = *unseen_.begin();
   const auto& items = present.space(ns).items;
   auto at = items.lower_bound(next);
-  size_t looked = 0;
-  for (; at != items.end() && looked < count_max; ++at, ++looked) follow_key(ns, at->key(), present);
+  size_t scanned = 0;
+  for (; at != items.end() && scanned < count_max; ++at, ++scanned) follow_key(ns, at->key(), present);
   if (at == items.end()) {
     unseen_.erase(unseen_.begin());
   } else {
     next = at->key();
   }
-  return looked;
+  return scanned;
 }
 
 void NextKeys::follow_key(std::string_view ns, std::string_view key, const Keys& present) {
@@ -173,7 +173,8 @@ void NextKeys::follow_key(std::string_view ns, std::string_view key, const Keys&
   }
 }
 
-// The keys of a namespace that is being cleared stay behind, like the elements that no key names.
+// Copies a present key into the next keys. Keys of a namespace that is being cleared are not copied, nor are
+// elements that belong to no key.
 void NextKeys::carry(std::string_view ns, std::string_view key, const Keys& present) {
   present.meter().add(limits::kChangedKeyWork);
   const Space& space = present.space(ns);
@@ -220,7 +221,8 @@ void NextKeys::exchange(std::string_view ns, std::string_view key, const Item& a
   created_ += at_moment(made.create_revision) - at_moment(old.create_revision);
 }
 
-// They are few: keys whose lease had ended before the restore began are not staged.
+// Removes staged keys whose lease has ended. They are few, since keys whose lease ended before the restore
+// began are not staged.
 void NextKeys::remove_orphans(const Keys& present) {
   std::vector<Attachment> orphans;
   const Keys::Attachments& all = keys_.attachments();
@@ -241,7 +243,7 @@ void NextKeys::remove_orphans(const Keys& present) {
 }
 
 bool NextKeys::complete(const Staging& staging, Keys& present, Index at) {
-  // First, since this entry may have written present keys already.
+  // Set the restore's revision and time first, since this entry may already have written present keys.
   keys_.restored_ = *moment_ = {at, present.lease_ms()};
   follow(present);
   while (is_behind(staging)) step(staging, present);
@@ -265,7 +267,7 @@ Keys NextKeys::replace(Keys& present, RestoreCounts& counts) && {
   counts.unchanged += restored - written_;
   counts.deleted += count_replaced(present) - (restored - created_);
   std::swap(keys_, present);
-  // What belongs to the node stays.
+  // Swap back the members that belong to this node and not to the set of keys.
   std::swap(keys_.meter_, present.meter_);
   std::swap(keys_.registry_, present.registry_);
   std::swap(keys_.access_feed_, present.access_feed_);

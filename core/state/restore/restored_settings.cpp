@@ -5,8 +5,9 @@
 namespace patronus {
 namespace {
 
-// The original's present settings, or else the snapshot's. The copy is also private if the original was so
-// in the snapshot, or if it belongs to an application: its token doesn't name the copy.
+// Returns the original namespace's current settings, or else those in the snapshot. The copy is also private
+// if the original was private in the snapshot, or if a token is limited to the original: that token doesn't
+// cover the copy.
 NamespaceSettings settings_of_copy(const RestoredNamespace& names, const SavedSettings& saved,
                                    const Keys& present) {
   const Registry& registry = present.registry();

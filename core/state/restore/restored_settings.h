@@ -1,6 +1,6 @@
-// The settings that a restore of some namespaces gives them. A namespace that has settings keeps them. One
-// that is restored in place gets the snapshot's. A copy under another name is never more open than its
-// original.
+// Decides which settings namespaces get in a partial restore. A namespace that has settings keeps them.
+// Otherwise, a namespace that is restored under its own name gets the snapshot's settings. A copy under
+// another name never gives more access than its original.
 #pragma once
 
 #include <optional>
@@ -13,11 +13,11 @@
 
 namespace patronus {
 
-// Those of a snapshot, by namespace.
+// The settings in a snapshot, by namespace.
 using SavedSettings = Registry::ByName<NamespaceSettings>;
 
-// What to store for a namespace that is restored in place, given the snapshot's settings; nullopt if it keeps
-// what it has. One that is private stays so.
+// Returns the settings to store for a namespace that is restored under its own name; nullopt if it keeps its
+// current settings. `saved` is from the snapshot. A private namespace stays private.
 [[nodiscard]] std::optional<NamespaceSettings> settings_in_place(std::string_view ns, NamespaceSettings saved,
                                                                  const Registry& present);
 

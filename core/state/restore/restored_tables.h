@@ -12,7 +12,8 @@
 namespace patronus {
 
 struct RestoredTables {
-  // Ignores a row that no restore replaces. Returns what is wrong with another one.
+  // Loads a row, and returns an error message if it is invalid. Ignores kinds of rows that a restore doesn't
+  // replace.
   [[nodiscard]] std::optional<std::string> load_row(std::string_view key, std::string_view value,
                                                     Index applied) {
     std::optional<std::string> fault;

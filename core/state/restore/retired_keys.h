@@ -1,5 +1,6 @@
-// Keys that a restore has replaced, or has built in vain. A checkpoint that began before still gets their
-// rows. Then they are freed in steps, since millions of them would stop the event loop for seconds.
+// Sets of keys that a restore has replaced, or has prepared and then abandoned. A checkpoint that began
+// earlier still reads their rows. Afterwards they are freed in steps, since freeing millions of keys at once
+// would block the event loop for seconds.
 #pragma once
 
 #include <deque>
@@ -24,7 +25,7 @@ class RetiredKeys {
   size_t free_part(Keys& keys);
 
   std::deque<Keys> all_;
-  Tree::Nodes nodes_;  // of the first one's collections
+  Tree::Nodes nodes_;  // tree nodes of the first set's collections, still to be freed
 };
 
 }  // namespace patronus

@@ -32,15 +32,16 @@ struct LoginConditions {
   friend bool operator==(const LoginConditions&, const LoginConditions&) = default;
 };
 
-// Who may open a path and those below it. Of a host's rules, those with the longest path decide, and a
-// request must satisfy one of them.
+// Decides who may access a URL path and the paths below it. Of a host's rules, only those with the longest
+// matching path apply, and a request must satisfy one of them.
 struct LoginRule {
   std::string path;
   bool is_public = false;                // no login is needed
-  UserRole role = UserRole::kMember;     // the lowest
+  UserRole role = UserRole::kMember;     // the lowest role that is admitted
   std::vector<std::string> groups = {};  // the user must be in one of them, if there are any
   LoginConditions conditions = {};
-  bool is_widened = false;  // an administrator has said that it may admit more than the enclosing rule
+  // An administrator has confirmed that this rule may admit more users than the rule of the enclosing path.
+  bool is_widened = false;
 
   void serialize(auto& ar) {
     constexpr uint8_t kPublic = 1;
@@ -88,7 +89,7 @@ struct Application {
   std::vector<LoginHost> hosts = {};
   int64_t created_wall_ms = 0;
   std::string created_by = {};                  // a user's id
-  std::optional<uint64_t> script_seconds = {};  // that a script may run
+  std::optional<uint64_t> script_seconds = {};  // the time limit of a script
 
   // The namespaces that it owns if it has this name, in ascending order.
   [[nodiscard]] std::vector<std::string> namespaces(std::string_view name) const;
@@ -113,12 +114,15 @@ struct Application {
   friend bool operator==(const Application&, const Application&) = default;
 };
 
-// For the key and the value with which an application is stored; none if the value makes no sense.
+// Returns the namespaces of the application that is stored with this key and value; none if the value is
+// invalid.
 [[nodiscard]] std::vector<std::string> namespaces_of_application(std::string_view name,
                                                                  std::string_view value);
-// True for the namespaces of applications and of closures, whose keys make others private.
+// True for the system namespaces whose keys make other namespaces private: those of applications and of
+// closures (Closure).
 [[nodiscard]] bool closes_namespaces(std::string_view ns);
-// Those that such a key makes private while they have no settings; none if the value makes no sense.
+// Returns the namespaces that such a key makes private while they have no settings; none if the value is
+// invalid.
 [[nodiscard]] std::vector<std::string> namespaces_closed_by(std::string_view ns, std::string_view key,
                                                             std::string_view value);
 

@@ -1,4 +1,5 @@
-// Makes namespaces private for good (Closure). The caller commits.
+// Makes namespaces permanently private by storing a Closure (namespace_settings.h). The caller commits the
+// transaction.
 #pragma once
 
 #include <string_view>
@@ -8,11 +9,12 @@
 
 namespace patronus {
 
-// For a namespace that is about to lose its settings or its application.
+// Keeps a namespace private that is about to lose its settings or its application.
 void keep_closed(std::string_view name, Closure closure, Transaction& keys);
 
-// For a program's namespace. The first claim also closes settings that it has, except those of an application
-// and those that say nothing but that it is public. What an administrator opens afterwards stays open.
+// Makes the namespace of an API token private. The first claim also makes its existing settings private,
+// unless an application owns it or the settings are only the public defaults. If an administrator makes it
+// public afterwards, later claims leave it public.
 void claim(std::string_view name, Closure closure, Transaction& keys);
 
 }  // namespace patronus

@@ -68,7 +68,8 @@ struct SettingsChange {
   friend bool operator==(const SettingsChange&, const SettingsChange&) = default;
 };
 
-// All settings are one key, since some are valid only together. A program keeps those that it doesn't know.
+// All settings are stored in one key, since some are valid only in combination. A release preserves the
+// settings that it doesn't know.
 struct ClusterSettings {
   std::vector<SettingValue> values;     // by name
   std::vector<SettingsChange> history;  // the latest changes, the oldest first
@@ -91,7 +92,7 @@ struct ClusterSettings {
 struct ProviderRecord {
   std::string issuer;
   std::string change;          // the latest one, for the audit log
-  std::string wrapped_secret;  // of the client, encrypted with the cluster secret; empty: it has none
+  std::string wrapped_secret;  // the OAuth client secret, encrypted with the cluster secret; may be empty
   std::string settings;        // JSON (io/protocols/oidc/settings.h)
 
   void serialize(auto& ar) {
@@ -106,7 +107,8 @@ struct ProviderRecord {
 struct BackupRecord {
   struct Target {
     std::string url;
-    std::string wrapped_credentials;  // encrypted with the cluster secret; empty: those of the machine count
+    // Encrypted with the cluster secret. If empty, the machine's own credentials are used.
+    std::string wrapped_credentials;
 
     void serialize(auto& ar) {
       ar(url, limits::kSettingBytesMax);
@@ -137,12 +139,12 @@ struct KeptKey {
   friend bool operator==(const KeptKey&, const KeptKey&) = default;
 };
 
-// Which cluster secrets count (io/protocols/auth/cluster_secrets.h). They are named by fingerprints. A
-// cluster that has never replaced its secret has no such record.
+// Which cluster secrets are accepted (io/protocols/auth/cluster_secrets.h), each named by its fingerprint. A
+// cluster that has never rotated its secret has no such record.
 struct SecretRecord {
   std::string active;
   std::string previous;              // still accepted; empty once it is retired
-  std::vector<std::string> retired;  // the latest ones
+  std::vector<std::string> retired;  // the most recently retired secrets
   std::vector<KeptKey> kept;
 
   void serialize(auto& ar) {

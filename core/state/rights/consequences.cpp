@@ -39,7 +39,7 @@ void edit_tokens_of(const std::string& user_id, Transaction& keys, const auto& e
   for (const std::string& id : registry.tokens_created_by(user_id)) edit_token(id, keys, edit);
 }
 
-// Only an administrator can take them.
+// Transfers a user's API tokens to the caller. Does nothing unless the caller is an administrator.
 void hand_over_tokens(const std::string& user_id, std::string_view caller, const Accounts& accounts,
                       Transaction& keys) {
   const std::string heir(keys.keys().registry().user_behind(caller));
@@ -81,7 +81,8 @@ void follow_credentials(const AccountOp& op, Accounts& accounts, const Terms& te
     accounts.set_credential_limits(std::string(user.id), std::move(credentials));
 }
 
-// A namespace for HTTP is the program's own only if it writes there, and nobody else has used it.
+// Makes the token's namespaces private. A namespace of the HTTP API is claimed only if the token may write,
+// the namespace is empty, and no other token names it.
 void claim_namespaces(const std::string& id, Transaction& keys) {
   const Registry& registry = keys.keys().registry();
   const ApiToken& token = *registry.token(id);
@@ -97,7 +98,8 @@ void claim_namespaces(const std::string& id, Transaction& keys) {
   }
 }
 
-// The caller's own token may have been taken over since the request was made.
+// Records the user behind the caller as the new token's creator. This is decided here because the caller's
+// own token may have changed owner since the request was made.
 void follow_new_token(const std::string& id, std::string_view caller, Transaction& keys) {
   edit_token(id, keys, [&](ApiToken& token) {
     token.created_by = std::string(keys.keys().registry().user_behind(caller.empty() ? id : caller));
@@ -106,7 +108,8 @@ void follow_new_token(const std::string& id, std::string_view caller, Transactio
   if (!MUTANT(kOpenProgramNamespaces)) claim_namespaces(id, keys);
 }
 
-// A rule without groups would admit everybody.
+// Removes a group from all login rules. The last group is replaced by kDeletedGroup, since a rule without
+// groups would admit everybody.
 bool drop_group(Application& application, const std::string& group) {
   bool is_changed = false;
   for (LoginHost& host : application.hosts) {
@@ -147,7 +150,7 @@ std::vector<std::string> ids_of_users(const Accounts& accounts, WorkMeter& meter
   return ids;
 }
 
-// Nobody vouches any more for the users of a provider that was removed or replaced.
+// Ends the sessions and personal tokens of users whose identity provider was removed or replaced.
 void follow_provider(Accounts& accounts, const Keys& keys) {
   const KeyView stored = keys.get(kConfigNamespace, kProviderKey).value_or(KeyView{});
   const std::string issuer = deserialized<ProviderRecord>(stored.value).value_or(ProviderRecord{}).issuer;
@@ -219,7 +222,7 @@ void close_access(const Configuration& members, Accounts& accounts, Transaction&
     if (!token.redis_namespace.empty()) claim(token.redis_namespace, {true, has_earlier}, keys);
     if (!token.etcd_namespace.empty()) claim(token.etcd_namespace, {false, has_earlier}, keys);
   }
-  // Their latest login at the provider is not known, so the time for the next one begins now.
+  // These users' latest login at the provider is unknown, so count it as now.
   const auto depends = [](const User& user) { return user.login.provider.has_value(); };
   for (const std::string& id : ids_of_users(accounts, meter, depends)) {
     meter.add(limits::kChangedRowWork);

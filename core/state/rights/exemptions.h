@@ -1,5 +1,6 @@
-// What a cluster had when it reached protocol::kClosedAccess. The refusals of that version spare it, so that
-// the upgrade stops nothing that runs. Findings name what is spared.
+// The nodes, hosts and administrators that a cluster had when it was upgraded to protocol::kClosedAccess.
+// They are exempt from that version's stricter checks, so that the upgrade breaks nothing that is running.
+// The cluster's findings list the exemptions.
 #pragma once
 
 #include <string>
@@ -14,7 +15,7 @@ namespace patronus {
 
 class StateView;
 
-// In kUpgradeNamespace. A cluster that was new at that version has none.
+// The key in kUpgradeNamespace. A cluster that was created at that version doesn't have it.
 inline constexpr std::string_view kExemptionsKey = "exemptions";
 
 struct Exemptions {
@@ -28,15 +29,16 @@ struct Exemptions {
   friend bool operator==(const Exemptions&, const Exemptions&) = default;
 };
 
-// What was created below this revision is spared: everything before the upgrade, and nothing in a new
-// cluster.
+// Objects created below this revision are exempt. That is everything from before the upgrade, and nothing in
+// a new cluster.
 [[nodiscard]] Index exempt_below(const StateView& state);
 
-// These are all true before the upgrade.
-// Hosts without an application count as earlier ones, since the state doesn't know them.
+// "Earlier" means from before the upgrade; until the upgrade, all three functions return true.
+// A host without an application counts as earlier, since the state doesn't know when it was added.
 [[nodiscard]] bool is_earlier_host(const StateView& state, std::string_view host);
 [[nodiscard]] bool is_earlier_node(const StateView& state, std::string_view id);
-// For what some administrator has created before, and it is not known which.
+// True if all administrators from before the upgrade still are administrators. This is for credentials whose
+// creator was not recorded.
 [[nodiscard]] bool do_earlier_administrators_remain(const StateView& state);
 
 }  // namespace patronus

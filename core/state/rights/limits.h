@@ -14,9 +14,11 @@ inline constexpr size_t kLoginPathBytesMax = 256;
 inline constexpr size_t kLoginGroupsMax = 16;   // of one rule
 inline constexpr size_t kLoginMethodsMax = 24;  // of one rule
 inline constexpr size_t kLoginMethodBytesMax = 24;
-inline constexpr size_t kLoginNetworksMax = 32;     // of one rule
-inline constexpr size_t kRemovedLocksMax = 10'000;  // with their application; any further ones expire
-inline constexpr int64_t kOverlapSecondsMax = 365 * 86'400LL;  // of a token and its successor
+inline constexpr size_t kLoginNetworksMax = 32;  // of one rule
+// Locks that are deleted with their application; any further locks expire.
+inline constexpr size_t kRemovedLocksMax = 10'000;
+// How long a replaced token may stay valid beside its successor.
+inline constexpr int64_t kOverlapSecondsMax = 365 * 86'400LL;
 inline constexpr size_t kApiTokensMax = 4 * kApplicationsMax;
 inline constexpr size_t kApiTokenNameBytesMax = 128;
 inline constexpr size_t kApiTokenNamespacesMax = 32;

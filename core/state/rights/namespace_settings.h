@@ -1,5 +1,5 @@
-// What administrators set for a namespace, and the groups that its grants name. Each is the value of a key of
-// the system, named like the namespace or group.
+// The settings of a namespace, and the groups of users that its grants refer to. Each is stored in a system
+// key that is named after the namespace or group.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@
 
 namespace patronus {
 
-// To write includes to read.
+// kWrite includes kRead.
 enum class Action : uint8_t { kRead = 1, kWrite = 2 };
 
 enum class Grantee : uint8_t { kGroup = 1, kUser = 2, kToken = 3 };
@@ -47,7 +47,8 @@ enum class Eviction : uint8_t {
   kNone = 1,      // a write that doesn't fit is refused
   kExpiring = 2,  // it removes keys that have a time to live, the nearest expiry first
   kOldest = 3,    // it removes keys without a lease, the least recently written first
-  // Only as a namespace's own setting: kNone, although its application evicts. It is never in effect.
+  // Valid only in a namespace's own settings: it overrides the application's policy with kNone.
+  // Registry::settings() never returns it.
   kNever = 4,
 };
 [[nodiscard]] constexpr std::string_view eviction_text(Eviction eviction) {
@@ -55,13 +56,13 @@ enum class Eviction : uint8_t {
 }
 
 struct NamespaceSettings {
-  std::optional<uint64_t> quota_bytes = {};    // nullopt: only the cluster's
+  std::optional<uint64_t> quota_bytes = {};    // nullopt: only the cluster's quota applies
   std::optional<uint64_t> history_bytes = {};  // nullopt: it shares limits::kChangeLogBytesMax with others
   Eviction eviction = Eviction::kNone;
   bool is_private = false;  // roles below admin give no access
   std::vector<Grant> grants = {};
-  // The upgrade to protocol::kClosedAccess has made it private. Running programs may use it with tokens from
-  // before (ApiToken::is_earlier), so these keep the access of their roles.
+  // The upgrade to protocol::kClosedAccess has made the namespace private. Running programs may still use it
+  // with older tokens (ApiToken::is_earlier), so those tokens keep the access of their roles.
   bool admits_earlier_tokens = false;
 
   void serialize(auto& ar) {

@@ -108,7 +108,8 @@ size_t Registry::configured_quota() const {
   return quota_.value_or(CEILING(kStateBytes, limits::kStateBytesMax));
 }
 
-// A namespace that evicts is always full, so it must not take all the room of the others.
+// A namespace that evicts is always full. Without a quota of its own, it gets a fixed share of the cluster's
+// quota, so it can't take all the space.
 std::optional<size_t> Registry::quota_of(const NamespaceSettings& settings) const {
   if (settings.quota_bytes || settings.eviction == Eviction::kNone) return settings.quota_bytes;
   return quota() / limits::kEvictingShare;

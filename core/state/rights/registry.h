@@ -1,6 +1,6 @@
-// The keys of the system that most requests depend on, decoded: applications, tokens, groups, the settings of
-// namespaces, and those of the cluster. It follows these keys and has no rows of its own. It decides who may
-// use a namespace, for the node that takes a request and again for apply().
+// A decoded cache of the system keys that most requests need: applications, tokens, groups, and the settings
+// of namespaces and of the cluster. It is updated when these keys change, and has no rows of its own. It
+// decides who may use a namespace, both on the node that receives a request and again in apply().
 #pragma once
 
 #include <algorithm>
@@ -24,7 +24,7 @@
 
 namespace patronus {
 
-// A user or program that is known. Valid until the next entry.
+// An authenticated user or API token. Valid until the next entry.
 struct Principal {
   std::string_view id;
   UserRole role = UserRole::kMember;
@@ -46,14 +46,16 @@ inline constexpr std::string_view kCapacityKey = "quota";
 // The cluster's quota; nullopt: the default one.
 [[nodiscard]] std::optional<size_t> quota_set_in(const ClusterSettings& settings);
 
-// A quota with its rule of eviction: of one namespace, or of several namespaces of an application together.
-// Valid until the next entry, and as long as the name that it was asked for.
+// A quota and its eviction policy, for one namespace or for several namespaces of an application together.
+// Valid until the next entry, and as long as the name passed to budget_of().
 struct Budget {
   std::string_view name;             // of the namespace or application
   std::optional<size_t> quota = {};  // nullopt: only the cluster's quota limits it
   Eviction eviction = Eviction::kNone;
   std::span<const std::string> namespaces = {};  // in ascending order; empty if it is a namespace's own
-  size_t tolerated = 0;  // so much more stays without eviction, since a lack of memory deletes nothing
+  // Bytes beyond the quota that are not evicted: when a lack of memory lowers the quota, no keys are deleted
+  // for that.
+  size_t tolerated = 0;
 
   [[nodiscard]] bool is_shared() const { return !namespaces.empty(); }
   [[nodiscard]] bool covers(std::string_view ns) const {
@@ -66,16 +68,18 @@ class Registry {
   template <typename T>
   using ByName = std::map<std::string, T, std::less<>>;
 
-  // A key of the system has this value; nullopt: it is deleted. A value that makes no sense counts as none.
+  // Call this when a system key changes; `value` is nullopt if the key was deleted. An invalid value counts
+  // as deleted.
   void note(std::string_view ns, std::string_view key, std::optional<std::string_view> value);
 
-  // What is scarce is shared among applications: tokens with the same Redis name or etcd namespace are one,
-  // also with those for just one of its namespaces. Any other token or user is one by itself, and has its id
-  // as the name. Valid as long as the id, and until the next entry.
+  // Returns the name of the application that a token or user belongs to, for sharing resources fairly. Tokens
+  // with the same Redis name or etcd namespace form one application, together with tokens that are limited to
+  // one of its namespaces. Any other token or user is its own application, named by its id. The result is
+  // valid as long as `id`, and until the next entry.
   [[nodiscard]] std::string_view application_of(std::string_view id) const;
-  // Empty for a token that is one by itself.
+  // Returns an empty name for a token that is its own application.
   [[nodiscard]] std::string_view application_of(const ApiToken& token) const;
-  // The ids, in ascending order. It looks at all tokens.
+  // Returns the ids of the application's tokens, in ascending order. It scans all tokens.
   [[nodiscard]] std::vector<std::string> tokens_of(std::string_view application) const;
   // The ids of the tokens that this user has created, also through other tokens that still exist. It looks at
   // all tokens.
@@ -94,11 +98,12 @@ class Registry {
   // Null if there is none. Valid until the next entry.
   [[nodiscard]] const ApiToken* token(std::string_view id) const;
   [[nodiscard]] const Group* group(std::string_view name) const;
-  // Those in effect: its own, what it gets from its application, or the defaults. The quota is only its own.
+  // The namespace's effective settings: its own, those inherited from its application, or the defaults. The
+  // quota is never inherited; see budget_of().
   [[nodiscard]] const NamespaceSettings& settings(std::string_view ns) const;
   // Null if no closure covers the namespace.
   [[nodiscard]] const Closure* closure_of(std::string_view ns) const;
-  // Of its own, or from its application.
+  // True if the namespace has its own settings or belongs to an application.
   [[nodiscard]] bool has_settings(std::string_view ns) const { return in_effect_.contains(ns); }
   // Calls `visit` with the name and the settings in effect of each such namespace.
   void for_each_settings(const auto& visit) const {
@@ -106,7 +111,7 @@ class Registry {
   }
   // Valid until the next entry.
   [[nodiscard]] const EtcdNumbering& etcd_numbering(std::string_view ns) const;
-  // In which the namespace counts.
+  // The budget that the namespace's keys count against.
   [[nodiscard]] Budget budget_of(std::string_view ns) const;
   [[nodiscard]] const ByName<ApiToken>& tokens() const { return tokens_; }
   [[nodiscard]] const ByName<Group>& groups() const { return groups_; }
@@ -118,27 +123,29 @@ class Registry {
   [[nodiscard]] const ClusterSettings& cluster_settings() const { return cluster_settings_; }
   // Rises whenever a key of kConfigNamespace changes. It differs between processes.
   [[nodiscard]] uint64_t config_changes() const { return config_changes_; }
-  // What a budget with these settings has; nullopt: only the cluster's quota limits it.
+  // The quota that follows from these settings; nullopt if only the cluster's quota applies.
   [[nodiscard]] std::optional<size_t> quota_of(const NamespaceSettings& settings) const;
 
   [[nodiscard]] bool is_in_group(std::string_view user, std::string_view group) const;
-  // In ascending order.
+  // The names of the user's groups, in ascending order.
   [[nodiscard]] std::vector<std::string_view> groups_of(std::string_view user) const;
 
-  // For a namespace of clients.
+  // Checks access to a client namespace (not to a system namespace).
   [[nodiscard]] Permission permission(const Principal& who, Action action, std::string_view ns) const;
   [[nodiscard]] bool permits(const Principal& who, Action action, std::string_view ns) const {
     return permission(who, action, ns) == Permission::kGiven;
   }
-  // The same without grants.
+  // Like permission(), but ignores grants.
   [[nodiscard]] Permission permission_by_role(const Principal& who, Action action, std::string_view ns) const;
-  // By its role or by any grant. Leases belong to no namespace, and need this.
+  // True if the role or any grant allows the action somewhere. Operations on leases need this, since leases
+  // belong to no namespace.
   [[nodiscard]] bool permits_anywhere(const Principal& who, Action action) const;
   [[nodiscard]] LeaseScope scope_of(const Principal& who) const;
   [[nodiscard]] bool covers(const Principal& who, const LeaseScope& scope) const;
 
  private:
-  // The namespaces of an application that have no quota or rule of eviction of their own.
+  // The namespaces that share their application's budget, because they have no quota or eviction policy of
+  // their own.
   struct Pool {
     std::string application;
     std::optional<uint64_t> quota_bytes;
@@ -167,7 +174,7 @@ class Registry {
   ByName<Closure> closures_;
   ByName<Application> applications_;
   ByName<std::string> owners_;  // applications, by namespace
-  ByName<std::string> hosts_;   // the same, by host
+  ByName<std::string> hosts_;   // applications, by host
   ByName<InEffect> in_effect_;
   ByName<EtcdNumbering> etcd_numberings_;
   ClusterSettings cluster_settings_;

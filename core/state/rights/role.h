@@ -10,19 +10,21 @@
 namespace patronus {
 
 namespace protocol {
-// Programs' namespaces are private, and access ends with what it derives from (rights/consequences.h).
+// From this version on, the namespaces of API tokens are private, and access ends with the user or group that
+// it derives from (rights/consequences.h).
 inline constexpr Version kClosedAccess = 5;
 }  // namespace protocol
 
-// A member may log in to applications, and use what grants give it. Viewers, operators and administrators
-// each may do everything that the role before may do.
+// The order of rights is kMember, kViewer, kOperator, kAdmin; each role includes the previous roles. A member
+// may only log in to applications and use what grants allow.
 enum class UserRole : uint8_t { kViewer = 1, kOperator = 2, kAdmin = 3, kMember = 4 };
 
 [[nodiscard]] constexpr bool includes(UserRole role, UserRole needed) {
   if (needed == UserRole::kMember) return true;
   return role != UserRole::kMember && static_cast<uint8_t>(role) >= static_cast<uint8_t>(needed);
 }
-// The numbers are those of the formats, and not in the order of rights.
+// The numbers are fixed by the stored formats and don't follow the order of rights. Use includes() to compare
+// roles.
 bool operator<(UserRole, UserRole) = delete;
 bool operator<=(UserRole, UserRole) = delete;
 bool operator>(UserRole, UserRole) = delete;

@@ -8,7 +8,7 @@
 namespace patronus {
 namespace {
 
-// To compare with a lock's fencing token reads the lock.
+// A comparison with a lock's fencing token needs the right to read the lock.
 bool permits_compares(const Registry& registry, const Principal& who, const BatchOp& batch) {
   const auto permits_all = [&](const std::vector<Compare>& all) {
     return std::ranges::all_of(all, [&](const Compare& compare) {

@@ -1,4 +1,4 @@
-// Whether a user or program may do an operation on keys, by the namespaces that it concerns.
+// Checks a write against the caller's rights to the namespaces that it touches.
 #pragma once
 
 #include <optional>
@@ -8,8 +8,8 @@
 
 namespace patronus {
 
-// nullopt for other operations, and those on the system's keys: the role alone decides there. The scope of a
-// lease is checked where the lease is used.
+// Returns nullopt if only the caller's role decides: for operations that touch no namespace, and for system
+// keys. The scope of a lease is checked where the lease is used.
 [[nodiscard]] std::optional<bool> permits(const Registry& registry, const Principal& who, const WriteOp& op);
 
 }  // namespace patronus

@@ -1,5 +1,5 @@
-// Which links the latest entries have touched, so that a node can tell the agents concerned without looking
-// at all pairs. It is not replicated.
+// Records which links (pairs of sites) the latest entries have changed, so that a node can notify the
+// affected site agents without scanning all pairs. It is not replicated.
 #pragma once
 
 #include <algorithm>
@@ -25,7 +25,7 @@ class LinkJournal {
     forgotten_ = std::max(forgotten_, notes_.front().first);
     notes_.pop_front();
   }
-  // Anything may have changed up to this entry.
+  // Clears the journal: readers must assume that anything has changed up to this entry.
   void forget(Index at) {
     notes_.clear();
     forgotten_ = at;

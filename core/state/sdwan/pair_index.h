@@ -1,4 +1,7 @@
-// Which sites the policies connect. It is derived from sites and policies, and so has no rows.
+// An index of which sites the policies connect. It is derived from sites and policies, so it has no rows.
+//
+// A pair is a policy with one of its source sites. A link is a source site and a destination site; several
+// pairs may use the same link.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +17,7 @@
 
 namespace patronus {
 
-// The ids of a source and a destination. Its paths are shared by all policies that connect the two.
+// The ids of a source site and a destination site. All policies that connect the two share the link's paths.
 using SiteLink = std::pair<std::string, std::string>;
 
 class PairIndex {
@@ -22,18 +25,18 @@ class PairIndex {
   using Ids = std::set<std::string, std::less<>>;
   struct Use {
     Ids policies;
-    size_t enabled = 0;  // the paths are probed while any of the policies is
+    size_t enabled = 0;  // how many of the policies are enabled; the paths are probed if any is
   };
 
   [[nodiscard]] const std::map<SiteLink, Use>& links() const { return links_; }
   [[nodiscard]] size_t pair_count() const { return pair_count_; }
-  // Those of which the site is an end: first as the source, then as the destination.
+  // The links of which the site is the source, followed by those of which it is the destination.
   [[nodiscard]] std::vector<SiteLink> links_of(const std::string& site) const;
   // The ids of the sites that are or would be the sources of such a policy, in order.
   [[nodiscard]] std::vector<std::string> sources_of(const PolicyFields& policy) const;
   [[nodiscard]] const Ids& sites_with(std::string_view tag) const { return ids_in(tagged_, tag); }
   [[nodiscard]] const Ids& policies_from(std::string_view tag) const { return ids_in(from_tag_, tag); }
-  // Those that have the site as their source_site or destination_site.
+  // The policies that have the site as their source_site or destination_site.
   [[nodiscard]] const Ids& policies_naming(std::string_view site) const { return ids_in(naming_, site); }
 
   // None of these four adds or removes pairs.
@@ -51,7 +54,7 @@ class PairIndex {
   static void remove_id(IdsByText& all, const std::string& text, const std::string& id);
 
   std::map<SiteLink, Use> links_;
-  IdsByText sources_;  // of links, by the destination
+  IdsByText sources_;  // the source sites of all links, by destination
   IdsByText tagged_;
   IdsByText from_tag_;
   IdsByText naming_;

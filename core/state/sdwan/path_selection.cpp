@@ -46,7 +46,7 @@ uint64_t cost_of(const Tables& tables, const PathKey& key) {
   return cost_between(*tables.site(key.source_site), *tables.site(key.destination_site), key);
 }
 
-// A margin in either of the two values of badness() counts.
+// A path is clearly better if it leads by a margin in its score or in the preferred metric.
 bool is_clearly_better(const Tables& tables, PathPreference prefer, const PathVerdict& best,
                        const PathVerdict& used) {
   if (used.score + kScoreMargin <= best.score) return true;
@@ -105,7 +105,8 @@ Decision decide(const Tables& tables, const PolicyPair& pair, const Selection& b
   return {std::nullopt, due};
 }
 
-// By score, whatever the policy prefers: a cheap path that loses half of its packets is of no use.
+// Picks a fallback path while no path meets the limits. It goes by score, whatever the policy prefers: a
+// cheap path that loses half of its packets is useless.
 uint64_t second_choice_of(const Tables& tables, const PolicyPair& pair, uint64_t before) {
   const PathVerdict* best = nullptr;
   const PathVerdict* used = nullptr;
@@ -139,7 +140,8 @@ void close_period(Selection& selection, int64_t now_ms) {
   selection.since_wall_ms = now_ms;
 }
 
-// This bounds a selection's row at about 2 KB. The lapses of a day count for the last hour that had one.
+// Bounds a selection's row at about 2 KB. Lapses older than a day are merged per day, under the last hour of
+// that day that had a lapse.
 void shorten_history(Selection& selection, int64_t now_ms) {
   std::vector<Lapse> merged;
   for (const Lapse& lapse : selection.lapses) {

@@ -1,8 +1,9 @@
-// Which path the traffic of a pair takes. apply() decides it from the results of probes, so every node
-// names the same path, and a new leader continues where the last one was.
+// Selects the path for the traffic of a pair (a policy with one of its source sites). A path leads from one
+// uplink of the source to one uplink of the destination. apply() decides from the results of probes, so every
+// node selects the same path, also after a change of leader.
 //
-// A path that is down or beyond the policy's limits is left at once. A usable one is left only for a path
-// that has been better by a margin for the hold time.
+// If the selected path is down or exceeds the policy's limits, the pair switches at once. Otherwise it
+// switches only to a path that has been better by a margin for the hold time.
 #pragma once
 
 #include <cstdint>
@@ -45,7 +46,7 @@ struct PathSwitch {
   uint64_t from = 0;  // path_number(); 0: none
   uint64_t to = 0;
   SwitchReason reason = SwitchReason::kUsable;
-  uint32_t value = 0;  // that was beyond the limit, in microseconds or ppm
+  uint32_t value = 0;  // the measurement that exceeded the limit, in microseconds or ppm
 
   void serialize(auto& ar) {
     ar(wall_ms);
@@ -75,13 +76,14 @@ struct Lapse {
 
 struct Selection {
   std::optional<PathKey> path;
-  int64_t settled_lease_ms = 0;  // until then there is no hold time: other paths may still get a result
-  int64_t due_lease_ms = 0;      // when the hold time ends, while another path is better; else 0
+  // Until this time, switches need no hold time, since other paths may still get their first result.
+  int64_t settled_lease_ms = 0;
+  int64_t due_lease_ms = 0;  // when the hold time ends, while another path is better; else 0
   uint64_t switch_count = 0;
   std::vector<PathSwitch> switches;  // the latest last
   Compliance compliance = Compliance::kUnmeasured;
-  int64_t since_wall_ms = 0;  // of that
-  int64_t first_wall_ms = 0;  // of this record
+  int64_t since_wall_ms = 0;  // when `compliance` last changed
+  int64_t first_wall_ms = 0;  // when this record was created
   std::vector<Lapse> lapses;  // that ended before since_wall_ms, the latest last
   // While no path is within the limits: the path_number() of the best one that works. Otherwise 0.
   uint64_t second_choice = 0;
@@ -110,7 +112,7 @@ struct Selection {
 
 // What the results of probes say about the paths of a pair.
 struct PathScan {
-  // The best one that is up and within the limits; null if there is none. Of equal ones the first by its
+  // The best path that is up and within the limits; null if there is none. Ties are broken by the order of
   // endpoints.
   const PathVerdict* best = nullptr;
   Compliance compliance = Compliance::kUnmeasured;
@@ -129,8 +131,8 @@ struct PathObstacle {
 // as good.
 [[nodiscard]] bool is_clearly_better(const Tables& tables, PathPreference prefer, const PathVerdict& best,
                                      const PathVerdict& used);
-// Of both lines together, in millionths for a gigabyte; at least SiteEndpoint::kUnknownCost if one is
-// unknown.
+// The cost of both uplinks together, in millionths of a currency unit per gigabyte. It is at least
+// SiteEndpoint::kUnknownCost if either cost is unknown.
 [[nodiscard]] uint64_t cost_of(const Tables& tables, const PathKey& key);
 
 // All paths of the pair, in the order in which to try them: the selected one, the usable ones, those that are
@@ -138,7 +140,7 @@ struct PathObstacle {
 // are in the order of the policy's preference, the others in that of their endpoints.
 [[nodiscard]] std::vector<const PathKey*> fallback_order(const Tables& tables, const PolicyPair& pair);
 
-// The selection after the entry `at`; nullopt if it stays `before`, which may be null.
+// Returns the selection after the entry `at`; nullopt if it is unchanged. `before` is null for a new pair.
 [[nodiscard]] std::optional<Selection> next_selection(const Tables& tables, const PolicyPair& pair,
                                                       const Selection* before, Index at, const Stamp& stamp);
 

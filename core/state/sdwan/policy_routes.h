@@ -1,4 +1,5 @@
-// Which networks a pair makes each of its ends route. apply() reads none of it.
+// Which networks the two sites of a pair (a policy with one source site) route to each other. apply() doesn't
+// use this.
 #pragma once
 
 #include <vector>

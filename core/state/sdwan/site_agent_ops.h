@@ -15,7 +15,7 @@
 
 namespace patronus {
 
-// What the site's machine lets its agent do with the selected paths.
+// Whether the local configuration lets a site's agent install routes for the selected paths.
 enum class RoutingMode : uint8_t { kOff = 1, kDryRun = 2, kOn = 3 };
 
 // What an agent says about itself.
@@ -41,8 +41,9 @@ struct AgentReach {
   std::string tunnel_key = {};  // its public WireGuard key in base64; empty: it creates no tunnels
   std::vector<std::string> inside =
       {};  // its machine's addresses in the site's networks, one for each family
-  std::vector<std::string> learned = {};  // of the site's lines, in their order; empty where there is none
-  std::vector<std::string> apart = {};    // the ids of the peers for which it has tunnel devices of their own
+  // The learned addresses of the site's uplinks, in their order; empty where there is none.
+  std::vector<std::string> learned = {};
+  std::vector<std::string> apart = {};  // ids of the peer sites that get a dedicated tunnel device
 
   void serialize(auto& ar) {
     ar(tunnel_key, kKeyBytes);
@@ -58,13 +59,13 @@ enum class RouteState : uint8_t {
   kDryRun = 2,
   kRoutingOff = 3,
   kNotAllowed = 4,    // the site's machine doesn't let the agent route these networks
-  kLeftDeadLine = 5,  // the selected path doesn't answer the agent, which routes over another one
+  kLeftDeadLine = 5,  // the selected path is unreachable for the agent, so it uses another path
   kFailed = 6,
   kNothingToRoute = 7,  // there are no networks, or policies with a higher priority take all of them
   kUnconfirmed = 8,     // the route is set, but the agent can't show that traffic passes
 };
 
-// What one end of a pair has done.
+// The route that the agent at one end of a pair has applied.
 struct AppliedRoute {
   RouteState state = RouteState::kApplied;
   uint64_t path = 0;  // path_number() of the path in use; 0: none
@@ -79,7 +80,7 @@ struct AppliedRoute {
   friend bool operator==(const AppliedRoute&, const AppliedRoute&) = default;
 };
 
-// Also removes the invitations that have expired.
+// Creates an invitation with which agents can claim these sites. Also removes expired invitations.
 struct InviteSitesOp {
   static constexpr uint8_t kTag = 0;
   std::string id;
@@ -110,7 +111,7 @@ struct WithdrawInvitationOp {
   friend bool operator==(const WithdrawInvitationOp&, const WithdrawInvitationOp&) = default;
 };
 
-// If it replaces another agent, the site gets a new probe key.
+// Registers an agent for a site. If it replaces another agent, the site gets a new probe key.
 struct ClaimSiteOp {
   static constexpr uint8_t kTag = 2;
   std::string invitation;
@@ -130,7 +131,7 @@ struct ClaimSiteOp {
   friend bool operator==(const ClaimSiteOp&, const ClaimSiteOp&) = default;
 };
 
-// Also gives the site a new probe key.
+// Revokes a site's agent, and gives the site a new probe key.
 struct RevokeAgentOp {
   static constexpr uint8_t kTag = 3;
   std::string site;
@@ -142,7 +143,7 @@ struct RevokeAgentOp {
   friend bool operator==(const RevokeAgentOp&, const RevokeAgentOp&) = default;
 };
 
-// In both, `claim` is the revision at which the agent that speaks has claimed the site.
+// In AgentHeartbeat and AgentRoute, `claim` is the revision at which the reporting agent claimed the site.
 struct AgentHeartbeat {
   std::string site;
   Index claim;

@@ -54,7 +54,7 @@ bool measures_itself(const Tables& tables, const Site& site) {
   return (agent != nullptr && !agent->reach.tunnel_key.empty()) || has_automatic_line(site);
 }
 
-// An automatic line may be behind NAT, where only its own probes open the way.
+// An uplink without a fixed address may be behind NAT, so probes must start from its side.
 const Site* measurer_of(const Tables& tables, const Site& source, const Site& destination) {
   if (has_automatic_line(destination) && !has_automatic_line(source)) return &destination;
   if (measures_itself(tables, source)) return &source;

@@ -1,5 +1,6 @@
-// The agents of sites: invitations, who has claimed each site, and what each end of a pair has applied. The
-// rows are part of Tables, which applies the operations (tables_agents.cpp).
+// An agent is the program that runs at a site and applies its routes. It joins by claiming the site with an
+// invitation. A pair is a policy with one of its source sites, and has two ends: source and destination.
+// These rows are part of Tables, which applies the operations (tables_agents.cpp).
 #pragma once
 
 #include <cstddef>
@@ -45,13 +46,15 @@ struct SiteInvitation {
 struct SiteAgent {
   std::string credential_hash;
   bool is_revoked = false;
-  Index revision;  // of the claim or revocation, like the next
+  Index revision;  // of the claim or revocation, like `since_wall_ms`
   int64_t since_wall_ms = 0;
   int64_t heard_lease_ms = 0;
   int64_t heard_wall_ms = 0;
   AgentStatus status = {};
   AgentReach reach = {};
-  Index key_revision = {};  // since when it has its tunnel key. Of two sites with one key, the first owns it
+  // The revision at which the agent got its tunnel key. If two sites have the same key, the earlier one owns
+  // it.
+  Index key_revision = {};
 
   [[nodiscard]] bool is_silent(int64_t now_lease_ms) const {
     return !is_revoked && now_lease_ms - heard_lease_ms >= limits::kAgentSilenceMs;
@@ -72,7 +75,8 @@ struct SiteAgent {
   friend bool operator==(const SiteAgent&, const SiteAgent&) = default;
 };
 
-// It counts only while the end's site has the agent of this claim.
+// An agent's last report on a route. It is valid only while the site still has the agent that claimed it at
+// revision `claim`.
 struct RouteRecord {
   Index claim;
   AppliedRoute applied = {};
@@ -104,13 +108,13 @@ struct SiteAgents {
   // By the ids of the policy and of the source site.
   RowTable<RowKind::kPairRoutes, std::map<std::pair<std::string, std::string>, PairRoutes>> routes;
 
-  // Null if the site has none, or it is revoked.
+  // Returns the site's agent; null if it has none, or the agent is revoked.
   [[nodiscard]] const SiteAgent* active(std::string_view site) const;
   [[nodiscard]] size_t bytes() const { return agents.bytes() + invitations.bytes() + routes.bytes(); }
 };
 
-// True if the site's agent measures its lines, and the nodes don't probe them: a line has no fixed address,
-// or the agent creates tunnels.
+// True if the site's agent measures its uplinks instead of the nodes. That is so if an uplink has no fixed
+// address, or the agent creates tunnels.
 [[nodiscard]] bool measures_itself(const Tables& tables, const Entity<SiteContent>& site);
 // The site whose agent measures the paths from one site to the other; null if the nodes do.
 [[nodiscard]] const Entity<SiteContent>* measurer_of(const Tables& tables, const Entity<SiteContent>& source,
@@ -124,7 +128,7 @@ struct PairSide {
 [[nodiscard]] std::optional<PairSide> pair_between(const Tables& tables, std::string_view policy_id,
                                                    std::string_view site, std::string_view peer);
 
-// How one end of a pair follows the selected path.
+// Whether the agent at one end of a pair routes over the selected path.
 struct EndRouting {
   enum class Verdict : uint8_t {
     kNoAgent,

@@ -1,4 +1,4 @@
-// What people note about a site besides its endpoints. Probes and the selection of paths don't read it.
+// A site's descriptive and routing details, besides its endpoints. Probes and path selection don't read them.
 #pragma once
 
 #include <cstdint>
@@ -42,8 +42,8 @@ struct Maintenance {
   friend bool operator==(const Maintenance&, const Maintenance&) = default;
 };
 
-// A maintenance that returns every week or month. apply() never evaluates it, since that needs the rules of
-// time zones.
+// A maintenance window that recurs every week or month. apply() never evaluates it, since that needs time
+// zone rules.
 struct Recurrence {
   static constexpr uint8_t kLastWeek = 5;
   uint8_t weekdays = 0;       // on which it begins; Monday is bit 0
@@ -64,7 +64,7 @@ struct Recurrence {
   friend bool operator==(const Recurrence&, const Recurrence&) = default;
 };
 
-// How a site's own machine sends traffic over one of its lines.
+// The gateway and device through which a site's machine sends traffic over one uplink.
 struct LineExit {
   std::string address;    // of the endpoint
   std::string gateway;    // an IP address, or empty
@@ -86,14 +86,14 @@ struct SiteDetails {
   std::vector<Network> networks = {};
   std::vector<LineExit> exits = {};  // of the endpoints that have a gateway or interface, in their order
 
-  // Without regard to the recurrence.
+  // Checks only the one-time window, and ignores `recurrence`.
   [[nodiscard]] bool is_in_maintenance(int64_t wall_ms) const {
     return maintenance && maintenance->from_wall_ms <= wall_ms && wall_ms < maintenance->until_wall_ms;
   }
-  // One with empty fields if the endpoint has neither a gateway nor an interface.
+  // Returns a LineExit with empty fields if the endpoint has neither a gateway nor an interface.
   [[nodiscard]] const LineExit& exit_of(std::string_view address) const;
   [[nodiscard]] bool needs_site_routing() const { return recurrence || !networks.empty() || !exits.empty(); }
-  // Only as the end of a row.
+  // This must be the last part of a row, since its optional fields are detected by the remaining bytes.
   void serialize(auto& ar) {
     ar(tags, limits::kSiteTagsMax, size_t{5}, limits::kSiteTagBytesMax);
     ar(coordinates);
@@ -107,7 +107,8 @@ struct SiteDetails {
   friend bool operator==(const SiteDetails&, const SiteDetails&) = default;
 };
 
-// For the endpoint with this address; ignored if the site has none. An empty text removes the value.
+// Changes the exit of the endpoint with this address; ignored if the site has no such endpoint. An empty
+// string removes the value.
 struct ExitChange {
   std::string address;
   std::optional<std::string> gateway = {};
@@ -121,8 +122,8 @@ struct ExitChange {
   friend bool operator==(const ExitChange&, const ExitChange&) = default;
 };
 
-// A part that is nullopt stays as it is, so a client that doesn't know it can't remove it. content_after()
-// (table_ops.h) applies it.
+// A partial update of SiteDetails. A field that is nullopt is unchanged, so a client that doesn't know a
+// field can't remove it. content_after() (table_ops.h) applies the update.
 struct DetailsChange {
   std::optional<std::vector<std::string>> tags;
   std::optional<std::optional<Coordinates>> coordinates;
@@ -132,7 +133,7 @@ struct DetailsChange {
   std::optional<std::vector<Network>> networks = {};
   std::vector<ExitChange> exits = {};
 
-  // Without the changes of exits, which depend on the endpoints.
+  // Applies all changes except those of `exits`, which depend on the endpoints.
   [[nodiscard]] SiteDetails applied_to(const SiteDetails& before) const {
     return {tags.value_or(before.tags),
             coordinates.value_or(before.coordinates),

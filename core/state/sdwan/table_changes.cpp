@@ -41,7 +41,7 @@ std::string tags_of_site(const SiteContent& site) {
   return text.empty() ? "none" : text;
 }
 
-std::string place_of_site(const SiteContent& site) {
+std::string coordinates_of_site(const SiteContent& site) {
   const std::optional<Coordinates>& at = site.details.coordinates;
   return at ? in_units(at->latitude, 1'000'000) + " " + in_units(at->longitude, 1'000'000) : "none";
 }
@@ -98,7 +98,7 @@ std::string describe_change(const Tables& tables, const Site& before, const Site
   }
   append_difference(text, "name", old.name, after.name);
   append_difference(text, "tags", tags_of_site(old), tags_of_site(after));
-  append_difference(text, "coordinates", place_of_site(old), place_of_site(after));
+  append_difference(text, "coordinates", coordinates_of_site(old), coordinates_of_site(after));
   append_difference(text, "networks", text_or_none(networks_text(old.details.networks)),
                     text_or_none(networks_text(after.details.networks)));
   if (old.details.recurrence != after.details.recurrence)

@@ -1,5 +1,5 @@
-// What a change of sites or policies does, in words, for previews and the audit log. That is part of the
-// state, so other words need a new protocol version.
+// Describes changes of sites and policies, for previews and the audit log. The audit log is part of the
+// replicated state, so changing these texts needs a new protocol version.
 #pragma once
 
 #include <string>

@@ -143,7 +143,8 @@ WriteResult Tables::execute(const AgentReportsOp& op, Index at, const Stamp& sta
   return result;
 }
 
-// A selection's key names the source only for a policy from a tag. Otherwise the policy has few such rows.
+// The key includes the source site only for a policy whose sources are given by a tag. Any other policy has
+// few routes, so all of them are checked.
 void Tables::drop_routes_of(const std::string& selection_key) {
   std::pair<std::string, std::string> key;
   read_name(selection_key, key);

@@ -18,7 +18,8 @@ std::string id_of_row(const std::string& import_id, size_t row) {
   return import_id.substr(0, import_id.size() - std::min(import_id.size(), number.size())) + number;
 }
 
-// The known lines in their order, as the row has them if it names them, and then the row's others.
+// Merges uplinks by address: existing uplinks keep their order and are updated from `named`, and new uplinks
+// are appended.
 std::vector<SiteEndpoint> with_added_lines(std::vector<SiteEndpoint> lines,
                                            const std::vector<SiteEndpoint>& named) {
   for (const SiteEndpoint& line : named) {
@@ -50,7 +51,8 @@ SiteContent content_of(const ImportedSite& row, const ImportSitesOp& op, const S
   return content;
 }
 
-// Adds a step unless the row stays as it is. `wanted(row, before)` is nullopt if a site is missing.
+// Plans a step for each row that changes something. `desired(row, before)` returns the row's new fields, or
+// nullopt if the row refers to a missing site.
 template <typename Table, typename Op, typename Wanted>
 auto plan_rows(const Table& table, const Op& op, const Wanted& desired) {
   ImportPlan<decltype(Table::Row::fields)> plan;

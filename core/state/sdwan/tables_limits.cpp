@@ -12,12 +12,13 @@
 namespace patronus {
 namespace {
 
-// The pairs and paths that the tables would have.
+// Computes how many pairs and paths the tables would have after a change.
 class PairGrowth {
  public:
   explicit PairGrowth(const Tables& tables) : tables_(tables) {}
 
-  // A change can ask for the product of sites and policies, so callers stop adding when this is true.
+  // True once the pair limit is certainly exceeded. Callers then stop counting, since one change can create
+  // as many pairs as sites times policies.
   [[nodiscard]] bool is_hopeless() const { return added_ > tables_.limits_in_force().pairs; }
 
   void change_site(const ImportPlan<SiteContent>::Step& step) {
@@ -74,8 +75,8 @@ class PairGrowth {
   }
 
   const Tables& tables_;
-  std::map<SiteLink, int64_t> policies_;          // how many more each touched link would have
-  std::map<std::string_view, size_t> endpoints_;  // of the changed sites
+  std::map<SiteLink, int64_t> policies_;          // change in the number of policies per link
+  std::map<std::string_view, size_t> endpoints_;  // new endpoint counts of the changed sites
   size_t added_ = 0;
   size_t removed_ = 0;
 };

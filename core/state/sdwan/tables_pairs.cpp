@@ -158,7 +158,7 @@ bool Tables::is_probed(const SiteLink& link) const {
   return at != index_.links().end() && at->second.enabled > 0;
 }
 
-// A path that isn't probed any more has no verdict: nobody would notice when it changes.
+// A path that is no longer probed loses its probe result, which would otherwise become stale.
 void Tables::rebuild_paths(const SiteLink& link) {
   const auto& [source, destination] = link;
   const bool stays = is_probed(link);
@@ -204,8 +204,8 @@ void Tables::reconsider_pairs_of(const SiteLink& link) {
   }
 }
 
-// Without a change of its policy, sites or paths, next_selection() changes a selection only when its hold
-// time ends. So the result is that of looking at all pairs.
+// Unless a pair's policy, sites or paths have changed, next_selection() changes its selection only when the
+// hold time ends. So checking only these pairs gives the same result as checking all.
 void Tables::select_paths(Index at, const Stamp& stamp) {
   if (std::exchange(reconsiders_all_, false)) {
     for (const auto& [key, known] : selections_.rows()) reconsider(key);

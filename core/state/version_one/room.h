@@ -1,6 +1,6 @@
-// The quota of protocol version 1, which a cluster applies until it is upgraded. It refuses a write by an
-// upper bound of what the write adds, whatever it replaces. So what passes here also passes
-// Transaction::commit(). In later versions, nothing lacks room by these functions.
+// The quota check of cluster version 1. It refuses a write if an upper bound of the added bytes doesn't fit,
+// and ignores the bytes that the write replaces. So a write that passes this check also passes
+// Transaction::commit(). In later versions, these functions always return false.
 //
 // The rest of that version's keyspace is its change log (core/state/version_one/shared_log.h).
 #pragma once

@@ -15,7 +15,8 @@ namespace {
 // What a change takes of the budget besides its bytes.
 constexpr size_t kChangeOverheadBytes = 192;
 
-// Only what an earlier change of the log has stored is known after a restart.
+// Drops the replaced value unless an earlier change in the log has it. Other replaced values are not stored,
+// so a restarted node wouldn't know them.
 void keep_logged_only(KeyChange& change, Index compacted) {
   if (change.before && change.before.view().mod_revision <= compacted) change.forget_replaced();
 }
@@ -28,7 +29,7 @@ size_t SharedLog::cost(const Logged& change) {
          view.content_type.size();
 }
 
-SharedLog::Logged SharedLog::logged(Place position, std::string_view ns, const KeyChange& change) {
+SharedLog::Logged SharedLog::logged(Position position, std::string_view ns, const KeyChange& change) {
   ByteBuffer scratch;
   const uint64_t content_hash = change.after ? hash_of(ns, change.after.view(), scratch) : 0;
   std::string fact;
@@ -43,10 +44,11 @@ SharedLog::Logged SharedLog::logged(Place position, std::string_view ns, const K
 }
 
 void SharedLog::add(std::string_view ns, KeyChange change, Compacted& compacted) {
-  // The entry's first changes were compacted already, and an entry is here whole or not at all.
+  // This entry's first changes were already compacted, and the log holds an entry's changes either completely
+  // or not at all.
   if (change.revision <= compacted.revision()) return;
-  const bool continues = !log_.empty() && log_.back().place.revision == change.revision;
-  const Place position{change.revision, continues ? log_.back().place.number + 1 : 0};
+  const bool continues = !log_.empty() && log_.back().position.revision == change.revision;
+  const Position position{change.revision, continues ? log_.back().position.number + 1 : 0};
   changes_.touch(row_key_of(position), *this);
   const Logged& added = log_.emplace_back(logged(position, ns, change));
   hash_ += added.hash;
@@ -55,11 +57,11 @@ void SharedLog::add(std::string_view ns, KeyChange change, Compacted& compacted)
   by_namespace_[added.ns].push_back(std::move(change));
   while (bytes_ > CEILING(kChangeLogBytes, limits::kChangeLogBytesMax) ||
          log_.size() > limits::kChangeLogCountMax)
-    compact(log_.front().place.revision, compacted);
+    compact(log_.front().position.revision, compacted);
 }
 
 void SharedLog::remove_oldest() {
-  changes_.touch(row_key_of(log_.front().place), *this);
+  changes_.touch(row_key_of(log_.front().position), *this);
   hash_ -= log_.front().hash;
   bytes_ -= cost(log_.front());
   dropped_bytes_ += cost(log_.front());
@@ -68,7 +70,7 @@ void SharedLog::remove_oldest() {
 
 void SharedLog::compact(Index to, Compacted& compacted) {
   compacted.raise(to);
-  while (!log_.empty() && log_.front().place.revision <= to) {
+  while (!log_.empty() && log_.front().position.revision <= to) {
     const auto own = by_namespace_.find(log_.front().ns);
     own->second.pop_front();
     if (own->second.empty()) by_namespace_.erase(own);
@@ -89,20 +91,20 @@ const std::deque<KeyChange>* SharedLog::of(std::string_view ns) const {
   return at == by_namespace_.end() ? nullptr : &at->second;
 }
 
-std::string SharedLog::row_key_of(Place position) {
+std::string SharedLog::row_key_of(Position position) {
   return row_key(RowKind::kChange, position.revision.value) + row_name(position.number).substr(4);
 }
 
-SharedLog::Place SharedLog::place_of(std::string_view row_key) {
-  Place position{Index{row_number(row_key.substr(0, 9)).value_or(0)}, 0};
+SharedLog::Position SharedLog::position_of(std::string_view row_key) {
+  Position position{Index{row_number(row_key.substr(0, 9)).value_or(0)}, 0};
   for (const char digit : row_key.substr(std::min<size_t>(row_key.size(), 9)))
     position.number = (position.number << 8) | static_cast<unsigned char>(digit);
   return position;
 }
 
 std::optional<RowValue> SharedLog::row(std::string_view key) const {
-  const auto at = std::ranges::lower_bound(log_, place_of(key), {}, &Logged::place);
-  if (at == log_.end() || at->place != place_of(key)) return std::nullopt;
+  const auto at = std::ranges::lower_bound(log_, position_of(key), {}, &Logged::position);
+  if (at == log_.end() || at->position != position_of(key)) return std::nullopt;
   const KeyView view = at->item.view();
   RowValue value;
   Writer out(value.head);
@@ -117,16 +119,16 @@ std::optional<RowValue> SharedLog::row(std::string_view key) const {
   return value;
 }
 
-// An empty key names place 0, which is before all changes.
+// An empty key gives position 0, which is before all changes.
 std::optional<std::string> SharedLog::key_after(std::string_view key) const {
-  const auto next = std::ranges::upper_bound(log_, place_of(key), {}, &Logged::place);
-  return next == log_.end() ? std::nullopt : std::optional(row_key_of(next->place));
+  const auto next = std::ranges::upper_bound(log_, position_of(key), {}, &Logged::position);
+  return next == log_.end() ? std::nullopt : std::optional(row_key_of(next->position));
 }
 
 std::optional<std::string> SharedLog::load_row(std::string_view key, std::string_view value,
                                                const Loading& how, Index compacted) {
   Reader in(value);
-  const Place position = place_of(key);
+  const Position position = position_of(key);
   const std::string_view ns = in.bytes(limits::kNamespaceBytesMax);
   KeyView view{in.bytes(limits::kKeyBytesMax)};
   const bool is_put = in.boolean();

@@ -30,7 +30,7 @@ class SharedLog : public CustomComponent {
   // Removes all changes and returns them, the same on every node.
   [[nodiscard]] ByNamespace take(Index compacted);
 
-  // Null if it has none.
+  // Returns the namespace's changes; null if it has none.
   const std::deque<KeyChange>* of(std::string_view ns) const;
   bool empty() const { return log_.empty(); }
   size_t bytes() const { return bytes_; }
@@ -41,26 +41,26 @@ class SharedLog : public CustomComponent {
   std::optional<std::string> key_after(std::string_view key) const;
   [[nodiscard]] std::optional<std::string> load_row(std::string_view key, std::string_view value,
                                                     const Loading& how, Index compacted);
-  // Finds what the changes have replaced, as far as earlier ones tell.
+  // Reconstructs the value that each change has replaced, if an earlier change in the log has it.
   void finish_loading();
 
  private:
-  // The keys of rows have the same order.
-  struct Place {
+  // The position of a change in the log. Row keys sort in the same order.
+  struct Position {
     Index revision;       // of the entry
     uint32_t number = 0;  // of the change within the entry, from 0
 
-    friend auto operator<=>(const Place&, const Place&) = default;
+    friend auto operator<=>(const Position&, const Position&) = default;
   };
   struct Logged {
-    Place place;
+    Position position;
     std::string ns;
     Item item;  // of a deletion: only the key
     uint64_t hash = 0;
   };
-  static Place place_of(std::string_view row_key);
-  static std::string row_key_of(Place position);
-  static Logged logged(Place position, std::string_view ns, const KeyChange& change);
+  static Position position_of(std::string_view row_key);
+  static std::string row_key_of(Position position);
+  static Logged logged(Position position, std::string_view ns, const KeyChange& change);
   static size_t cost(const Logged& change);
   void remove_oldest();
 
