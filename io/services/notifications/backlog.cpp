@@ -43,7 +43,7 @@ class OutboxFiller {
       if (outage.recorded <= progress_.outages_through) continue;
       if (!has_space(2)) return false;
       const Notification begin = begin_of(outage, happenings_.cluster);
-      if (std::ranges::count(outage.told, target.name) == 0) progress_.outbox.push_back(begin);
+      if (!std::ranges::contains(outage.told, target.name)) progress_.outbox.push_back(begin);
       progress_.outbox.push_back(all_clear(begin.alert, outage.text, outage.ended_ms));
       progress_.outages_through = outage.recorded;
     }

@@ -86,7 +86,7 @@ void Notifier::report_outage(Channel& channel, const Outage& outage, Now now) {
   if (channel.delivery || now.mono < channel.next_try || target.kind == Kind::kHeartbeat) return;
   if (is_paused(node_.state, present_ms(node_, now))) return;
   const bool repeats = target.kind == Kind::kAlertmanager;
-  if (std::ranges::count(outage.told, target.name) > 0 && (!repeats || now.mono < channel.next_beat)) return;
+  if (std::ranges::contains(outage.told, target.name) && (!repeats || now.mono < channel.next_beat)) return;
   std::vector<Notification> all;
   if (repeats) all = still_firing(stored<Progress>(node_.state, kProgressPrefix, target.name), happenings());
   all.push_back(begin_of(outage, target.cluster));

@@ -148,7 +148,7 @@ void OutageWatch::observe(const Status& status, Now now) {
 
 void OutageWatch::note_report(const std::string& target, bool is_delivered, Now now) {
   if (!outage_) return;
-  if (is_delivered && std::ranges::count(outage_->told, target) == 0) outage_->told.push_back(target);
+  if (is_delivered && !std::ranges::contains(outage_->told, target)) outage_->told.push_back(target);
   note_attempt(now);
 }
 

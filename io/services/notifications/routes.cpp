@@ -65,12 +65,8 @@ contract::NotifyTarget notify_target_body(const StateView& state, const notify::
           .needs_confirmation = target.cluster != happenings.cluster};
 }
 
-Step notifications_response(NotificationService& node, Now now) {
-  return respond_with(notifications_of(node, now));
-}
-
 Step get_notifications(NotificationService& node, Call&, Now now) {
-  return notifications_response(node, now);
+  return respond_with(notifications_of(node, now));
 }
 
 Step add_notify_target(NotificationService& node, Call& call, Now now) {
@@ -176,7 +172,7 @@ Step test_notify_target(NotificationService& node, Call& call, Now now) {
 Step change_notify_pause(NotificationService& node, Call& call, notify::Batch& batch) {
   return write_for(call, batch.take(), [&node](const WriteResult& result, Now later) -> Step {
     if (result.outcome != Outcome::kOk) return notify_write_problem(result);
-    return notifications_response(node, later);
+    return respond_with(notifications_of(node, later));
   });
 }
 

@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "core/base/hash.h"
+#include "core/base/text.h"
 #include "io/base/json/base64.h"
 #include "io/base/percent.h"
 #include "io/base/time_text.h"
@@ -124,10 +125,7 @@ std::vector<std::string> paragraphs_of(const Message& message) {
 }
 
 std::string text_of(const Message& message) {
-  std::string text;
-  for (const std::string& paragraph : paragraphs_of(message))
-    text += (text.empty() ? "" : "\n\n") + paragraph;
-  return text + (message.link().empty() ? "" : "\n" + message.link());
+  return join(paragraphs_of(message), "\n\n") + (message.link().empty() ? "" : "\n" + message.link());
 }
 
 std::string header_text(std::string_view text, std::string_view separator) {
@@ -145,9 +143,7 @@ std::string header_text(std::string_view text, std::string_view separator) {
 std::string mail_of(const Message& message, const Target& target) {
   std::string text;
   for (const char c : text_of(message) + "\n") text += c == '\n' ? "\r\n" : std::string(1, c);
-  std::string recipients;
-  for (const std::string& recipient : target.recipients)
-    recipients += (recipients.empty() ? "" : ",\r\n ") + recipient;
+  const std::string recipients = join(target.recipients, ",\r\n ");
   std::string mail = "Date: " + mail_date(message.now_ms) + "\r\nFrom: Patronus <" + target.sender +
                      ">\r\nTo: " + recipients + "\r\nSubject: " + header_text(title_of(message), "\r\n ") +
                      "\r\nMessage-ID: <" + message.id() + "." + std::to_string(target.created.value) +

@@ -165,7 +165,7 @@ contract::SiteAgentView site_agent_view(const View& node, const Site& site, int6
 
 Step list_site_agents(View& node, const http::Request& request, const ReadResult& read, Now now) {
   const std::string* state = request.param("state");
-  if (state != nullptr && std::ranges::count(kAgentStateNames, *state) == 0)
+  if (state != nullptr && !std::ranges::contains(kAgentStateNames, *state))
     return Problem::bad_request("bad_parameter",
                                 "state must be none, online, silent or revoked, not '" + *state + "'");
   const PageWanted paging = page_in(request);

@@ -14,7 +14,7 @@ namespace patronus::api {
 std::optional<EndpointVerdict> verdict_from(const Tables& tables, const Site& site,
                                             const contract::ReportedLine& line, int64_t now_wall_ms) {
   if (!measures_itself(tables, site) ||
-      std::ranges::count(site.fields.endpoints, line.address, &SiteEndpoint::address) == 0)
+      !std::ranges::contains(site.fields.endpoints, line.address, &SiteEndpoint::address))
     return std::nullopt;
   return EndpointVerdict{site.id, line.address, line.reachable, line.reachable ? now_wall_ms : 0};
 }

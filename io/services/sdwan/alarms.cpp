@@ -13,6 +13,7 @@
 #include "io/services/sdwan/network_metrics.h"
 #include "io/services/sdwan/probes/alarms.h"
 #include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/probes/reasons.h"
 #include "io/services/sdwan/probes/routing_alarms.h"
 #include "io/services/sdwan/service.h"
 
@@ -54,16 +55,15 @@ sdwan::Alarms current_alarms(const SdwanService& node, Now now) {
     };
     const auto line = std::ranges::find_if(lines, answers);
     if (line == lines.end()) continue;
-    const std::string name = "site \"" + site->fields.name + "\"";
     alarms.all.push_back(
         {.code = is_line ? "line_down" : "site_down",
          .is_critical = event.severity == contract::EventSeverity::kCritical,
          .site = site,
          .line = is_line ? &*line : nullptr,
          .since_wall_ms = event.began_at.unix_ms,
-         .text = (is_line ? "the " + line->interface_type + " uplink of " + name + " (" + line->address + ")"
-                          : name) +
-                 " is currently reachable, but has gone down " + std::to_string(event.flaps + 1) + " times",
+         .text =
+             (is_line ? sdwan::describe_uplink(*site, line->address) : "site \"" + site->fields.name + "\"") +
+             " is currently reachable, but has gone down " + std::to_string(event.flaps + 1) + " times",
          .remedy = event.remedy});
   }
   if (alarms.all.size() > present) std::ranges::stable_partition(alarms.all, &sdwan::Alarm::is_critical);

@@ -66,14 +66,14 @@ bool removes_something(const Tables& tables, const SiteContent& a, const SiteCon
   const auto loses_line = [&](const SiteEndpoint& line) {
     const LineExit& had = a.details.exit_of(line.address);
     const LineExit& has = b.details.exit_of(line.address);
-    return std::ranges::count(b.endpoints, line.address, &SiteEndpoint::address) == 0 ||
+    return !std::ranges::contains(b.endpoints, line.address, &SiteEndpoint::address) ||
            (!had.gateway.empty() && has.gateway.empty()) || (!had.interface.empty() && has.interface.empty());
   };
   const auto loses_network = [&](const Network& network) {
-    return std::ranges::count(b.details.networks, network) == 0;
+    return !std::ranges::contains(b.details.networks, network);
   };
   const auto loses_policy = [&](const std::string& tag) {
-    return std::ranges::count(b.details.tags, tag) == 0 && !tables.index().policies_from(tag).empty();
+    return !std::ranges::contains(b.details.tags, tag) && !tables.index().policies_from(tag).empty();
   };
   return std::ranges::any_of(a.endpoints, loses_line) ||
          std::ranges::any_of(a.details.networks, loses_network) ||
@@ -253,7 +253,7 @@ void compare_with_state(const ImportedSite& site, const Site* before, TableFile<
   if (before == nullptr) return;
   size_t lines = before->fields.endpoints.size();
   for (const SiteEndpoint& line : site.fields.endpoints) {
-    if (std::ranges::count(before->fields.endpoints, line.address, &SiteEndpoint::address) == 0) ++lines;
+    if (!std::ranges::contains(before->fields.endpoints, line.address, &SiteEndpoint::address)) ++lines;
     if (!line.has_cost() && is_free(before, line.address) && file.notes.size() < limits::kImportItemsShown)
       file.notes.push_back("uplink " + line.address + " of '" + site.name() +
                            "' has no cost in the file, so its cost remains 0");

@@ -24,11 +24,6 @@ namespace {
 // Indexed by EndRouting::Verdict.
 constexpr std::array<std::string_view, 5> kEndStates{"no_agent", "silent", "not_routing", "applied",
                                                      "differs"};
-constexpr std::array<std::string_view, 3> kCompliances{"within", "outside", "unmeasured"};
-
-const std::string& line_type(const Site& site, const std::string& address) {
-  return std::ranges::find(site.fields.endpoints, address, &SiteEndpoint::address)->interface_type;
-}
 
 // A cursor is the id of a policy, a dot, and the id of a source site.
 class PairPage {
@@ -118,9 +113,10 @@ class PairPage {
       meter_.add(limits::kChangedRowWork);
       const std::optional<PathState>& state = tables_.paths().at(*key);
       sdwan::PathUse use = reasons.use_of(state ? &state->verdict : nullptr);
-      choices.push_back({path_view(tables_, *key, state), line_type(*pair.source, key->source_endpoint),
-                         line_type(*pair.destination, key->destination_endpoint), std::string(use.use),
-                         std::move(use.why)});
+      choices.push_back({path_view(tables_, *key, state),
+                         sdwan::uplink_type(*pair.source, key->source_endpoint),
+                         sdwan::uplink_type(*pair.destination, key->destination_endpoint),
+                         std::string(use.use), std::move(use.why)});
     }
     return choices;
   }
@@ -158,11 +154,9 @@ constexpr Parameter kPairPaths{"paths", kFlag,
                                "Pages may be shorter as a result."};
 
 Step list_pairs(SdwanService& node, Call& call, Now now) {
-  using Choices = std::span<const std::string_view>;
-  for (const auto& [parameter, choices] :
-       {std::pair(&kPairCompliance, Choices(kCompliances)), std::pair(&kPairState, Choices(kEndStates))}) {
+  for (const Parameter* parameter : {&kPairCompliance, &kPairState}) {
     const std::string* value = call.request.param(parameter->name);
-    if (value == nullptr || std::ranges::count(choices, *value) > 0) continue;
+    if (value == nullptr || std::ranges::contains(list_items(parameter->schema.choices), *value)) continue;
     return Problem::bad_request("bad_parameter", std::string(parameter->name) + " must be one of " +
                                                      std::string(parameter->schema.choices) + ", not '" +
                                                      *value + "'");

@@ -241,8 +241,7 @@ Step poll_plan(SdwanService& node, Call& call, Now now) {
 }
 
 Step take_route_report(SdwanService& node, Call& call, Now now) {
-  const auto proven = TRY(authenticate_site_agent(node, call.request));
-  const AuthenticatedSiteAgent& agent = proven;
+  const AuthenticatedSiteAgent agent = TRY(authenticate_site_agent(node, call.request));
   contract::RouteReport report;
   const auto check = [&](json::Fields& in) {
     const auto is_wrong = [](const contract::ReportedRoute& route) {

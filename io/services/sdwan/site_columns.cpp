@@ -72,7 +72,7 @@ bool names_a_groups_address(const sheets::Heading& heading) {
   if (heading.is_confirmed) return false;
   for (size_t group = 0; group < kGroups; ++group) {
     const sheets::Column& address = grouped_columns()[kPlainColumns + group * kGrouped.size()];
-    if (std::ranges::count(list_items(address.fallbacks), heading.essence) > 0) return true;
+    if (std::ranges::contains(list_items(address.fallbacks), heading.essence)) return true;
   }
   return false;
 }

@@ -209,8 +209,8 @@ std::vector<json::FieldError> misread_addresses(const ImportedSite& site, const 
   std::vector<json::FieldError> errors;
   for (size_t i = 0; i < site.fields.endpoints.size(); ++i) {
     const SiteEndpoint& line = site.fields.endpoints[i];
-    const bool is_new = before == nullptr || std::ranges::count(before->fields.endpoints, line.address,
-                                                                &SiteEndpoint::address) == 0;
+    const bool is_new = before == nullptr || !std::ranges::contains(before->fields.endpoints, line.address,
+                                                                    &SiteEndpoint::address);
     if (const auto misread = is_new ? misread_address(line.address) : std::nullopt)
       errors.push_back({"endpoints[" + std::to_string(i) + "].address", line.address + " " + *misread});
   }

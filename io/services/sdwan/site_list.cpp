@@ -48,7 +48,7 @@ class SiteFilter {
 
  private:
   bool has_tag(const std::vector<std::string>& tags) const {
-    return std::ranges::count(tags, *tag_) + std::ranges::count(tags, cleaned_tag_) > 0;
+    return std::ranges::contains(tags, *tag_) || std::ranges::contains(tags, cleaned_tag_);
   }
 
   bool has_status(const Site& site) const {
@@ -84,7 +84,7 @@ std::optional<Problem> check_list_parameters(const http::Request& request) {
   for (const auto& [name, choices] : {std::pair("status", contract::kSiteStatusFilter.choices),
                                       std::pair("sort", contract::kSiteOrder.choices)}) {
     const std::string* value = request.param(name);
-    if (value != nullptr && std::ranges::count(list_items(choices), *value) == 0) {
+    if (value != nullptr && !std::ranges::contains(list_items(choices), *value)) {
       return Problem::bad_request(
           "bad_parameter",
           std::string(name) + " must be one of " + std::string(choices) + ", not " + sheets::shown(*value));

@@ -38,7 +38,7 @@ constexpr uint8_t kTransferNetworkLengthMin = 29;
 
 bool is_one_of(const std::string& word, std::string_view list) {
   return word.size() < 10 && word.find_first_of(". :") == std::string::npos &&
-         std::ranges::count(list_items(list), word) > 0;
+         std::ranges::contains(list_items(list), word);
 }
 
 class Reader {
@@ -270,7 +270,7 @@ class Reader {
 
   void merge_line(size_t row, const SiteContent& content, const SiteEndpoint& line, ImportedSite& site) {
     std::vector<SiteEndpoint>& endpoints = site.fields.endpoints;
-    if (std::ranges::count(endpoints, line.address, &SiteEndpoint::address) > 0)
+    if (std::ranges::contains(endpoints, line.address, &SiteEndpoint::address))
       return errors_.add(row, kAddress, "already appears in " + earlier_row(content));
     if (endpoints.size() == limits::kSiteEndpointsMax)
       return errors_.add(row, kAddress,
@@ -300,8 +300,7 @@ void add_rows(sheets::SheetWriter& out, const SiteContent& site, size_t width) {
   std::vector<std::string> cells(kPort);
   const auto add_row = [&] { out.add_row({cells.begin(), cells.begin() + static_cast<ptrdiff_t>(width)}); };
   cells[kName] = sheets::text_cell(site.name);
-  for (const std::string& tag : site.details.tags) cells[kTags] += (cells[kTags].empty() ? "" : ", ") + tag;
-  cells[kTags] = sheets::text_cell(cells[kTags]);
+  cells[kTags] = sheets::text_cell(patronus::join(site.details.tags));
   cells[kNetworks] = networks_text(site.details.networks);
   if (site.details.coordinates) {
     cells[kLatitude] = sheets::number_cell(site.details.coordinates->latitude, 6);

@@ -67,11 +67,11 @@ std::vector<std::string> own_addresses_for_agents(Cluster& cluster) {
     if (!node.address.empty() && complete_endpoint(endpoint).ok()) nodes.push_back(std::move(endpoint));
   }
   const bool is_direct = std::ranges::any_of(all, [&](const std::string& endpoint) {
-    return std::ranges::count(nodes, endpoint) > 0 ||
+    return std::ranges::contains(nodes, endpoint) ||
            (is_loopback_endpoint(endpoint) && !std::ranges::all_of(nodes, is_loopback_endpoint));
   });
   for (const std::string& node : nodes) {
-    if (is_direct && std::ranges::count(all, node) == 0) all.push_back(node);
+    if (is_direct && !std::ranges::contains(all, node)) all.push_back(node);
   }
   if (!std::ranges::all_of(all, is_loopback_endpoint)) std::erase_if(all, is_loopback_endpoint);
   all.resize(std::min(all.size(), auth::kSiteInvitationEndpointsMax));
@@ -96,7 +96,8 @@ std::string authorities_for_agents(const Cluster& cluster, const SiteInviteOptio
   const std::string file = options.trust.empty() ? cluster.ca() : options.trust;
   if (file.empty() || options.trust == "system") return {};
   const std::string remedy = "; specify the cluster's CA with --trust FILE, or use --trust system";
-  const auto parsed = tls::parse_certificates(or_stop(read_text(file).suffixed(remedy), "", kUsage));
+  std::string pem = or_stop(read_text(file).suffixed(remedy), "", kUsage);
+  const auto parsed = tls::parse_certificates(pem);
   const auto* certificates = parsed.if_ok();
   if (certificates == nullptr || certificates->empty())
     throw Stop{kUsage, file + " contains no certificates" + remedy};
@@ -104,7 +105,7 @@ std::string authorities_for_agents(const Cluster& cluster, const SiteInviteOptio
     throw Stop{kUsage, file + " contains " + shown(certificates->size()) +
                            " certificates, but an invitation can hold at most " +
                            shown(auth::kSiteInvitationAuthoritiesMax) + remedy};
-  return read.content;
+  return pem;
 }
 
 contract::SiteInvitationRequest site_invitation_request(const SiteInviteOptions& options) {
@@ -164,8 +165,8 @@ int uninvite_site_machines(Cluster& cluster, const AgentVerbOptions& options) {
   // The invitation is a secret, and must not get into a URL or a message.
   if (id.size() > limits::kTableIdBytesMax)
     throw Stop{kUsage, "specify the invitation ID, as listed by patronusctl site invitations"};
-  if (std::ranges::count(items_of(cluster, to(contract::kListSiteInvitations)), id,
-                         &contract::SiteInvitationView::id) == 0)
+  if (!std::ranges::contains(items_of(cluster, to(contract::kListSiteInvitations)), id,
+                             &contract::SiteInvitationView::id))
     throw Stop{kError, "invitation '" + id + "' not found; see patronusctl site invitations"};
   const std::string step = "revoke invitation " + id;
   if (options.dry_run) return print_plan(cluster, step);

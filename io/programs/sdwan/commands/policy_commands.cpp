@@ -76,11 +76,10 @@ int list_pairs(Cluster& cluster, const PolicyOptions& options) {
 }
 
 std::vector<std::string> networks_argument(const std::string& text) {
-  const Result<std::vector<Network>> read =
-      typed::networks_in(ascii_lower(sheets::cleaned(text)) == "all" ? "" : text);
-  if (!read.ok()) throw Stop{kUsage, "--networks: " + read.message()};
+  const std::vector<Network> networks = or_stop(
+      typed::networks_in(ascii_lower(sheets::cleaned(text)) == "all" ? "" : text), "--networks: ", kUsage);
   std::vector<std::string> texts;
-  for (const Network& network : *read) texts.push_back(network.text());
+  for (const Network& network : networks) texts.push_back(network.text());
   return texts;
 }
 

@@ -57,8 +57,7 @@ std::string lines_of_choice(const contract::PairView& pair, const contract::Path
 
 // Returns the path's id, followed by its uplinks if the path still exists in the pair.
 std::string path_title(const contract::PairView& pair, const std::string& id) {
-  const auto known = std::ranges::find_if(
-      pair.paths, [&](const contract::PathChoice& choice) { return choice.path.id == id; });
+  const auto known = std::ranges::find(pair.paths, id, [](const auto& choice) { return choice.path.id; });
   return known == pair.paths.end() ? shown(id) : id + " (" + lines_of_choice(pair, *known) + ")";
 }
 
@@ -74,12 +73,6 @@ void add_pair_facts(Rows& facts, const contract::PairView& pair) {
   }
 }
 
-void print_part(const std::vector<std::string>& names, const Table& rows) {
-  if (rows.empty()) return;
-  print_line("");
-  print_table(names, rows);
-}
-
 void print_path_choices(const contract::PairView& pair) {
   Table rows;
   for (const contract::PathChoice& choice : pair.paths) {
@@ -93,7 +86,8 @@ void print_path_choices(const contract::PairView& pair) {
          measured(path.jitter_ms), decimal_of(path.packet_loss_pct), shown(path.score),
          choice.use + ": " + choice.why + (adds_reason ? "; degraded because " + path.reason : "")});
   }
-  print_part({"PATH", "UPLINKS", "STATUS", "LATENCY MS", "JITTER MS", "LOSS %", "SCORE", "USE"}, rows);
+  print_table_section({"PATH", "UPLINKS", "STATUS", "LATENCY MS", "JITTER MS", "LOSS %", "SCORE", "USE"},
+                      rows);
 }
 
 void print_policy_alarms(Cluster& cluster, const contract::PolicyView& policy, const std::string& source) {
@@ -104,10 +98,10 @@ void print_policy_alarms(Cluster& cluster, const contract::PolicyView& policy, c
     const bool is_concerned =
         alarm.site ? alarm.site->id == source || alarm.site->id == policy.fields.destination_site
                    : alarm.code == "probes_cut_off" ||
-                         std::ranges::count(alarm.policies, policy.id, &contract::NamedEntity::id) > 0;
+                         std::ranges::contains(alarm.policies, policy.id, &contract::NamedEntity::id);
     if (is_concerned) rows.push_back({alarm.severity, alarm.text + "; " + alarm.remedy});
   }
-  print_part({"ALARM", "CAUSE"}, rows);
+  print_table_section({"ALARM", "CAUSE"}, rows);
 }
 
 int print_pair_report(Cluster& cluster, const contract::PolicyView& policy, const contract::PairView& pair) {
@@ -131,7 +125,7 @@ int print_pair_report(Cluster& cluster, const contract::PolicyView& policy, cons
     rows.push_back({shown(change.at), path_title(pair, change.from), path_title(pair, change.to),
                     switch_reason(change)});
   }
-  print_part({"CHANGED", "FROM PATH", "TO PATH", "REASON"}, rows);
+  print_table_section({"CHANGED", "FROM PATH", "TO PATH", "REASON"}, rows);
   return kOk;
 }
 
@@ -154,7 +148,7 @@ int print_tag_report(Cluster& cluster, const contract::PolicyView& policy) {
     }
   }
   std::ranges::sort(rows);
-  print_part({"SOURCE SITE", "PROBLEM"}, rows);
+  print_table_section({"SOURCE SITE", "PROBLEM"}, rows);
   print_policy_alarms(cluster, policy, "");
   const std::string name = shell_quoted(policy.fields.name);
   print_line("");

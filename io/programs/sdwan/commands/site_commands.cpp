@@ -125,9 +125,7 @@ int show_site(Cluster& cluster, const SiteArguments& args) {
         {uplink.address, uplink.interface_type, uplink.cost_unknown ? "-" : decimal_of(uplink.cost_per_gb),
          uplink.reachable.has_value() ? reachable : "-", shown(uplink.gateway), shown(uplink.interface)});
   }
-  if (rows.empty()) return kOk;
-  print_line("");
-  print_table({"UPLINK", "TYPE", "COST PER GB", "REACHABLE", "GATEWAY", "INTERFACE"}, rows);
+  print_table_section({"UPLINK", "TYPE", "COST PER GB", "REACHABLE", "GATEWAY", "INTERFACE"}, rows);
   return kOk;
 }
 
@@ -138,7 +136,7 @@ bool may_take_paths(Cluster& cluster, const contract::SiteView& site) {
   for (const auto& policy :
        items_of(cluster, to(contract::kListPolicies).query("limit", "1000"), OnFailure::kSilence)) {
     if (policy.fields.source_site == site.id || policy.fields.destination_site == site.id ||
-        std::ranges::count(site.tags, policy.fields.source_tag) > 0)
+        std::ranges::contains(site.tags, policy.fields.source_tag))
       names.push_back(policy.fields.name);
   }
   return names.empty() || may_go_on(cluster, "remove paths from these policies: " + some_of(names));
@@ -150,7 +148,7 @@ bool may_remove_tags(Cluster& cluster, const std::vector<std::string>& removed) 
   std::vector<std::string> names;
   for (const auto& policy :
        items_of(cluster, to(contract::kListPolicies).query("limit", "1000"), OnFailure::kSilence)) {
-    if (std::ranges::count(removed, policy.fields.source_tag) > 0) names.push_back(policy.fields.name);
+    if (std::ranges::contains(removed, policy.fields.source_tag)) names.push_back(policy.fields.name);
   }
   return names.empty() || may_go_on(cluster, "remove sites from these policies: " + some_of(names));
 }
@@ -166,8 +164,8 @@ int set_one_site(Cluster& cluster, const std::string& name, const SiteArguments&
   if (args.dry_run) return print_plan(cluster, "update site " + before.name);
   if (!args.fields.removed_endpoints.empty() && !may_take_paths(cluster, before)) return kUsage;
   std::vector<std::string> lost = before.tags;
-  std::erase_if(
-      lost, [&](const std::string& tag) { return !site.tags || std::ranges::count(*site.tags, tag) > 0; });
+  std::erase_if(lost,
+                [&](const std::string& tag) { return !site.tags || std::ranges::contains(*site.tags, tag); });
   if (!may_remove_tags(cluster, lost)) return kUsage;
   return put_entity(cluster, kSiteKind, to(contract::kPutSite, before.id).with(site), before.mod_revision);
 }

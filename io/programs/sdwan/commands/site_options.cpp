@@ -24,8 +24,7 @@ constexpr uint16_t kUsualUplinkPort = 7700;
 
 template <typename T>
 T typed_option(const std::string& option, Result<T> read) {
-  if (T* value = read.if_ok()) return std::move(*value);
-  throw Stop{kUsage, option + ": " + read.message()};
+  return or_stop(std::move(read), option + ": ", kUsage);
 }
 
 // The parts of an --uplink.
@@ -95,8 +94,7 @@ void change_endpoints(const SiteOptions& options, std::vector<contract::DesiredL
     if (endpoint.interface_type != type)
       print_warning("uplink type " + sheets::shown(type) + " is stored as " + endpoint.interface_type);
     if (line.unnamed.size() < 3) continue;
-    if (const auto mixed = currency.check(line.unnamed[2]).failure())
-      throw Stop{kUsage, "--uplink cost: " + mixed->message};
+    or_stop(currency.check(line.unnamed[2]), "--uplink cost: ", kUsage);
     endpoint.cost_per_gb.emplace(typed_option("--uplink cost", typed::cost_in(line.unnamed[2])));
   }
 }
@@ -107,7 +105,7 @@ std::optional<std::vector<std::string>> changed_tags(const std::vector<std::stri
   std::vector<std::string> tags = options.tags ? typed::tags_in(*options.tags) : before;
   for (const std::string& tag : typed::tags_in(options.removed_tags)) std::erase(tags, tag);
   for (std::string& tag : typed::tags_in(options.added_tags)) {
-    if (std::ranges::count(tags, tag) == 0) tags.push_back(std::move(tag));
+    if (!std::ranges::contains(tags, tag)) tags.push_back(std::move(tag));
   }
   return tags;
 }

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/contract/sdwan/sites.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/client/verb.h"
@@ -48,9 +49,7 @@ void add_site_options(const Verb& verb, SiteOptions& options);
 [[nodiscard]] contract::SitesChange change_of_many(const SiteOptions& options);
 
 [[nodiscard]] std::string line_addresses(const auto& lines) {
-  std::string text;
-  for (const auto& line : lines) text += (text.empty() ? "" : ", ") + line.address;
-  return shown(text);
+  return shown(join(lines, ", ", [](const auto& line) { return line.address; }));
 }
 
 }  // namespace patronus::ctl

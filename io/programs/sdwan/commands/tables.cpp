@@ -110,10 +110,8 @@ Steps removals_in(const TableKind& kind, const contract::TableImport& preview) {
 
 int import_table(Cluster& cluster, const TableFileOptions& options) {
   auto request = to(options.kind.import_file).query("dry_run", options.dry_run ? "1" : "");
-  std::string columns;
-  for (const std::string& choice : options.columns) columns += (columns.empty() ? "" : "\n") + choice;
   request.query("sheet", options.sheet)
-      .query("columns", columns)
+      .query("columns", join(options.columns, "\n"))
       .query("default_port", options.default_port)
       .query("add", options.adds_lines ? "1" : "");
   request.body = or_stop(read_input(options.file, limits::kHttpFileBytesMax));
@@ -219,6 +217,12 @@ int print_items(const Cluster& cluster, const std::vector<TableItem>& items,
   return kOk;
 }
 
+void print_table_section(const std::vector<std::string>& names, const Table& rows) {
+  if (rows.empty()) return;
+  print_line("");
+  print_table(names, rows);
+}
+
 std::string decimal_of(std::optional<double> value) {
   if (!value) return "-";
   std::array<char, 32> text{};
@@ -229,9 +233,7 @@ std::string decimal_of(std::optional<double> value) {
 std::optional<double> number_argument(const std::string& option, const std::string& text,
                                       std::string_view unit, bool has_thousands, std::string_view none) {
   if (text == none) return std::nullopt;
-  const Result<double> read = sheets::NumberColumn(unit, has_thousands).read(text);
-  if (const double* number = read.if_ok()) return *number;
-  throw Stop{kUsage, option + ": " + read.message()};
+  return or_stop(sheets::NumberColumn(unit, has_thousands).read(text), option + ": ", kUsage);
 }
 
 int put_entity(Cluster& cluster, const TableKind& kind, Question write, std::optional<Index> replaced) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "io/base/json/writer.h"
 #include "io/base/random_word.h"
 #include "io/base/values/duration.h"
@@ -112,8 +113,9 @@ class Process final {
       for (const auto& [name, count] : counts_of(socket_.responder().counts())) out.field(name, count);
       out.finish();
     } else {
-      for (const auto& [name, count] : counts_of(socket_.responder().counts()))
-        text += (text.empty() ? "" : "  ") + std::string(name) + " " + std::to_string(count);
+      text = join(counts_of(socket_.responder().counts()), "  ", [](const auto& count) {
+        return std::string(count.first) + " " + std::to_string(count.second);
+      });
     }
     say(text);
   }

@@ -51,7 +51,7 @@ std::vector<ListedRoute> routes_in(const std::string& listing, bool is_v6) {
     const auto network = items.front() == "default" ? Network{.is_v6 = is_v6} : Network::parse(items.front());
     if (!is_next_hop && (!network || network->is_v6 != is_v6)) continue;
     const bool is_exposed =
-        std::ranges::count(items, "proto") > 0 && std::ranges::count(items, kOwnProtocol) == 0;
+        std::ranges::contains(items, "proto") && !std::ranges::contains(items, kOwnProtocol);
     ListedRoute route =
         is_next_hop ? above : ListedRoute{*network, {.is_block = is_block, .is_exposed = is_exposed}};
     for (size_t i = 1; i + 1 < items.size(); ++i) {

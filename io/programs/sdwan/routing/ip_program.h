@@ -27,6 +27,8 @@ struct NextHop {
   bool is_onlink = false;   // the gateway needn't be in a network of the device
   bool is_block = false;    // Linux refuses the packets as unreachable
   bool is_exposed = false;  // its protocol isn't kOwnProtocol, so systemd-networkd may delete it
+
+  [[nodiscard]] bool is_exception() const { return !is_block && device.empty() && gateway.empty(); }
 };
 
 struct ListedRoute {

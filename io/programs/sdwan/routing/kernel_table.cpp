@@ -95,9 +95,8 @@ void KernelTable::remove_others(const RouteBatch& batch, BatchResult& result) {
   std::vector<std::string> commands;
   // The map's order deletes a route before the exceptions inside it, so it never captures their traffic.
   std::erase_if(present_, [&](const auto& route) {
-    const bool is_address_exception = !route.second.is_block && route.second.device.empty() &&
-                                      route.second.gateway.empty() &&
-                                      route.first.length == route.first.full_length();
+    const bool is_address_exception =
+        route.second.is_exception() && route.first.length == route.first.full_length();
     if (desired.contains(route.first) || (batch.keeps_address_exceptions && is_address_exception))
       return false;
     commands.push_back("route delete " + route.first.text() + in_own_table() + " metric " +

@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "core/base/network.h"
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/services.h"
@@ -114,8 +115,8 @@ RoutingOptions checked(RoutingOptions options) {
 
 std::string describe(const RoutingOptions& options) {
   if (options.networks.empty()) return "routing is disabled; enable it with --route NETWORKS";
-  std::string text = options.dry_run ? "dry run of routes within " : "routes within ";
-  for (const std::string& network : options.networks) text += network + ", ";
+  std::string text =
+      (options.dry_run ? "dry run of routes within " : "routes within ") + join(options.networks) + ", ";
   if (options.wireguard) text += "over WireGuard, ";
   return text + (options.program.empty() ? "in table " + std::to_string(options.table_number)
                                          : "via " + options.program);

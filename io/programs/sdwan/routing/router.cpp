@@ -115,7 +115,7 @@ class Router::Threads {
 
   // Errors are ignored: an agent that doesn't route may lack ip, or the right to use it.
   void remove_unused_table() {
-    if (options_.dry_run || (options_.mode() == RoutingMode::kOn && options_.program.empty())) return;
+    if (options_.dry_run || options_.uses_kernel()) return;
     KernelTable table(options_, find_program("ip"), runner_until(worker_.is_stopping()));
     publish({{}, table.apply({.is_complete = true}).log});
   }
@@ -148,9 +148,8 @@ class Router::Threads {
                           std::to_string(lines - kLogLinesPerBatchMax) + " route log lines omitted");
     }
     worker_.publish([&](Shared& shared) {
-      std::move(progress.outcomes.begin(), progress.outcomes.end(),
-                std::back_inserter(shared.progress.outcomes));
-      std::move(progress.log.begin(), progress.log.end(), std::back_inserter(shared.progress.log));
+      std::ranges::move(progress.outcomes, std::back_inserter(shared.progress.outcomes));
+      std::ranges::move(progress.log, std::back_inserter(shared.progress.log));
       if (progress.underlay) shared.progress.underlay = std::move(progress.underlay);
     });
   }

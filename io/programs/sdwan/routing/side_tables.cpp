@@ -15,12 +15,6 @@ constexpr int64_t kHopMetric = kOwnMetric;
 constexpr int64_t kBlockMetric = 1'570;
 const NextHop kBlock{.is_block = true};
 
-std::string in_table(uint32_t table) {
-  return " table " + std::to_string(table) + " protocol " + std::string(kOwnProtocol);
-}
-
-bool is_exception(const NextHop& hop) { return !hop.is_block && hop.device.empty() && hop.gateway.empty(); }
-
 // Fills an uplink's table. It ends in a block, so a tunnel's packets leave through their own uplink or not at
 // all.
 void add_uplink(uint32_t table, const DesiredUplink& uplink, const MachineRoutes& machine,
@@ -154,7 +148,7 @@ Result<> SideTables::set_routes(const SideRoutes& desired, bool is_v6, bool keep
   for (const int turn : {0, 1, 2}) {
     if (turn == 2) essential = commands.size();
     for (const auto& [route, hop] : desired) {
-      if (route.network.is_v6 != is_v6 || turn != (is_exception(hop) ? 0 : hop.is_block ? 1 : 2)) continue;
+      if (route.network.is_v6 != is_v6 || turn != (hop.is_exception() ? 0 : hop.is_block ? 1 : 2)) continue;
       const auto known = present.find(route);
       if (known == present.end() || !is_same_hop(known->second, hop))
         commands.push_back("route replace " + route_arguments(route.network, hop) + ending(route) +
@@ -162,7 +156,7 @@ Result<> SideTables::set_routes(const SideRoutes& desired, bool is_v6, bool keep
     }
   }
   for (const auto& [route, hop] : present) {
-    if (!desired.contains(route) && !(keeps_exceptions && is_exception(hop)))
+    if (!desired.contains(route) && !(keeps_exceptions && hop.is_exception()))
       commands.push_back("route delete " + route.network.text() + ending(route));
   }
   std::string error;
@@ -195,7 +189,8 @@ Result<> SideTables::set_rules(const std::set<uint32_t>& tables, bool is_v6) {
   }
   std::vector<std::string> commands;
   for (const auto& [priority, table] : missing) {
-    std::string command = "rule add priority " + std::to_string(priority) + in_table(table);
+    std::string command = "rule add priority " + std::to_string(priority) + " table " +
+                          std::to_string(table) + " protocol " + std::string(kOwnProtocol);
     if (table == kLinuxMainTable) command += " suppress_prefixlength 0";
     if (is_own(table) && table != guard_table(options_)) command += " fwmark " + std::to_string(table);
     commands.push_back(std::move(command));

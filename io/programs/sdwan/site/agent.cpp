@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/process_state.h"
 #include "io/base/values/address.h"
 #include "io/base/version.h"
@@ -107,9 +108,8 @@ class SiteAgent {
   void poll() {
     contract::PlanRequest request = plan_.request();
     request.status = status_of(self_);
-    std::string problems;
-    for (const std::string& problem : state_.problems) problems += (problems.empty() ? "" : "; ") + problem;
-    request.status.problem = tls::printable(problems).substr(0, limits::kAgentMessageBytesMax);
+    request.status.problem =
+        tls::printable(join(state_.problems, "; ")).substr(0, limits::kAgentMessageBytesMax);
     if (plan_.site().takes_reach || !tunnel_key_.empty()) {
       request.reach = carriers_.reach(pairs_.answers_inside());
       request.reach->tunnel_key = tunnel_key_;
@@ -168,7 +168,7 @@ class SiteAgent {
   void note_problems() {
     std::vector<std::string> problems = pairs_.problems();
     for (const std::string& problem : problems) {
-      if (std::ranges::count(state_.problems, problem) == 0) log_line(problem);
+      if (!std::ranges::contains(state_.problems, problem)) log_line(problem);
     }
     for (const LineState& line : lines_.states()) {
       if (!line.is_open) problems.push_back("uplink " + line.address + " " + line.text);

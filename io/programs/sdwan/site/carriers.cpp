@@ -41,7 +41,7 @@ bool Carriers::refresh() {
     if (!line.interface.empty()) devices.push_back(line.interface);
   }
   for (const routing::TunnelState& tunnel : underlay_.tunnels) {
-    if (std::ranges::count(devices, tunnel.device) == 0) devices.push_back(tunnel.device);
+    if (!std::ranges::contains(devices, tunnel.device)) devices.push_back(tunnel.device);
   }
   const std::vector<Network> inside = machine_.inside;
   if (options_.uses_kernel()) machine_ = read_machine_state(planned_networks(plan_.site().networks), devices);
@@ -160,11 +160,10 @@ void Carriers::describe(routing::Wanted& desired) {
       // Tunnel packets use their own routing tables, so an address that a tunnel peer reports needs no
       // exception.
       if (!is_automatic(path.peer_line) || (!has_tunnel && !peer_ip(path).empty())) ips.insert(peer_ip(path));
-      if (line_number(path) >= site.lines.size() || path.peer_line_number >= limits::kSiteEndpointsMax)
-        continue;
+      const size_t line = line_number(path);
+      if (line >= site.lines.size() || path.peer_line_number >= limits::kSiteEndpointsMax) continue;
       for (const Network& address : inside_of(pair))
-        desired.probe_routes.push_back(
-            {line_number(path), path.peer_line_number, address, in_use(pair, path)});
+        desired.probe_routes.push_back({line, path.peer_line_number, address, in_use(pair, path)});
     }
   }
   desired.has_unresolved_peer = ips.erase("") > 0;

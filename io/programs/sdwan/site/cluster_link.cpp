@@ -187,8 +187,9 @@ std::string ClusterLink::way_text() {
 // megabytes a month.
 void ClusterLink::leave_metered_way() {
   if (!working_ || reach_.unmetered.empty()) return;
-  if (std::ranges::count(reach_.unmetered, working_->attempt.way) > 0) leave_at_ = {};
-  if (std::ranges::count(reach_.unmetered, working_->attempt.way) > 0 || LinkClock::now() < leave_at_) return;
+  const bool is_unmetered = std::ranges::contains(reach_.unmetered, working_->attempt.way);
+  if (is_unmetered) leave_at_ = {};
+  if (is_unmetered || LinkClock::now() < leave_at_) return;
   leave_at_ = LinkClock::now() + kLeaveMeteredPause;
   chooser_.take(reach_.unmetered.front());
   working_.reset();

@@ -14,8 +14,7 @@ void Lines::follow(const contract::PlannedSite& site) {
   const bool has_new_key = std::exchange(key_, site.probe_key) != site.probe_key;
   if (has_new_key && !lines_.empty()) log_line("received a new probe key for the site");
   std::erase_if(lines_, [&](const auto& line) {
-    if (std::ranges::find(site.lines, line.first, &contract::PlannedLine::address) != site.lines.end())
-      return false;
+    if (std::ranges::contains(site.lines, line.first, &contract::PlannedLine::address)) return false;
     log_line("uplink " + line.first + " was removed from the site");
     return true;
   });

@@ -102,8 +102,7 @@ void Liveness::take_selection(Pair& pair, Instant now) const {
 // Returns the uplink's position in lines_, and adds it if it is new. Entries are never removed, since a site
 // has few uplinks.
 size_t Liveness::line_of(const std::string& name) {
-  const auto at =
-      std::find_if(lines_.begin(), lines_.end(), [&](const auto& line) { return line.first == name; });
+  const auto at = std::ranges::find(lines_, name, &std::pair<std::string, Silence>::first);
   if (at != lines_.end()) return static_cast<size_t>(at - lines_.begin());
   lines_.emplace_back(name, Silence{});
   return lines_.size() - 1;

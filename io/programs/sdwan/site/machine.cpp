@@ -50,7 +50,7 @@ MachineState read_machine_state(const std::vector<Network>& own_networks,
       machine.inside.push_back(address);
   }
   for (const Network& network : own_networks) {
-    if (std::ranges::count(machine.inside, network) > 0) continue;
+    if (std::ranges::contains(machine.inside, network)) continue;
     if (!network.is_v6 && kernel_setting("ipv4/ip_forward") == 0)
       machine.forwarding[0] = "IP forwarding is disabled; set net.ipv4.ip_forward=1";
     if (network.is_v6 && kernel_setting("ipv6/conf/all/forwarding") == 0)

@@ -25,8 +25,8 @@ constexpr size_t kPairStatesMax = 256;
 
 std::optional<bool> believed_state(const contract::PlannedPair& pair, const std::string& path) {
   if (!pair.verdicts) return std::nullopt;
-  if (std::ranges::count(pair.verdicts->up, path) > 0) return true;
-  return std::ranges::count(pair.verdicts->down, path) > 0 ? std::optional(false) : std::nullopt;
+  if (std::ranges::contains(pair.verdicts->up, path)) return true;
+  return std::ranges::contains(pair.verdicts->down, path) ? std::optional(false) : std::nullopt;
 }
 
 }  // namespace

@@ -51,9 +51,8 @@ Result<Placement> place_line(const contract::PlannedLine& line, const std::strin
   const Address any{ip.contains(':') ? "::" : "0.0.0.0", own.port};
   const std::optional<Network> gateway = Network::parse(line.gateway);
   if (!line.interface.empty()) {
-    const bool is_ready =
-        std::ranges::any_of(here, [&](const auto& interface) { return interface.name == line.interface; });
-    if (!is_ready) return Error::invalid("interface " + line.interface + " is missing or has no address");
+    if (!std::ranges::contains(here, line.interface, &Interface::name))
+      return Error::invalid("interface " + line.interface + " is missing or has no address");
     return behind_nat(any, line.interface, here);
   }
   if (const Interface* beside = gateway ? interface_beside(here, *gateway) : nullptr)

@@ -6,7 +6,9 @@
 #include <vector>
 
 #include "io/contract/codec.h"
+#include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/sdwan/commands/tables.h"
 
 namespace patronus::ctl::agent {
 namespace {
@@ -27,14 +29,6 @@ struct SiteStatus {
   ROW("pair_count", state.pair_count);
 };
 
-std::string or_dash(const std::string& text) { return text.empty() ? "-" : text; }
-
-void print_section(const std::vector<std::string>& names, const Table& rows) {
-  if (rows.empty()) return;
-  print_line("");
-  print_table(names, rows);
-}
-
 void print_site_status(const SiteStatus& status) {
   const RunState& state = status.state;
   Rows head{{"site", status.name},
@@ -51,22 +45,19 @@ void print_site_status(const SiteStatus& status) {
                      !line.works   ? "-"
                      : *line.works ? "up"
                                    : "down",
-                     or_dash(line.gateway), line.text});
-  print_section({"UPLINK", "STATE", "GATEWAY", "DETAILS"}, lines);
+                     shown(line.gateway), line.text});
+  print_table_section({"UPLINK", "STATE", "GATEWAY", "DETAILS"}, lines);
   Table tunnels;
   for (const routing::TunnelState& tunnel : state.tunnels)
     tunnels.push_back(
-        {tunnel.device, tunnel.peer, or_dash(tunnel.endpoint), tunnel.has_handshake ? "yes" : "never"});
-  print_section({"TUNNEL", "PEER", "ENDPOINT", "HANDSHAKE"}, tunnels);
+        {tunnel.device, tunnel.peer, shown(tunnel.endpoint), tunnel.has_handshake ? "yes" : "never"});
+  print_table_section({"TUNNEL", "PEER", "ENDPOINT", "HANDSHAKE"}, tunnels);
   Table pairs;
-  for (const PairState& pair : state.pairs) {
-    std::string networks;
-    for (const std::string& network : pair.networks) networks += (networks.empty() ? "" : ", ") + network;
+  for (const PairState& pair : state.pairs)
     pairs.push_back(
-        {pair.policy, pair.peer, or_dash(networks), or_dash(pair.path), pair.state, or_dash(pair.reason)});
-  }
+        {pair.policy, pair.peer, shown(pair.networks), shown(pair.path), pair.state, shown(pair.reason)});
   std::ranges::sort(pairs);
-  print_section({"POLICY", "PEER", "NETWORKS", "PATH", "STATE", "REASON"}, pairs);
+  print_table_section({"POLICY", "PEER", "NETWORKS", "PATH", "STATE", "REASON"}, pairs);
   if (state.pair_count > pairs.size())
     print_line("and " + std::to_string(state.pair_count - pairs.size()) + " more pairs");
 }

@@ -74,10 +74,6 @@ std::vector<Network> planned_networks(const std::vector<std::string>& texts) {
   return networks;
 }
 
-bool takes_tunnels(const contract::PlannedPair& pair) {
-  return !pair.peer_agent || !pair.peer_agent->tunnel_key.empty();
-}
-
 TunnelPlan plan_tunnels(const contract::PlanCopy& plan) {
   TunnelPlan tunnels;
   std::map<std::string, const contract::PlannedPair*> owners;  // by key
@@ -88,7 +84,8 @@ TunnelPlan plan_tunnels(const contract::PlanCopy& plan) {
   }
   std::vector<PeerNetwork> all;
   for (const auto& [id, pair] : plan.pairs()) {
-    if (!takes_tunnels(pair)) continue;
+    // A peer without any agent gets a tunnel with no far end, so that its networks stay blocked.
+    if (pair.peer_agent && pair.peer_agent->tunnel_key.empty()) continue;
     TunnelPlan::Peer& peer = tunnels.peers[pair.peer];
     const auto owner = pair.peer_agent ? owners.find(pair.peer_agent->tunnel_key) : owners.end();
     if (owner == owners.end()) {
@@ -97,7 +94,7 @@ TunnelPlan plan_tunnels(const contract::PlanCopy& plan) {
       peer.obstacle = pair.peer_name + " has the same WireGuard key as " + owner->second->peer_name;
     }
     for (const Network& network : planned_networks(pair.networks)) {
-      if (std::ranges::count(peer.networks, network) == 0) peer.networks.push_back(network);
+      if (!std::ranges::contains(peer.networks, network)) peer.networks.push_back(network);
       all.push_back({network, &pair});
     }
     std::ranges::sort(peer.networks);

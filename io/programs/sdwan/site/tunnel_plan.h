@@ -25,10 +25,6 @@ inline constexpr uint16_t kFirstTunnelPort = 7710;
 [[nodiscard]] Network tunnel_address(std::string_view site);
 [[nodiscard]] std::vector<Network> planned_networks(const std::vector<std::string>& texts);
 
-// True unless the peer's agent has joined without WireGuard. A peer without any agent gets a tunnel with no
-// far end, so that its networks stay blocked.
-[[nodiscard]] bool takes_tunnels(const contract::PlannedPair& pair);
-
 struct TunnelPlan {
   struct Peer {
     size_t slot = 0;

@@ -171,8 +171,7 @@ class AlarmSearch {
           "check the site's power, router and probe responder. For planned work, schedule a maintenance "
           "window for the site";
     } else if (alarm.code == "line_down") {
-      alarm.text = "the " + alarm.line->interface_type + " uplink of " + site + " (" + alarm.line->address +
-                   ") is down" + effect;
+      alarm.text = describe_uplink(*alarm.site, alarm.line->address) + " is down" + effect;
       alarm.remedy = "the site is reachable over another uplink, so check this uplink's modem and provider";
     } else if (alarm.code == "sites_never_seen") {
       alarm.text = (never_seen_ == 1 ? site + " has" : std::to_string(never_seen_) + " sites have") +

@@ -11,17 +11,14 @@
 #include "io/services/sdwan/probes/engine.h"
 #include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/probes/metering.h"
+#include "io/services/sdwan/probes/site_health.h"
 
 namespace patronus::sdwan {
 namespace {
 
 size_t reachable_lines_of(const Tables& tables, const std::string& site_id) {
   const Site* site = tables.site(site_id);
-  if (site == nullptr) return 0;
-  return static_cast<size_t>(std::ranges::count_if(site->fields.endpoints, [&](const SiteEndpoint& line) {
-    const EndpointState* state = tables.endpoint(site_id, line.address);
-    return state != nullptr && state->reachable;
-  }));
+  return site == nullptr ? 0 : health_of(tables, *site).reachable;
 }
 
 // Counts the unmetered paths that are up between the same two sites as `path`.

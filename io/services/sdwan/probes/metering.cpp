@@ -9,6 +9,7 @@
 #include "core/state/sdwan/site_agents.h"
 #include "io/base/text.h"
 #include "io/services/sdwan/probes/probe.h"
+#include "io/services/sdwan/probes/reasons.h"
 
 namespace patronus::sdwan {
 namespace {
@@ -27,8 +28,7 @@ bool creates_tunnels(const Tables& tables, const Site& site) {
 }
 
 bool is_metered_line(const Site& site, const std::string& address) {
-  return is_metered(
-      std::ranges::find(site.fields.endpoints, address, &SiteEndpoint::address)->interface_type);
+  return is_metered(uplink_type(site, address));
 }
 
 class ProbeBytes {
@@ -121,7 +121,7 @@ std::vector<std::string> words_of_uplink_type(std::string_view interface_type) {
 }  // namespace
 
 bool is_private_uplink(std::string_view interface_type) {
-  return std::ranges::count(words_of_uplink_type(interface_type), "private") > 0;
+  return std::ranges::contains(words_of_uplink_type(interface_type), "private");
 }
 
 bool is_metered(std::string_view interface_type) {

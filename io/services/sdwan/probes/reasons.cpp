@@ -49,9 +49,7 @@ std::string limits_reason(const PolicyFields& policy, const PathVerdict& path, b
 std::string line_reason(const Tables& tables, const std::string& site_id, const std::string& address) {
   const EndpointState* state = tables.endpoint(site_id, address);
   if (state == nullptr || state->reachable) return "";
-  const SiteContent& site = tables.site(site_id)->fields;
-  const auto line = std::ranges::find(site.endpoints, address, &SiteEndpoint::address);
-  return "the " + line->interface_type + " uplink of site \"" + site.name + "\" (" + address + ")" +
+  return describe_uplink(*tables.site(site_id), address) +
          (state->seen_wall_ms == 0 ? " has never responded" : " is down");
 }
 
@@ -112,6 +110,23 @@ std::string record_text(const AppliedRoute& applied, bool is_selected) {
 
 }  // namespace
 
+const std::string& uplink_type(const Site& site, const std::string& address) {
+  return std::ranges::find(site.fields.endpoints, address, &SiteEndpoint::address)->interface_type;
+}
+
+std::string describe_uplink(const Site& site, const std::string& address) {
+  return "the " + uplink_type(site, address) + " uplink of site \"" + site.fields.name + "\" (" + address +
+         ")";
+}
+
+bool are_all_uplinks_down(const Tables& tables, const Site& site) {
+  const auto is_down = [&](const SiteEndpoint& line) {
+    const EndpointState* state = tables.endpoint(site.id, line.address);
+    return state != nullptr && !state->reachable;
+  };
+  return !site.fields.endpoints.empty() && std::ranges::all_of(site.fields.endpoints, is_down);
+}
+
 std::string status_reason(const Tables& tables, const PathVerdict& path) {
   if (path.status == PathStatus::kUp) return "";
   if (path.status == PathStatus::kDown) return down_reason(tables, path.key);
@@ -139,12 +154,8 @@ std::string_view compliance_text(Compliance compliance) {
 std::string no_path_reason(const Tables& tables, const PolicyPair& pair) {
   if (!pair.policy->fields.enabled) return "the policy is disabled";
   for (const Site* site : {pair.source, pair.destination}) {
-    const auto is_down = [&](const SiteEndpoint& line) {
-      const EndpointState* state = tables.endpoint(site->id, line.address);
-      return state != nullptr && !state->reachable;
-    };
     if (site->fields.endpoints.empty()) return "site \"" + site->fields.name + "\" has no uplinks";
-    if (std::ranges::all_of(site->fields.endpoints, is_down))
+    if (are_all_uplinks_down(tables, *site))
       return "all uplinks of site \"" + site->fields.name + "\" are unreachable";
   }
   const PathScan scan = scan_paths(tables, pair);
@@ -175,10 +186,8 @@ std::optional<EndpointKey> line_losing_without_cost(const Tables& tables, const 
 std::string missing_cost_text(const Tables& tables, const PolicyPair& pair) {
   const std::optional<EndpointKey> uplink = line_losing_without_cost(tables, pair);
   if (!uplink) return "";
-  const SiteContent& site = tables.site(uplink->first)->fields;
-  return "the " + std::ranges::find(site.endpoints, uplink->second, &SiteEndpoint::address)->interface_type +
-         " uplink of site \"" + site.name + "\" (" + uplink->second +
-         ") has no cost configured, so it is treated as the most expensive";
+  return describe_uplink(*tables.site(uplink->first), uplink->second) +
+         " has no cost configured, so it is treated as the most expensive";
 }
 
 PairReasons::PairReasons(const Tables& tables, const PolicyPair& pair, int64_t now_lease_ms)

@@ -13,6 +13,13 @@
 
 namespace patronus::sdwan {
 
+// Both need the address of one of the site's uplinks. describe_uplink() returns text for a message, such as:
+// the lte uplink of site "Bern" (192.0.2.1:7700).
+[[nodiscard]] const std::string& uplink_type(const Site& site, const std::string& address);
+[[nodiscard]] std::string describe_uplink(const Site& site, const std::string& address);
+// Returns false if the site has no uplinks, or one of them has not been probed yet.
+[[nodiscard]] bool are_all_uplinks_down(const Tables& tables, const Site& site);
+
 // Says why the path is degraded or down. Empty for a path that is up.
 [[nodiscard]] std::string status_reason(const Tables& tables, const PathVerdict& path);
 

@@ -16,15 +16,6 @@
 namespace patronus::sdwan {
 namespace {
 
-// True if all uplinks of the site are down. Such a site already has the alarm site_down or sites_never_seen.
-bool is_unreachable(const Tables& tables, const Site& site) {
-  return !site.fields.endpoints.empty() &&
-         std::ranges::all_of(site.fields.endpoints, [&](const SiteEndpoint& line) {
-           const EndpointState* state = tables.endpoint(site.id, line.address);
-           return state != nullptr && !state->reachable;
-         });
-}
-
 // Replaces a large number of alarms with one. They probably share a cause, such as the hub's uplink or the
 // connection to the cluster.
 void merge_if_many(std::vector<Alarm>& alarms, const char* what, const char* remedy) {
@@ -114,7 +105,8 @@ std::vector<Alarm> routing_alarms(const Tables& tables, const Stamp& now, std::s
     const Site* site = tables.site(id);
     if (site == nullptr || is_in_maintenance(site->fields.details, now.wall_ms)) continue;
     if (is_silent) {
-      if (!is_unreachable(tables, *site)) silent.push_back(one_silent(*site, agent));
+      // A site that is down already has the alarm site_down or sites_never_seen.
+      if (!are_all_uplinks_down(tables, *site)) silent.push_back(one_silent(*site, agent));
     } else if (std::optional<Alarm> alarm = differing_routes(tables, *site, now)) {
       all.push_back(std::move(*alarm));
     }
