@@ -161,8 +161,8 @@ void take_email(json::Fields& in, const Accounts& accounts, std::string& email) 
   if (in.is_wrong("email")) return;
   email = email_to_store(accounts, email);
   const size_t at = email.find('@');
-  const bool printable = std::none_of(
-      email.begin(), email.end(), [](char c) { return static_cast<unsigned char>(c) <= 0x20 || c == 0x7f; });
+  const bool printable =
+      std::ranges::none_of(email, [](char c) { return static_cast<unsigned char>(c) <= 0x20 || c == 0x7f; });
   if (at == std::string::npos || at == 0 || at + 1 == email.size() ||
       email.find('@', at + 1) != std::string::npos || !printable ||
       without_stray_spaces(email).find("\u00A0") != std::string::npos ||
@@ -251,9 +251,7 @@ Step verify_password(AccountService& node, std::string&& password, const User* u
                      const auth::Client& client, std::function<Step(bool matches, Now)>&& then) {
   const std::vector<Session> sessions =
       user == nullptr ? std::vector<Session>() : node.state.accounts().sessions_of(user->id);
-  const bool is_known = std::any_of(sessions.begin(), sessions.end(), [&](const Session& session) {
-    return session.address == client.address;
-  });
+  const bool is_known = std::ranges::contains(sessions, client.address, &Session::address);
   return HashPassword{
       {0, auth::PasswordTask::kVerify, std::move(password), user == nullptr ? std::string() : user->password,
        client.limit_key, is_known ? std::string() : guess.email},

@@ -18,6 +18,8 @@
 #include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/services/accounts/new_sessions.h"
 #include "io/services/accounts/service.h"
+#include "io/services/handler_helpers.h"
+#include "io/services/stored_records.h"
 
 namespace patronus::api {
 namespace {
@@ -47,8 +49,7 @@ std::string code_of_device(std::string_view secret) {
 }
 
 std::optional<DeviceLogin> device_login(const AccountService& node, const std::string& code, Now now) {
-  const std::optional<KeyView> stored = node.state.get(kDeviceCodes, code);
-  std::optional<DeviceLogin> login = stored ? deserialized<DeviceLogin>(stored->value) : std::nullopt;
+  auto login = stored_record<DeviceLogin>(node.state, kDeviceCodes, code);
   if (login && login->challenge.expires_lease_ms <= node.cluster_stamp(now).lease_ms) login.reset();
   return login;
 }
@@ -57,9 +58,7 @@ std::optional<DeviceLogin> device_login(const AccountService& node, const std::s
 ClientWrite write_of_device(const std::string& code, const DeviceLogin& login, Index expected) {
   BatchOp op = settings_batch(kDeviceCodes, code, serialized(login), expected);
   op.then.front().ttl_ms = in_ms(limits::kDeviceCodeLife);
-  ClientWrite write;
-  write.op = std::move(op);
-  return write;
+  return write_by_node(std::move(op));
 }
 
 Step begin_device_login(AccountService& node, Call& call, Now now) {

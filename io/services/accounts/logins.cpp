@@ -152,9 +152,8 @@ std::vector<auth::RefreshToken> refresh_tokens_of(const http::Request& request, 
     if (header.name != "cookie") continue;
     for (const std::string_view value : auth::cookie_values(header.value, "patronus_refresh")) {
       std::optional<auth::RefreshToken> token = auth::read_refresh_token(value, crypto);
-      if (!token || (own && std::find(own->begin(), own->end(), token->sid) == own->end())) continue;
-      const auto same = std::find_if(tokens.begin(), tokens.end(),
-                                     [&](const auth::RefreshToken& one) { return one.sid == token->sid; });
+      if (!token || (own && !std::ranges::contains(*own, token->sid))) continue;
+      const auto same = std::ranges::find(tokens, token->sid, &auth::RefreshToken::sid);
       if (same == tokens.end()) {
         tokens.push_back(std::move(*token));
       } else {
@@ -167,9 +166,7 @@ std::vector<auth::RefreshToken> refresh_tokens_of(const http::Request& request, 
     if (!session) return 1;  // it has ended, or this node doesn't know it yet
     return token.generation >= session->generation ? 0 : 2;
   };
-  std::stable_sort(
-      tokens.begin(), tokens.end(),
-      [&](const auth::RefreshToken& a, const auth::RefreshToken& b) { return rank(a) < rank(b); });
+  std::ranges::stable_sort(tokens, {}, rank);
   if (tokens.size() > limits::kRefreshCookiesMax) tokens.resize(limits::kRefreshCookiesMax);
   return tokens;
 }

@@ -15,16 +15,10 @@
 #include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/services/accounts/accounts.h"
 #include "io/services/accounts/service.h"
+#include "io/services/handler_helpers.h"
 
 namespace patronus::api {
 namespace {
-
-// The credentials after this word in Authorization.
-std::optional<std::string> credentials(const http::Request& request, std::string_view scheme) {
-  const std::string* header = request.header("authorization");
-  const auto given = header == nullptr ? std::nullopt : auth::credentials_of(*header, scheme);
-  return given ? std::optional<std::string>(*given) : std::nullopt;
-}
 
 // Refuses a wrong token that was derived from the cluster secret. `what` names it in the log. Wrong tokens
 // are limited like wrong passwords; a right one is never held up, since nobody can guess it.
@@ -47,7 +41,7 @@ Step init_admin(AccountService& node, Call& call, Now now) {
   };
   if (auto problem = read_into(body, call, check)) return std::move(*problem);
   if (node.state.accounts().user_count() > 0) return account_problem(refused(Outcome::kInitDone));
-  const std::optional<std::string> token = credentials(call.request, "setup");
+  const auto token = authorization_of(call.request, "setup");
   if (!token || !node.logins.is_setup_token(*token)) {
     return refuse_token(node, call, body.email, "setup token",
                         "a setup token is required (nodes print it until the first user is created): "
@@ -80,7 +74,7 @@ Step recover_user(AccountService& node, Call& call, Now now) {
                "is required: specify both password and mod_revision, or neither", json::FieldFault::kMissing);
   };
   if (auto problem = read_into(wanted, call, check)) return std::move(*problem);
-  const std::optional<std::string> token = credentials(call.request, "recovery");
+  const auto token = authorization_of(call.request, "recovery");
   const std::string cluster = node.gateway.cluster_id().hex();
   const bool is_right = token && auth::is_authentic(*token, node.crypto, [&](auth::Crypto& one) {
                           return auth::user_recovery_token(cluster, call.request.body, one);

@@ -45,7 +45,7 @@ Judged judge_passkey(AccountService& node, const User* user, const contract::Pas
     return Error::denied("without a PIN or fingerprint, this passkey also requires your password");
   if (user->disabled || !has_password(*user))
     return Error::denied("this account is disabled or has been reset");
-  if (is_alone && std::ranges::count(user->access.credentials.doubted_passkeys, use.id) > 0)
+  if (is_alone && std::ranges::contains(user->access.credentials.doubted_passkeys, use.id))
     return Error::denied("your password was reset, so log in with the new password and this passkey once");
   return LoginProof{LoginProof::Kind::kPasskey, use.id, ceremony.uses, std::move(*challenge)};
 }
@@ -54,7 +54,7 @@ Judged judge_code(AccountService& node, const User& user, const std::string& cod
   const Factors& factors = user.login.factors;
   if (code.size() != kTotpDigits) {
     std::string hash = auth::recovery_code_hash(user.id, code);
-    if (std::ranges::count(factors.recovery_codes, hash) > 0)
+    if (std::ranges::contains(factors.recovery_codes, hash))
       return LoginProof{LoginProof::Kind::kRecoveryCode, std::move(hash)};
     return Error::denied("expected a six-digit authenticator code or an unused recovery code");
   }

@@ -21,7 +21,7 @@ using contract::ProviderCheck;
 using ProviderChecks = std::vector<ProviderCheck>;
 
 http::Response checks_response(const AccountService& node, const ProviderChecks& checks) {
-  const bool is_ok = std::ranges::count(checks, "failed", &ProviderCheck::result) == 0;
+  const bool is_ok = !std::ranges::contains(checks, "failed", &ProviderCheck::result);
   return respond_with(contract::SsoTest{.node = node.self, .ok = is_ok, .checks = checks});
 }
 

@@ -16,6 +16,7 @@
 #include "io/services/accounts/new_sessions.h"
 #include "io/services/accounts/provider.h"
 #include "io/services/accounts/service.h"
+#include "io/services/handler_helpers.h"
 
 namespace patronus::api {
 namespace {
@@ -68,12 +69,12 @@ ProviderLogout logout_of(const ProviderCall& call, std::string_view token, oidc:
 // Records the logout token as used. Call it only after all sessions have ended, so that the provider can
 // retry a failed request.
 Step remember_logout(const ProviderLogout& logout) {
-  ClientWrite write;
-  write.op = BatchOp{std::string(kUsedCodes),
-                     {},
-                     {{StepKind::kPut, logout.key, Blob(), "", logout.remembered_ms}},
-                     std::nullopt};
-  return Write{std::move(write), [](const WriteResult&, Now) -> Step { return json_response(200, "{}"); }};
+  BatchOp op{std::string(kUsedCodes),
+             {},
+             {{StepKind::kPut, logout.key, Blob(), "", logout.remembered_ms}},
+             std::nullopt};
+  return Write{write_by_node(std::move(op)),
+               [](const WriteResult&, Now) -> Step { return json_response(200, "{}"); }};
 }
 
 // Searches again after each write, because a session may have confirmed a device login in the meantime.

@@ -6,6 +6,7 @@
 
 #include "core/base/archive.h"
 #include "io/node/operations/rewrap.h"
+#include "io/services/stored_records.h"
 
 namespace patronus::api {
 
@@ -15,8 +16,7 @@ inline constexpr std::string_view kClientSecretPlace = "sso-client-secret";
 // needed.
 [[nodiscard]] inline std::optional<BatchOp> rewrapped_client_secret(const StateView& store,
                                                                     auth::ClusterSecrets& secrets) {
-  const std::optional<KeyView> stored = store.get(kConfigNamespace, kProviderKey);
-  std::optional<ProviderRecord> record = stored ? deserialized<ProviderRecord>(stored->value) : std::nullopt;
+  auto record = stored_record<ProviderRecord>(store, kConfigNamespace, kProviderKey);
   if (!record || !rewrap(record->wrapped_secret, kClientSecretPlace, secrets)) return std::nullopt;
   record->change = kRewrapChange;
   return replacement_of(store, kConfigNamespace, kProviderKey, serialized(*record));

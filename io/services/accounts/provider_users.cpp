@@ -14,6 +14,7 @@
 #include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/protocols/oidc/admission.h"
 #include "io/services/accounts/service.h"
+#include "io/services/handler_helpers.h"
 
 namespace patronus::api {
 namespace {
@@ -61,18 +62,16 @@ Step join_groups(AccountService& node, Arrival arrival) {
   const User* user = node.state.accounts().user(arrival.user_id);
   if (user == nullptr) return no_such_user();
   if (std::optional<BatchOp> change = next_group_change(node.state, arrival)) {
-    ClientWrite write;
-    write.op = std::move(*change);
-    return Write{std::move(write), [&node, arrival](const WriteResult& result, Now) mutable -> Step {
-                   // Concurrent logins may write the same group.
-                   const bool is_conflict = result.outcome == Outcome::kCompareFailed;
-                   if (is_conflict && ++arrival.conflicts == kGroupConflictsMax)
-                     return Problem::conflict(
-                         "changed_meanwhile",
-                         "too many users are joining a group at the same time; log in again");
-                   if (!is_conflict && result.outcome != Outcome::kOk) return write_problem(result);
-                   return join_groups(node, std::move(arrival));
-                 }};
+    return Write{
+        write_by_node(std::move(*change)), [&node, arrival](const WriteResult& result, Now) mutable -> Step {
+          // Concurrent logins may write the same group.
+          const bool is_conflict = result.outcome == Outcome::kCompareFailed;
+          if (is_conflict && ++arrival.conflicts == kGroupConflictsMax)
+            return Problem::conflict("changed_meanwhile",
+                                     "too many users are joining a group at the same time; log in again");
+          if (!is_conflict && result.outcome != Outcome::kOk) return write_problem(result);
+          return join_groups(node, std::move(arrival));
+        }};
   }
   OpenSessionOp op =
       session_for(node, arrival.visitor, *user, {LoginProof::Kind::kProvider, "", 0, arrival.challenge});

@@ -6,6 +6,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
+#include "core/base/text.h"
 #include "io/base/time_text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/address.h"
@@ -147,8 +148,7 @@ Step confirm_token(AccountService&, Call& call, Now) {
 Step add_certificate(AccountService& node, Call& call, Now) {
   contract::TokenCertificate body;
   const auto check = [&](json::Fields& in) {
-    if (body.key.find_first_not_of("0123456789abcdef") != std::string::npos)
-      in.error("key", "must be lower-case hexadecimal");
+    if (!is_lower_hex(body.key)) in.error("key", "must be lower-case hexadecimal");
   };
   if (auto problem = read_into(body, call, check)) return std::move(*problem);
   const StateView& store = node.state;
@@ -156,7 +156,7 @@ Step add_certificate(AccountService& node, Call& call, Now) {
   const ApiToken* present = store.api_token(id);
   if (present == nullptr) return no_such_token();
   ApiToken token = *present;
-  if (std::ranges::find(token.keys, body.key) != token.keys.end()) return no_content();
+  if (std::ranges::contains(token.keys, body.key)) return no_content();
   if (token.keys.size() == limits::kApiTokenKeysMax) {
     return Problem::conflict(
         "too_many_certificates",

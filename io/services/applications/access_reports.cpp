@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "core/base/work.h"
 #include "io/contract/applications/rule_text.h"
 #include "io/node/operations/parameters.h"
@@ -109,17 +110,11 @@ class AccessScan {
     item.resource_kind = "namespace";
     item.resources = {ns};
     item.access = action == Action::kWrite ? "write" : "read";
-    item.through = joined_reasons(reasons);
+    item.through = patronus::join(reasons);
     add(std::move(item));
   }
 
  private:
-  static std::string joined_reasons(const std::vector<std::string>& reasons) {
-    std::string text;
-    for (const std::string& reason : reasons) text.append(text.empty() ? "" : ", ").append(reason);
-    return text;
-  }
-
   static int64_t last_use(const User& user, const std::string& name, const Application& application) {
     const auto use = std::ranges::find(user.access.uses, name, &ApplicationUse::application);
     return use != user.access.uses.end() && use->wall_ms >= application.created_wall_ms ? use->wall_ms : 0;
@@ -145,7 +140,7 @@ class AccessScan {
     }
     if (reasons.empty())
       reasons.emplace_back(who.token != nullptr && who.token->hosts ? "token's host list" : "any account");
-    add(path_item(model, host, rule, joined_reasons(reasons)));
+    add(path_item(model, host, rule, patronus::join(reasons)));
   }
 
   const StateView& store_;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "core/state/rights/exemptions.h"
 #include "io/base/percent.h"
 #include "io/base/values/address.h"
@@ -48,14 +49,7 @@ bool pretends_identity(const http::Header& header) {
   constexpr std::string_view kPrefix = "remote";
   const std::string_view name = header.name;
   return name.starts_with(kPrefix) && name.size() > kPrefix.size() &&
-         !http::is_alphanumeric(name[kPrefix.size()]) &&
-         std::find(kIdentity.begin(), kIdentity.end(), name) == kIdentity.end();
-}
-
-std::string list_text(const auto& items, std::string_view separator) {
-  std::string text;
-  for (const auto& item : items) text.append(text.empty() ? "" : separator).append(item);
-  return text;
+         !http::is_alphanumeric(name[kPrefix.size()]) && !std::ranges::contains(kIdentity, name);
 }
 
 bool has_identity_header(const http::Request& request) {
@@ -118,7 +112,7 @@ http::Response admission(const StateView& store, const http::Request& request, c
       add_header("Remote-Username", user->access.username);
       add_header("Remote-Email", user->email);
       add_header("Remote-Name", user->name);
-      add_header("Remote-Groups", list_text(store.registry().groups_of(user->id), ","));
+      add_header("Remote-Groups", patronus::join(store.registry().groups_of(user->id), ","));
     }
   }
   add_header("X-Patronus-Pass", pass_of(caller));
@@ -339,7 +333,7 @@ Step check(View& node, Call& call, Now now) {
   if (caller == nullptr && has_identity_header(request)) return forged();
   http::Response response = admission(node.state, request, caller);
   if (sends_upstreams && stored != nullptr)
-    response.headers.push_back({"X-Patronus-Upstreams", list_text(stored->upstreams, ",")});
+    response.headers.push_back({"X-Patronus-Upstreams", patronus::join(stored->upstreams, ",")});
   if (std::optional<UseApplicationOp> use =
           caller != nullptr ? due_use(node, *caller, visit, now) : std::nullopt)
     return Reply{std::move(response), AccountOp{std::move(*use)}};

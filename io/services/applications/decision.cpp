@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "core/state/rights/exemptions.h"
 #include "io/contract/accounts/group_name.h"
 #include "io/node/operations/access.h"
@@ -15,23 +16,18 @@ namespace {
 
 using RuleSpan = std::span<const LoginRule* const>;
 
-std::string alternatives_text(const std::vector<std::string>& items) {
-  std::string text;
-  for (const std::string& item : items) text.append(text.empty() ? "" : " or ").append(item);
-  return text;
-}
-
 // The message doesn't list the allowed networks, because the client may be anonymous.
 Problem unmet_condition(RuleSpan rules, const RequestFacts& facts) {
   std::vector<std::string> methods;
   for (const LoginRule* rule : rules) {
     if (!is_from_its_networks(*rule, facts)) continue;
     for (const std::string& method : rule->conditions.methods) {
-      if (std::ranges::count(methods, method) == 0) methods.push_back(method);
+      if (!std::ranges::contains(methods, method)) methods.push_back(method);
     }
   }
   if (!methods.empty())
-    return Problem::forbidden("method_not_permitted", "this path only allows " + alternatives_text(methods));
+    return Problem::forbidden("method_not_permitted",
+                              "this path only allows " + patronus::join(methods, " or "));
   return Problem::forbidden(
       "network_not_permitted",
       facts.client ? "this path is not accessible from your IP address, " + facts.client->address_text()
@@ -67,8 +63,8 @@ std::optional<Problem> rule_problem(const StateView& store, const LoginRule& rul
   if (rule.groups.size() == 1 && rule.groups.front() == kDeletedGroup)
     return Problem::forbidden("forbidden", "access is restricted to a group that has been deleted");
   if (!is_admitted(store, rule, caller.user, caller.role))
-    return Problem::forbidden("forbidden",
-                              "access is restricted to members of group " + alternatives_text(rule.groups));
+    return Problem::forbidden(
+        "forbidden", "access is restricted to members of group " + patronus::join(rule.groups, " or "));
   return rule.conditions.needs_factor ? lack_of_factor(store, caller) : std::nullopt;
 }
 
@@ -147,15 +143,15 @@ bool is_admitted(const StateView& store, const LoginRule& rule, std::string_view
 }
 
 bool is_for_host(const StateView& store, const ApiToken& token, const std::string& host) {
-  if (token.hosts) return std::ranges::count(*token.hosts, host) > 0;
+  if (token.hosts) return std::ranges::contains(*token.hosts, host);
   return token.full_role() != UserRole::kMember || token.is_limited() || is_earlier_host(store, host);
 }
 
 bool is_for_application(const PersonalToken& token, const Registry& registry, std::string_view name) {
   const Application* application = registry.application(name);
   return application != nullptr &&
-         std::ranges::count(token.applications,
-                            ChosenApplication{std::string(name), application->created_wall_ms}) > 0;
+         std::ranges::contains(token.applications,
+                               ChosenApplication{std::string(name), application->created_wall_ms});
 }
 
 }  // namespace patronus::api

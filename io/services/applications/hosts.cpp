@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/base/unicode.h"
 #include "io/contract/accounts/group_name.h"
 #include "io/contract/applications/host_text.h"
@@ -31,15 +32,14 @@ void refuse_item(json::Fields& in, std::string_view kind, const std::string& tex
 }
 
 void add_if_missing(std::vector<std::string>& list, std::string item) {
-  if (std::ranges::count(list, item) == 0) list.push_back(std::move(item));
+  if (!std::ranges::contains(list, item)) list.push_back(std::move(item));
 }
 
 std::vector<std::string> checked_methods(json::Fields& in, const std::vector<std::string>& inputs) {
   std::vector<std::string> methods;
   for (const std::string& typed : inputs) {
-    std::string method = without_stray_spaces(typed);
-    for (char& c : method) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-    if (std::ranges::count(kKnownMethods, method) == 0)
+    std::string method = ascii_upper(without_stray_spaces(typed));
+    if (!std::ranges::contains(kKnownMethods, method))
       refuse_item(in, "method", typed, "is not an HTTP or WebDAV method such as GET or POST");
     add_if_missing(methods, std::move(method));
   }
@@ -54,7 +54,7 @@ std::vector<Network> checked_networks(json::Fields& in, const std::vector<std::s
       refuse_item(in, "network", typed, "is not an IP address or a network such as 10.0.0.0/8");
     } else if (*network != network->masked()) {
       refuse_item(in, "network", typed, "has host bits set; use " + network->masked().text());
-    } else if (std::ranges::count(networks, network->unmapped()) == 0) {
+    } else if (!std::ranges::contains(networks, network->unmapped())) {
       networks.push_back(network->unmapped());
     }
   }
@@ -69,7 +69,7 @@ std::vector<std::string> checked_groups(json::Fields& in, const StateView& store
   std::vector<std::string> groups;
   for (const std::string& typed : inputs) {
     std::string group = without_stray_spaces(typed);
-    const auto names_it = [&](const LoginRule& rule) { return std::ranges::count(rule.groups, group) > 0; };
+    const auto names_it = [&](const LoginRule& rule) { return std::ranges::contains(rule.groups, group); };
     if (in.errors().empty() && std::ranges::none_of(present, names_it)) {
       const std::optional<std::string> error = group_name_fault(group);
       if (const auto reason = error ? "is invalid: " + *error : unknown_group(store, group))
@@ -182,7 +182,7 @@ CheckedHosts check_hosts(json::Fields& in, const View& node, const std::string& 
       add_if_missing(host.upstreams, std::move(upstream));
     }
     std::optional<std::string> reason = normalize_host(host.host);
-    if (!reason && std::ranges::count(hosts, host.host, &LoginHost::host) > 0) reason = "is listed twice";
+    if (!reason && std::ranges::contains(hosts, host.host, &LoginHost::host)) reason = "is listed twice";
     if (!reason) reason = host_conflict(node, name, host);
     if (reason) refuse_item(in, "host", host.host, *reason);
     if (changed.widening && !checked.widening)

@@ -15,6 +15,7 @@
 #include "io/protocols/auth/application_login.h"
 #include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/services/applications/login_pages.h"
+#include "io/services/handler_helpers.h"
 
 namespace patronus::api {
 namespace {
@@ -22,7 +23,7 @@ namespace {
 constexpr std::string_view kExchangePath = "/_patronus/login";
 
 bool is_printable_ascii(std::string_view text) {
-  return std::all_of(text.begin(), text.end(), [](char c) { return c > 0x20 && c < 0x7f; });
+  return std::ranges::all_of(text, [](char c) { return c > 0x20 && c < 0x7f; });
 }
 
 // For people, who see this if they use an old link or their browser refuses cookies. It doesn't redirect:
@@ -78,9 +79,7 @@ Step use_code(const View& node, const std::string& code, const std::string& requ
   // Clients choose request ids, and logs show them. So a refused request leaves none that could be repeated.
   op.then.push_back({StepKind::kPut, code, Blob(began_here ? request_id : std::string()), "",
                      in_ms(limits::kLoginCodeRemembered)});
-  ClientWrite write;
-  write.op = std::move(op);
-  return Write{std::move(write),
+  return Write{write_by_node(std::move(op)),
                [&node, code, request_id, next = std::make_shared<Step>(std::move(next))](
                    const WriteResult& result, Now) -> Step {
                  if (result.outcome == Outcome::kCompareFailed) {

@@ -166,8 +166,8 @@ bool is_from_its_networks(const LoginRule& rule, const RequestFacts& facts) {
 bool meets_conditions(const LoginRule& rule, const RequestFacts& facts) {
   const std::vector<std::string>& methods = rule.conditions.methods;
   const auto is_listed = [&](const std::string& method) {
-    return std::ranges::count(methods, method) > 0 ||
-           (method == "HEAD" && std::ranges::count(methods, "GET") > 0);
+    return std::ranges::contains(methods, method) ||
+           (method == "HEAD" && std::ranges::contains(methods, "GET"));
   };
   return is_from_its_networks(rule, facts) &&
          (methods.empty() || (!facts.methods.empty() && std::ranges::all_of(facts.methods, is_listed)));

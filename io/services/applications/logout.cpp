@@ -12,6 +12,7 @@
 #include "io/node/operations/view.h"
 #include "io/protocols/auth/application_login.h"
 #include "io/services/applications/login_pages.h"
+#include "io/services/handler_helpers.h"
 
 namespace patronus::api {
 namespace {
@@ -59,8 +60,7 @@ bool is_wanted_logout(const http::Request& request, const std::string& host) {
 
 // Any session may end itself, so the write needs no permission check. `ids` must not be empty.
 Step end_application_sessions(std::vector<std::string> ids) {
-  ClientWrite write;
-  write.op = AccountOp{EndSessionsOp{"", ids.back(), ""}};
+  ClientWrite write = write_by_node(AccountOp{EndSessionsOp{"", ids.back(), ""}});
   ids.pop_back();
   return Write{std::move(write), [ids = std::move(ids)](const WriteResult& result, Now) -> Step {
                  if (result.outcome != Outcome::kOk && result.outcome != Outcome::kNotFound) {

@@ -69,7 +69,7 @@ std::vector<ChosenApplication> chosen_applications(json::Fields& in, const State
     const Application* application = store.registry().application(name);
     if (application == nullptr || !admits_anywhere(store, *application, caller)) {
       in.error("applications", "contains '" + typed + "', which is not a web application you have access to");
-    } else if (std::ranges::count(chosen, name, &ChosenApplication::name) == 0) {
+    } else if (!std::ranges::contains(chosen, name, &ChosenApplication::name)) {
       chosen.push_back({name, application->created_wall_ms});
     }
   }

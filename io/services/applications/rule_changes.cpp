@@ -175,9 +175,9 @@ ChangedRules change_rules(const std::vector<LoginRule>& present, std::vector<Rul
   for (const RuleChange& change : changes) {
     const Alternatives own = rules_at(present, change.path);
     const auto narrower_than = [&](const LoginRule& rule) -> const LoginRule* {
-      if (rule.is_public || std::ranges::count(own, rule) > 0) return nullptr;
+      if (rule.is_public || std::ranges::contains(own, rule)) return nullptr;
       const LoginRule* so_far = narrower_so_far(present, rule);
-      const bool has_login = std::ranges::count(own, false, &LoginRule::is_public) > 0;
+      const bool has_login = std::ranges::contains(own, false, &LoginRule::is_public);
       return so_far != nullptr || has_login ? so_far : narrower_enclosing(rules, rule);
     };
     const bool is_alone = std::ranges::count(changes, change.path, &RuleChange::path) == 1;

@@ -5,6 +5,8 @@
 #include "core/state/system_data.h"
 #include "io/contract/codec.h"
 #include "io/node/operations/settings_keys.h"
+#include "io/services/handler_helpers.h"
+#include "io/services/stored_records.h"
 
 namespace patronus::api {
 
@@ -23,8 +25,7 @@ std::optional<contract::AuthorityChange> unfinished_authority_change(const State
 }
 
 bool has_completed(const StateView& store, const std::string& key, Index step) {
-  const std::optional<KeyView> record = store.get(kJoinNamespace, key);
-  return record && record->value == std::to_string(step.value);
+  return stored_value(store, kJoinNamespace, key) == std::to_string(step.value);
 }
 
 Step after_recording(const StateView& store, const std::string& key, Index step,
@@ -32,10 +33,9 @@ Step after_recording(const StateView& store, const std::string& key, Index step,
   if (!step || step != revision_of_key(store, kJoinNamespace, kAuthorityChangeKey) ||
       has_completed(store, key, step))
     return then(now);
-  ClientWrite write;
-  write.op = settings_batch(kJoinNamespace, key, std::to_string(step.value), std::nullopt);
+  BatchOp op = settings_batch(kJoinNamespace, key, std::to_string(step.value), std::nullopt);
   // If the write fails, the agent reports the step again with its next request.
-  return Write{std::move(write),
+  return Write{write_by_node(std::move(op)),
                [next = std::move(then)](const WriteResult&, Now later) { return next(later); }};
 }
 

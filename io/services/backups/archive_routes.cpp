@@ -13,6 +13,7 @@
 #include "io/node/operations/responses.h"
 #include "io/services/backups/archive_queries.h"
 #include "io/services/backups/service.h"
+#include "io/services/handler_helpers.h"
 
 namespace patronus::api {
 namespace {
@@ -26,12 +27,6 @@ Checked<StoredTarget> target_named(const BackupService& node, const std::string&
       "no_archive", name.empty()
                         ? "this node has no archive; configure one with patronusctl backup set TARGET"
                         : "unknown target " + name + "; run patronusctl backup status to list the targets");
-}
-
-std::string caller_name(const StateView& state, const std::string& id) {
-  if (const User* user = state.accounts().user(id)) return user->email;
-  const ApiToken* token = state.api_token(id);
-  return token != nullptr ? token->name : "";
 }
 
 Checked<archive::ChangeQuery> change_query(const BackupService& node, const http::Request& request, Now now) {
@@ -74,7 +69,7 @@ Step list_changes(BackupService& node, Call& call, Now now) {
           body.items.push_back({{change.wall_ms},
                                 change.revision,
                                 change.caller,
-                                caller_name(node.state, change.caller),
+                                principal_name(node.state, change.caller),
                                 change.ns,
                                 change.operation,
                                 change.count,

@@ -11,6 +11,7 @@
 #include "core/state/system_data.h"
 #include "io/node/operations/rewrap.h"
 #include "io/services/backups/archive_record.h"
+#include "io/services/stored_records.h"
 
 namespace patronus::api {
 namespace {
@@ -84,8 +85,8 @@ Duration recorded_retention(const StateView& state, const backup::Target& target
 }
 
 std::vector<StoredTarget> stored_targets(const StateView& state, auth::Crypto& crypto) {
-  const std::optional<KeyView> key = state.get(kConfigNamespace, kBackupKey);
-  const BackupRecord record = deserialized<BackupRecord>(key ? key->value : "").value_or(BackupRecord{});
+  const auto record =
+      stored_record<BackupRecord>(state, kConfigNamespace, kBackupKey).value_or(BackupRecord{});
   std::vector<StoredTarget> targets;
   for (const BackupRecord::Target& stored : record.targets) {
     Result<backup::Target> parsed = backup::parse_target(stored.url);

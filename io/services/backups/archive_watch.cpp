@@ -67,8 +67,8 @@ std::string ArchiveWatch::alarm(const Stamp& now) const {
 }
 
 bool ArchiveWatch::is_known(Index damaged) const {
-  return std::ranges::count(record_.damaged, damaged) > 0 ||
-         (loss_ && std::ranges::count(loss_->damaged, damaged) > 0);
+  return std::ranges::contains(record_.damaged, damaged) ||
+         (loss_ && std::ranges::contains(loss_->damaged, damaged));
 }
 
 // True if old bases have disappeared too early. Uses the shorter of the two retentions, because a node of an
@@ -103,7 +103,7 @@ bool ArchiveWatch::take_inspection(const archive::Inspection& found, const Stamp
   const std::vector<Index> before = std::exchange(suspected_, {});
   for (const archive::Damage& damage : found.damages) {
     if (is_known(damage.index) || damage.index <= record_.foreign_through.next()) continue;
-    if (std::ranges::count(before, damage.index) == 0) {
+    if (!std::ranges::contains(before, damage.index)) {
       suspected_.push_back(damage.index);
       continue;
     }

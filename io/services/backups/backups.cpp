@@ -29,8 +29,9 @@ bool is_heard(const BackupView& view, int64_t now_ms) {
 // An operator who has run `backup set` may have stopped `backup run` for good, and its last report stays.
 bool expects_copies(const BackupView& view, int64_t now_ms) {
   if (!view.report) return !uses_archive(view);
-  return is_heard(view, now_ms) || std::ranges::count(archives_of(view), contract::ArchiveSource::kCluster,
-                                                      &contract::ArchiveStatus::source) == 0;
+  return is_heard(view, now_ms) ||
+         !std::ranges::contains(archives_of(view), contract::ArchiveSource::kCluster,
+                                &contract::ArchiveStatus::source);
 }
 
 // The archive has the keys, which Litestream's copy at the same target lacks.
@@ -159,7 +160,7 @@ BackupFigures backup_figures(const BackupView& view, int64_t now_ms) {
     }
   }
   for (const contract::ArchiveStatus& archive : archives) {
-    if (std::ranges::count(copied, archive.url) > 0 || archive.url.empty()) continue;
+    if (std::ranges::contains(copied, archive.url) || archive.url.empty()) continue;
     covered.push_back(archive.lag_ms ? now_ms - *archive.lag_ms : 0);
     keys_covered.push_back(covered.back());
   }

@@ -15,6 +15,7 @@
 #include "io/services/authority/stored_authority.h"
 #include "io/services/backups/kit_record.h"
 #include "io/services/backups/service.h"
+#include "io/services/stored_records.h"
 
 namespace patronus::api {
 namespace {
@@ -87,13 +88,12 @@ const Operation kKitOperations[] = {
 }  // namespace
 
 std::optional<KitRecord> kit_record(const StateView& state, std::string_view key) {
-  const std::optional<KeyView> stored = state.get(kArchiveNamespace, key);
-  return stored ? deserialized<KitRecord>(stored->value) : std::nullopt;
+  return stored_record<KitRecord>(state, kArchiveNamespace, key);
 }
 
 std::string why_outdated(const KitRecord& kit, const std::vector<StoredTarget>& targets, const View& node) {
   if (targets.empty() || node.crypto.lacks_active()) return "";
-  if (const std::string& active = node.crypto.record().active; std::ranges::count(kit.secrets, active) == 0)
+  if (const std::string& active = node.crypto.record().active; !std::ranges::contains(kit.secrets, active))
     return "it does not contain cluster secret " + active + ", which encrypts the archive";
   const std::string present = kit_fingerprint(targets, node);
   if (kit.fingerprint == present) return "";
@@ -118,7 +118,7 @@ contract::KitStatus kit_status(const View& node, const Archiver& archiver) {
     body.targets.push_back({stored.target.name, stored.target.url(), credentials_id(stored, node.crypto)});
   for (const contract::ArchiveStatus& archive : archiver.status()) {
     for (const contract::SecretSpan& span : archive.secrets) {
-      if (std::ranges::count(body.secrets, span.fingerprint) == 0) body.secrets.push_back(span.fingerprint);
+      if (!std::ranges::contains(body.secrets, span.fingerprint)) body.secrets.push_back(span.fingerprint);
     }
   }
   const SecretRecord& secrets = node.crypto.record();

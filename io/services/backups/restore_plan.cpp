@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/json/printable_key.h"
 #include "io/services/backups/restore_selection.h"
 
@@ -11,12 +12,6 @@ namespace {
 
 constexpr size_t kPlanStepKeys = 5'000;
 constexpr size_t kLaterWritesShown = 20;
-
-std::string comma_list(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
-  return text;
-}
 
 }  // namespace
 
@@ -96,26 +91,25 @@ contract::RestorePlan RestorePlanner::finish(const StateView& store, int64_t now
 void RestorePlanner::add_notes(const StateView& store) {
   std::vector<std::string>& notes = plan_.notes;
   if (application_returns(request_, content_, store)) {
-    std::vector<std::string> hosts;
-    for (const LoginHost& host : content_.application.value_or(Application()).hosts)
-      hosts.push_back(host.host);
-    notes.push_back(
-        "the removed application " + request_.app.value_or("") + " returns with its limits and settings" +
-        (hosts.empty() ? "" : ", and with the login rules that it had then for " + comma_list(hosts)) +
-        "; it gets a new token, and its old tokens stay revoked");
+    const std::string hosts =
+        patronus::join(content_.application.value_or(Application()).hosts, ", ", &LoginHost::host);
+    notes.push_back("the removed application " + request_.app.value_or("") +
+                    " returns with its limits and settings" +
+                    (hosts.empty() ? "" : ", and with the login rules that it had then for " + hosts) +
+                    "; it gets a new token, and its old tokens stay revoked");
   }
   std::erase_if(content_.with_grants,
                 [&](const std::string& ns) { return store.registry().has_settings(ns); });
   if (!content_.with_grants.empty())
     notes.push_back(
-        "grants are not restored for " + comma_list(content_.with_grants) +
+        "grants are not restored for " + patronus::join(content_.with_grants) +
         "; add those that are still needed with patronusctl namespace grant NAMESPACE --user EMAIL");
   if (content_.returning_sites > 0) {
     notes.push_back((store.version() >= protocol::kClosedAccess
                          ? "deleted sites return with new probe keys, and their agents must join again: "
                          : "deleted sites return with their old probe keys, since the cluster's upgrade is "
                            "not finished: ") +
-                    comma_list(content_.returning_site_names) +
+                    patronus::join(content_.returning_site_names) +
                     (content_.returning_sites > content_.returning_site_names.size() ? " and others" : ""));
   }
   if (std::ranges::any_of(selection_, &RestoredNamespace::is_copy))

@@ -104,8 +104,7 @@ std::optional<RestoreRun::Write> RestoreRun::next_write(Instant now) {
 }
 
 void RestoreRun::answered(uint64_t ticket, const WriteResult& result, Instant now) {
-  const auto at = std::find_if(window_.begin(), window_.end(),
-                               [&](const Pending& pending) { return pending.ticket == ticket; });
+  const auto at = std::ranges::find(window_, ticket, &Pending::ticket);
   if (ticket == 0 || at == window_.end()) return;
   at->ticket = 0;
   if (stage_ == Stage::kDiscarding) return discarded(result, now);

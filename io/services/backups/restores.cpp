@@ -190,9 +190,8 @@ std::optional<Problem> RestoreHandler::lack_of_memory(const SnapshotContent& con
 }
 
 bool RestoreHandler::is_own(const ClusterId& cluster) const {
-  const std::deque<ClusterId>& former = node_.store().members().former();
   return cluster == node_.raft().hard_state().cluster_id ||
-         std::find(former.begin(), former.end(), cluster) != former.end();
+         std::ranges::contains(node_.store().members().former(), cluster);
 }
 
 void RestoreHandler::start(const SnapshotContent& content, const contract::RestorePlan& plan, Now now) {

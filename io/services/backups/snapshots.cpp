@@ -1,12 +1,12 @@
 #include "io/services/backups/snapshots.h"
 
-#include <charconv>
 #include <utility>
 
 #include "io/contract/backups/snapshots.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
+#include "io/protocols/http/syntax.h"
 #include "io/services/backups/service.h"
 #include "io/storage/snapshot/limits.h"
 
@@ -36,9 +36,9 @@ Checked<SnapshotQuery> part_query(const http::Request& request) {
   }
   const std::string* offset = request.param("offset");
   if (offset == nullptr) return query;
-  const auto [end, error] = std::from_chars(offset->data(), offset->data() + offset->size(), query.offset);
-  if (offset->empty() || error != std::errc() || end != offset->data() + offset->size())
-    return Problem::bad_request("bad_parameter", "offset must be a number of bytes");
+  const std::optional<uint64_t> number = http::parse_number(*offset);
+  if (!number) return Problem::bad_request("bad_parameter", "offset must be a number of bytes");
+  query.offset = *number;
   return query;
 }
 

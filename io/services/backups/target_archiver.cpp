@@ -227,7 +227,7 @@ void TargetArchiver::finish_log(archive::JobResult&& result, const ArchivedNode&
 void TargetArchiver::run_scan(archive::Coverage&& found, const ArchivedNode& node) {
   const Index tip_before = tip();
   const Index by_others = found.by_others;
-  const bool is_new = !found.bases.empty() && std::ranges::count(bases_, found.bases.back()) == 0;
+  const bool is_new = !found.bases.empty() && !std::ranges::contains(bases_, found.bases.back());
   if (is_new && found.head.base >= listed_.base) note_new_base(node);
   // Another node has just stored that base, so restart counting the replay work. Not at the first scan, where
   // the base may be older than all counted work.
@@ -366,8 +366,8 @@ contract::ArchiveStatus TargetArchiver::status(const archive::KeyRing& keys) con
   }
   if (!head_ || bases_.empty() || is_unmounted()) return status;
   const auto is_usable = [&](const archive::BaseName& base) {
-    return (keys.empty() || std::ranges::count(keys, base.secret, &archive::Key::secret) > 0) &&
-           std::ranges::count(record.damaged, base.index) == 0;
+    return (keys.empty() || std::ranges::contains(keys, base.secret, &archive::Key::secret)) &&
+           !std::ranges::contains(record.damaged, base.index);
   };
   status.revision = head_;
   const auto first = std::ranges::find_if(bases_, is_usable);

@@ -8,6 +8,7 @@
 
 #include "core/base/archive.h"
 #include "core/base/result.h"
+#include "core/base/text.h"
 #include "io/base/values/duration.h"
 #include "io/contract/backups/archive.h"
 #include "io/node/operations/body.h"
@@ -94,8 +95,8 @@ Step follow_targets(BackupService& node, const TargetChange& change) {
 }
 
 Step store_targets(BackupService& node, const std::shared_ptr<TargetChange>& change) {
-  std::string urls;
-  for (const StoredTarget& stored : change->targets) urls += (urls.empty() ? "" : ", ") + stored.target.url();
+  const std::string urls =
+      patronus::join(change->targets, ", ", [](const StoredTarget& stored) { return stored.target.url(); });
   std::optional<std::string> record;
   if (!change->targets.empty()) record = targets_record(change->targets, urls, node.crypto);
   return write_for(

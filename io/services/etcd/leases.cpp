@@ -63,11 +63,7 @@ api::Step grant(api::View& node, api::Call& call, Now) {
 }
 
 api::Step revoke_stored(const Client& client, LeaseId lease) {
-  return api::Write{write_by(client.caller, LeaseOp{EndLeaseOp{lease}}),
-                    [client](const WriteResult& result, Now) -> api::Step {
-                      if (result.outcome != Outcome::kOk) return failure_of(result);
-                      return client.respond(result.revision, [](Out&) {});
-                    }};
+  return client.submit(write_by(client.caller, LeaseOp{EndLeaseOp{lease}}), [](Out&, const WriteResult&) {});
 }
 
 api::Step revoke(api::View& node, api::Call& call, Now) {

@@ -38,7 +38,7 @@ std::optional<int64_t> number_in(const http::Request& request, const Parameter& 
 }
 
 bool wants_history(const http::Request& request) {
-  return std::any_of(request.query.begin(), request.query.end(), [](const http::QueryParam& one) {
+  return std::ranges::any_of(request.query, [](const http::QueryParam& one) {
     return one.name == kHistoryFrom.name || one.name == kHistoryTo.name || one.name == kHistoryPoints.name;
   });
 }

@@ -27,8 +27,7 @@ Point Recorder::node_point(Now now, const Status& status, const Totals& totals) 
                                             pause_since_ ? now.mono - *pause_since_ : Duration{});
   Summary disk = std::exchange(disk_, {});
   disk.seconds = std::min<uint32_t>(disk.seconds, 1);
-  const auto own = std::find_if(status.nodes.begin(), status.nodes.end(),
-                                [&](const NodeView& node) { return node.id == status.id; });
+  const auto own = std::ranges::find(status.nodes, status.id, &NodeView::id);
   Point point{now.wall.unix_ms / 1'000, {disk, Summary::of(ms_of(pause)), {}, {}, {}, {}, {}}};
   if (own != status.nodes.end()) point.values[2] = Summary::of(static_cast<double>(own->lag_entries));
   if (former_) {

@@ -185,8 +185,7 @@ Problem batch_fault(const json::Fields& in) {
 std::optional<std::string> content_type_fault(std::string_view content_type) {
   if (content_type.size() > limits::kContentTypeBytesMax)
     return "must not be longer than " + std::to_string(limits::kContentTypeBytesMax) + " characters";
-  const bool is_printable =
-      std::all_of(content_type.begin(), content_type.end(), [](char c) { return c >= 0x20 && c < 0x7f; });
+  const bool is_printable = std::ranges::all_of(content_type, [](char c) { return c >= 0x20 && c < 0x7f; });
   if (!is_printable) return "must contain only printable ASCII characters";
   if (!http::parse_media_type(content_type)) return "must be a valid media type such as text/plain";
   return std::nullopt;

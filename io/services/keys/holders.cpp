@@ -13,6 +13,7 @@
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
+#include "io/services/handler_helpers.h"
 
 namespace patronus::api {
 namespace {
@@ -20,11 +21,8 @@ namespace {
 contract::LeaseHolder holder_of(const StateView& store, LeaseId id, const Stamp& now) {
   const LeaseView lease = store.leases().lease(id).value_or(LeaseView{});
   const std::string creator = lease.scope ? lease.scope->creator : "";
-  const User* user = store.accounts().user(creator);
-  const auto token = store.registry().tokens().find(creator);
   const contract::Time end{now.wall_ms + std::max<int64_t>(lease.expires_lease_ms - now.lease_ms, 0)};
-  const std::string name = token != store.registry().tokens().end() ? token->second.name : "";
-  return {to_hex(id.value), lease.ttl_ms / 1000, end, creator, user != nullptr ? user->email : name};
+  return {to_hex(id.value), lease.ttl_ms / 1000, end, creator, principal_name(store, creator)};
 }
 
 std::vector<contract::Holding> holdings_of(const Keys& keys, LeaseId id) {

@@ -1,9 +1,9 @@
 #include "io/services/recovery/lineage.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "core/base/archive.h"
+#include "core/base/text.h"
 #include "core/state/members/members.h"
 #include "core/state/rows.h"
 #include "io/base/time_text.h"
@@ -36,9 +36,8 @@ Result<> read_ancestors(backup::Objects& objects, const archive::KeyRing& keys, 
 }
 
 Error ambiguous(const std::string& reason, const std::vector<Generation>& all) {
-  std::string names;
-  for (const Generation& generation : all) names += (names.empty() ? "" : "; ") + generation.text();
-  return Error::invalid(reason + "; select a cluster with --cluster ID: " + names);
+  return Error::invalid(reason +
+                        "; select a cluster with --cluster ID: " + join(all, "; ", &Generation::text));
 }
 
 }  // namespace
@@ -92,7 +91,7 @@ Result<std::vector<Generation>> line_of_descent(const std::vector<Generation>& a
   std::vector<ClusterId> known{origin};
   for (const Generation& generation : all) {
     const auto is_ancestor = [&](const ClusterId& id) {
-      return std::ranges::count(generation.ancestors, id) > 0;
+      return std::ranges::contains(generation.ancestors, id);
     };
     if (generation.id != origin && std::ranges::none_of(known, is_ancestor)) {
       if (must_have_all && generation.is_readable)

@@ -14,6 +14,7 @@
 #include "io/services/cluster/records/join_records.h"
 #include "io/services/cluster/records/node_keys.h"
 #include "io/services/notifications/records.h"
+#include "io/services/stored_records.h"
 #include "io/storage/bundled_storage.h"
 
 namespace patronus::recovery {
@@ -23,13 +24,8 @@ namespace {
 template <typename T, typename Name = std::identity>
 bool keep_common(std::vector<T>& all, const std::vector<T>& later, Name name = {}) {
   return std::erase_if(all, [&](const T& item) {
-           return std::ranges::count(later, std::invoke(name, item), name) == 0;
+           return !std::ranges::contains(later, std::invoke(name, item), name);
          }) > 0;
-}
-
-std::string value_in(const StateView& state, std::string_view ns, std::string_view key) {
-  const std::optional<KeyView> stored = state.get(ns, key);
-  return stored ? std::string(stored->value) : "";
 }
 
 class Revoker {
@@ -149,7 +145,8 @@ class Revoker {
 
   void machines() {
     for (const auto& [key, invitation] : api::stored_tokens(then_)) {
-      if (value_in(then_, kJoinNamespace, key) == value_in(later_, kJoinNamespace, key)) continue;
+      if (api::stored_value(then_, kJoinNamespace, key) == api::stored_value(later_, kJoinNamespace, key))
+        continue;
       rows_.erase_key(kJoinNamespace, key);
       if (invitation.expires_ms > later_.base().stamp.wall_ms)
         lines.push_back("node invitation " + key.substr(api::kTokenPrefix.size()) + " was used or revoked");
@@ -193,17 +190,16 @@ class Revoker {
       lines.emplace_back("the signing key was replaced");
     }
     const auto adopt = [&](std::string_view name) {
-      const std::string value = value_in(later_, kConfigNamespace, name);
-      if (value.empty() || value == value_in(then_, kConfigNamespace, name)) return false;
+      const std::string value = api::stored_value(later_, kConfigNamespace, name);
+      if (value.empty() || value == api::stored_value(then_, kConfigNamespace, name)) return false;
       rows_.put_key(kConfigNamespace, name, value);
       return true;
     };
     // The keys of the targets may have been replaced too.
     (void)adopt(kBackupKey);
     const auto provider_in = [](const Store& state) {
-      const ProviderRecord record =
-          deserialized<ProviderRecord>(value_in(state, kConfigNamespace, kProviderKey))
-              .value_or(ProviderRecord{});
+      const ProviderRecord record = api::stored_record<ProviderRecord>(state, kConfigNamespace, kProviderKey)
+                                        .value_or(ProviderRecord{});
       return record.issuer + record.settings;
     };
     if (then_.get(kConfigNamespace, kProviderKey) && adopt(kProviderKey) &&
@@ -212,7 +208,7 @@ class Revoker {
     if (!adopt(kSecretKey)) return "";
     rows_.erase_row(row_key(RowKind::kSigningKeys));
     lines.emplace_back("the cluster secret was replaced");
-    return deserialized<SecretRecord>(value_in(later_, kConfigNamespace, kSecretKey))
+    return api::stored_record<SecretRecord>(later_, kConfigNamespace, kSecretKey)
         .value_or(SecretRecord{})
         .active;
   }

@@ -22,6 +22,7 @@
 #include "io/node/operations/settings_in_use.h"
 #include "io/node/operations/settings_keys.h"
 #include "io/services/cluster/status/cluster.h"
+#include "io/services/handler_helpers.h"
 #include "io/services/settings/service.h"
 
 namespace patronus::api {
@@ -117,7 +118,7 @@ std::vector<SettingError> check_settings(SettingTexts& texts, const Registry& re
     if (std::string why = row.check(texts.at(row.name)); !why.empty())
       errors.push_back({row.name, std::move(why)});
   }
-  if (std::ranges::count(errors, kQuotaSetting, &SettingError::name) > 0) return errors;
+  if (std::ranges::contains(errors, kQuotaSetting, &SettingError::name)) return errors;
   const uint64_t bytes = quota_in(texts).value_or(default_quota());
   const uint64_t histories = history_budgets(registry);
   if (bytes < histories && bytes < registry.configured_quota()) {
@@ -262,9 +263,7 @@ Step roll_back_config(SettingsService& node, Call& call, Now now) {
 contract::ConfigHistory config_history(const StateView& store) {
   contract::ConfigHistory history;
   for (const SettingsChange& change : std::views::reverse(store.registry().cluster_settings().history)) {
-    const User* user = store.accounts().user(change.user);
-    const ApiToken* token = store.api_token(change.user);
-    const std::string name = user != nullptr ? user->email : token != nullptr ? token->name : "";
+    const std::string name = principal_name(store, change.user);
     history.changes.push_back({change.version, {change.wall_ms}, change.user, name, change.rolled_back_to});
     for (const SettingEdit& edit : change.edits) history.changes.back().edits.push_back({edit});
   }

@@ -98,14 +98,14 @@ std::optional<Problem> refuse_switch(SettingsService& node, const std::string& t
     return Problem::conflict(
         "retire_first",
         "secret " + record.previous + " is still accepted; retire it with patronusctl secret retire");
-  if (std::ranges::find(record.retired, to) != record.retired.end())
+  if (std::ranges::contains(record.retired, to))
     return Problem::conflict("secret_retired", "secret " + to + " has been retired; add a new one");
   for (const auto& [id, secrets] : secrets_of_nodes(node, now)) {
     if (!secrets)
       return Problem::conflict("secret_missing",
                                "node " + id + " has not reported its secrets; start it if it is down")
           .with_retry();
-    if (std::ranges::find(*secrets, to) == secrets->end()) return lacks_secret(id, to);
+    if (!std::ranges::contains(*secrets, to)) return lacks_secret(id, to);
   }
   // This node is not in that list while it joins.
   if (!std::ranges::contains(node.crypto.fingerprints(), to))
@@ -147,7 +147,7 @@ Step retire_secret(SettingsService& node, Call& call, Now now) {
   // Ignore nodes that are down: they had the new secret at the switch, and must not delay retiring a leaked
   // secret.
   for (const auto& [id, secrets] : secrets_of_nodes(node, now)) {
-    if (secrets && std::ranges::count(*secrets, node.crypto.record().active) == 0)
+    if (secrets && !std::ranges::contains(*secrets, node.crypto.record().active))
       return lacks_secret(id, node.crypto.record().active);
   }
   return write_record(node, call, node.crypto.retired());

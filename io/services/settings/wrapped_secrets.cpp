@@ -34,7 +34,7 @@ constexpr auto kWrappedSecrets = std::to_array<WrappedSecret>({
 
 constexpr bool is_listed_as_declared(const SystemData& data) {
   return (data.holds == SystemData::Holds::kWrappedSecrets) ==
-         (std::ranges::count(kWrappedSecrets, data.name, &WrappedSecret::ns) > 0);
+         std::ranges::contains(kWrappedSecrets, data.name, &WrappedSecret::ns);
 }
 static_assert(std::ranges::all_of(kSystemData, is_listed_as_declared),
               "exactly those namespaces have rows here that hold wrapped secrets");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <functional>
 
 #include "io/base/time_text.h"
 #include "io/base/values/duration.h"
@@ -136,8 +137,7 @@ class CopyFetcher {
         if (!wanted_.at_ms || one.index <= best_->meta.applied) all.push_back(std::move(one));
       }
     }
-    std::stable_sort(all.begin(), all.end(),
-                     [](const StateObject& a, const StateObject& b) { return a.index > b.index; });
+    std::ranges::stable_sort(all, std::greater(), &StateObject::index);
     for (const StateObject& one : all) {
       Result<> done = get_state(*objects_, one, to_file);
       if (!done.ok()) {

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <system_error>
 
+#include "core/base/text.h"
 #include "io/base/child.h"
 #include "io/base/time_text.h"
 #include "io/services/backups/offsite/limits.h"
@@ -99,9 +100,7 @@ bool is_damage(const Target& target, const Ended& done) {
 Result<> check_litestream(const std::string& program, const std::function<void()>& meanwhile) {
   const std::string remedy =
       "; install Litestream " + std::string(kLitestreamVersion) + " or specify its path with --litestream";
-  Result<Ended> ended = run_child({program, "version"}, kVersionPatience, meanwhile);
-  if (!ended.ok()) return ended.error().suffixed(remedy);
-  const auto& done = *ended;
+  const Ended done = TRY(run_child({program, "version"}, kVersionPatience, meanwhile).suffixed(remedy));
   if (done.code != 0) return Error::failed(program + " failed to run" + remedy);
   const std::string_view series = series_of(done.output);
   if (series.empty() || series == series_of(kLitestreamVersion)) return {};
@@ -110,13 +109,11 @@ Result<> check_litestream(const std::string& program, const std::function<void()
 }
 
 std::string generation_of(const std::string& database) {
-  Result<std::optional<std::string>> read =
-      read_if_there(litestream_directory(database) + "/generation", kGenerationBytesMax);
-  const auto* text = read.if_ok();
-  if (text == nullptr || !*text) return "";
-  std::string generation = **text;
+  std::string generation = read_if_there(litestream_directory(database) + "/generation", kGenerationBytesMax)
+                               .value_or(std::nullopt)
+                               .value_or("");
   while (!generation.empty() && generation.back() == '\n') generation.pop_back();
-  return generation.find_first_not_of("0123456789abcdef") == std::string::npos ? generation : "";
+  return is_lower_hex(generation) ? generation : "";
 }
 
 LogPosition shadow_end(const std::string& database, const std::string& generation) {
@@ -201,8 +198,7 @@ std::vector<Generation> parse_generations(const std::string& output) {
 }
 
 std::vector<Ask> asks_for(std::vector<Generation> generations, int64_t at_ms) {
-  std::sort(generations.begin(), generations.end(),
-            [](const Generation& a, const Generation& b) { return a.end_ms > b.end_ms; });
+  std::ranges::sort(generations, std::ranges::greater(), &Generation::end_ms);
   std::vector<Ask> asks;
   for (const Generation& one : generations) {
     if (one.start_ms > at_ms + kLaterMs) continue;

@@ -1,5 +1,6 @@
 #include "io/services/backups/offsite/litestream_config.h"
 
+#include "core/base/text.h"
 #include "io/base/values/duration.h"
 
 namespace patronus::backup {
@@ -8,12 +9,11 @@ namespace {
 // A YAML string in double quotes. parse_target() refuses special characters in targets, but a path can
 // contain anything.
 std::string yaml_quoted(std::string_view text) {
-  static constexpr std::string_view kHex = "0123456789abcdef";
   std::string out = "\"";
   for (const char c : text) {
     const auto code = static_cast<unsigned char>(c);
     if (code < 0x20 || code == 0x7f) {
-      out += {'\\', 'x', kHex[code >> 4U], kHex[code & 15U]};
+      out += "\\x" + hex_encoded(std::string_view(&c, 1));
       continue;
     }
     if (c == '"' || c == '\\') out.push_back('\\');

@@ -62,18 +62,16 @@ Runner::Runner(RunOptions options) : options_(std::move(options)), mailbox_(mail
 Result<> Runner::run(const volatile std::sig_atomic_t& stop) {
   TRY(make_mailbox());
   // Don't repeat requests that a former supervisor completed, and keep its verification results.
-  Result<std::optional<std::string>> before =
-      read_if_there(report_path(mailbox_), limits::kBackupReportBytesMax);
-  if (const auto* text = before.if_ok(); text != nullptr && *text) {
-    if (std::optional<Report> known = decode_report(**text)) {
-      seen_ = {known->now_done, known->verify_done};
-      report_.now_done = known->now_done;
-      report_.now_ms = known->now_ms;
-      report_.now_fault = known->now_fault;
-      report_.verify_done = known->verify_done;
-      report_.verified = known->verified;
-      report_.cluster = known->cluster;
-    }
+  const auto before =
+      read_if_there(report_path(mailbox_), limits::kBackupReportBytesMax).value_or(std::nullopt);
+  if (const std::optional<Report> known = before ? decode_report(*before) : std::nullopt) {
+    seen_ = {known->now_done, known->verify_done};
+    report_.now_done = known->now_done;
+    report_.now_ms = known->now_ms;
+    report_.now_fault = known->now_fault;
+    report_.verify_done = known->verify_done;
+    report_.verified = known->verified;
+    report_.cluster = known->cluster;
   }
   now_ms_ = wall_now_ms();
   verify_at_ms_ = now_ms_ + in_ms(options_.verify_interval);
@@ -285,11 +283,9 @@ int64_t Runner::covered_by_all() const {
 }
 
 void Runner::read_requests() {
-  Result<std::optional<std::string>> read =
-      read_if_there(requests_path(mailbox_), limits::kBackupReportBytesMax);
-  const auto* text = read.if_ok();
-  if (text == nullptr || !*text) return;
-  const std::optional<Requests> requests = decode_requests(**text);
+  const auto text =
+      read_if_there(requests_path(mailbox_), limits::kBackupReportBytesMax).value_or(std::nullopt);
+  const std::optional<Requests> requests = text ? decode_requests(*text) : std::nullopt;
   if (!requests) return;
   if (requests->now > seen_.now) {
     seen_.now = requests->now;

@@ -84,7 +84,7 @@ void Shipping::saw(int64_t now_ms, const std::string& generation, const LogPosit
     }
   }
   // Keep the last sample: replicas can reach the same position at later times.
-  while (samples_.size() > 1 && std::all_of(replicas_.begin(), replicas_.end(), [&](const auto& one) {
+  while (samples_.size() > 1 && std::ranges::all_of(replicas_, [&](const auto& one) {
            return one.second.covered_ms >= samples_.front().at_ms;
          }))
     samples_.pop_front();

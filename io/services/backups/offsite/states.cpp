@@ -66,10 +66,9 @@ Result<> get_state(Objects& objects, const StateObject& state, const std::string
 }
 
 LatestState read_latest(Objects& objects, const ClusterId& cluster, const NodeId& node) {
-  const Result<std::optional<std::string>> read =
-      objects.read(folder_of(cluster, node, false) + "/latest", kRecordBytesMax);
-  const auto* text = read.if_ok();
-  std::istringstream fields(text == nullptr ? "" : text->value_or(""));
+  const auto text =
+      objects.read(folder_of(cluster, node, false) + "/latest", kRecordBytesMax).value_or(std::nullopt);
+  std::istringstream fields(text.value_or(""));
   LatestState latest;
   fields >> latest.name >> latest.keys >> latest.keys_ms;
   return fields && latest.keys_ms >= 0 ? latest : LatestState{};

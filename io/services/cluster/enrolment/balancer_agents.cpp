@@ -22,6 +22,7 @@
 #include "io/services/cluster/records/acme_options.h"
 #include "io/services/cluster/records/balancer_names.h"
 #include "io/services/cluster/service.h"
+#include "io/services/handler_helpers.h"
 
 namespace patronus::api {
 namespace {
@@ -43,7 +44,7 @@ std::vector<std::string> names_for_agent(const FrontSettings& settings, const St
   std::vector<std::string> more = balancer.names;
   more.insert(more.end(), {settings.virtual_ip(), balancer.address});
   for (std::string& name : more) {
-    if (!name.empty() && std::ranges::count(all, name) == 0) all.push_back(std::move(name));
+    if (!name.empty() && !std::ranges::contains(all, name)) all.push_back(std::move(name));
   }
   return all;
 }
@@ -198,8 +199,7 @@ Checked<JoinResponder> plan_enrolment(ClusterService& node, const CheckedEnrolme
 }
 
 bool proves_cluster_secret(const View& node, const http::Request& request) {
-  const std::string* header = request.header("authorization");
-  const auto token = header == nullptr ? std::nullopt : auth::credentials_of(*header, "renewal");
+  const auto token = authorization_of(request, "renewal");
   return token && auth::is_authentic(*token, node.crypto, [&](auth::Crypto& secret) {
            return auth::renewal_token(request.body, secret);
          });
@@ -209,8 +209,7 @@ Step enrol_balancer(ClusterService& node, Call& call, Now now) {
   if (!call.remote.secure) return agent_needs_https();
   CheckedEnrolment enrolment{{}, invitation_in(node, call.request, now), {}, {}};
   if (!enrolment.invitation && !proves_cluster_secret(node, call.request)) {
-    const std::string* header = call.request.header("authorization");
-    if (header == nullptr || !auth::credentials_of(*header, "renewal")) return invalid_join_token();
+    if (!authorization_of(call.request, "renewal")) return invalid_join_token();
     return Problem::unauthenticated("invalid_renewal", "the renewal token does not match the cluster secret");
   }
   contract::BalancerEnrolment& request = enrolment.wanted;
@@ -317,8 +316,7 @@ const Operation kAgentOperations[] = {
 
 Checked<BalancerAgent> agent_of(const View& node, const Call& call) {
   if (!call.remote.secure) return agent_needs_https();
-  const std::string* header = call.request.header("authorization");
-  const auto credential = header == nullptr ? std::nullopt : auth::credentials_of(*header, "balancer");
+  const auto credential = authorization_of(call.request, "balancer");
   if (credential && credential->size() <= limits::kBalancerCredentialBytesMax) {
     const std::string hash = balancer_credential_hash(*credential, node.crypto);
     for (auto& [name, stored] : stored_balancers(node.state)) {

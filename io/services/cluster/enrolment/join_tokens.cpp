@@ -18,6 +18,7 @@
 #include "io/services/cluster/enrolment/joins.h"
 #include "io/services/cluster/records/balancer_names.h"
 #include "io/services/cluster/records/join_records.h"
+#include "io/services/handler_helpers.h"
 
 namespace patronus::api {
 namespace {
@@ -174,8 +175,7 @@ Problem invalid_join_token() {
 }
 
 std::optional<std::string> invitation_in(const View& node, const http::Request& request, Now now) {
-  const std::string* header = request.header("authorization");
-  const auto encoded = header == nullptr ? std::nullopt : auth::credentials_of(*header, "join");
+  const auto encoded = authorization_of(request, "join");
   std::optional<std::string> secret = encoded ? json::base64url_decode(*encoded) : std::nullopt;
   const bool is_valid =
       secret && secret->size() == auth::kJoinSecretBytes && find_join_token(node, *secret, now);
@@ -196,7 +196,7 @@ std::optional<Problem> use_invitation(const View& node, const InvitedMachine& ma
     if (auto refusal = refuse_names_of_nodes(node, machine.names)) return refusal;
   }
   const std::string request = node.crypto.mac("join-request", machine.request);
-  if (std::ranges::count(token.uses, request, &TokenUse::request) > 0 || MUTANT(kJoinTwice))
+  if (std::ranges::contains(token.uses, request, &TokenUse::request) || MUTANT(kJoinTwice))
     return std::nullopt;
   if (token.uses.size() >= token.count) return invalid_join_token();
   token.uses.push_back({request, machine.name.substr(0, limits::kNodeIdBytesMax)});

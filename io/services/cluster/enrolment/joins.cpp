@@ -17,8 +17,10 @@
 #include "io/services/cluster/enrolment/access_points.h"
 #include "io/services/cluster/enrolment/join_tokens.h"
 #include "io/services/cluster/records/balancer_records.h"
+#include "io/services/cluster/records/join_writes.h"
 #include "io/services/cluster/records/placement.h"
 #include "io/services/cluster/service.h"
+#include "io/services/handler_helpers.h"
 
 namespace patronus::api {
 Problem no_node_authority() {
@@ -29,12 +31,6 @@ Problem no_node_authority() {
 }
 
 namespace {
-
-BatchStep put(std::string key, std::string value) {
-  return {StepKind::kPut, std::move(key), Blob(std::move(value)), ""};
-}
-
-BatchOp batch() { return {std::string(kJoinNamespace), {}, {}, std::nullopt}; }
 
 // Afterwards a load balancer has no id, and its own name is the first of `names`.
 std::optional<Problem> read_join(contract::JoinRequest& wanted, const Call& call) {
@@ -55,8 +51,7 @@ std::optional<Problem> read_join(contract::JoinRequest& wanted, const Call& call
 // A running node would conflict with the new one. A node that is down may be replaced.
 std::optional<Problem> refuse_name(const std::string& id, const ClusterService& node) {
   const Status status = node.control.node_status();
-  const auto same = std::find_if(status.nodes.begin(), status.nodes.end(),
-                                 [&](const NodeView& one) { return one.id == id; });
+  const auto same = std::ranges::find(status.nodes, id, &NodeView::id);
   if (same == status.nodes.end() || !same->healthy) return std::nullopt;
   // A machine that has lost its power counts as up for a contact timeout, and the leader's report of that
   // may take a while to get here.
@@ -112,8 +107,7 @@ Step renew_node(const ClusterService& node, const Call& call, std::string_view t
 // For its own certificate a node needs no leader: there is none while all certificates are expired. It can
 // sign only what its machine could sign anyway, with the secret and the data directory.
 Step renew_own(ClusterService& node, Call& call, Now now) {
-  const std::string* header = call.request.header("authorization");
-  const auto token = header == nullptr ? std::nullopt : auth::credentials_of(*header, "renewal");
+  const auto token = authorization_of(call.request, "renewal");
   contract::JoinRequest wanted;
   if (auto wrong = read_join(wanted, call)) return std::move(*wrong);
   if (!token || wanted.id != node.self)
@@ -148,10 +142,8 @@ Step renew_balancer(const ClusterService& node, const Call& call, Now now) {
   std::optional<BatchOp> record =
       missing_balancer_port(node.state, hosts.front(), static_cast<uint16_t>(*given.served_redis_port));
   if (!record) return issued;
-  ClientWrite write;
-  write.op = std::move(*record);
   return Write{
-      std::move(write),
+      write_by_node(std::move(*record)),
       [response = std::get<http::Response>(std::move(issued))](const WriteResult& result, Now) -> Step {
         return result.outcome == Outcome::kOk ? Step(response) : write_problem(result);
       }};
@@ -250,7 +242,6 @@ void add_nodes_for_balancer(const ClusterService& node, contract::JoinAnswer& an
 std::optional<BatchOp> missing_authority(JoinSettings& settings, const StateView& store,
                                          auth::Crypto& crypto) {
   if (!settings.authority) return std::nullopt;
-  const std::optional<KeyView> record = store.get(kJoinNamespace, kAuthorityKey);
   const std::optional<StoredAuthority> stored = stored_authority(store);
   // The files may be those of a CA that is being replaced.
   if (unfinished_authority_change(store) || (stored && stored->not_after >= settings.authority->not_after)) {
@@ -259,18 +250,11 @@ std::optional<BatchOp> missing_authority(JoinSettings& settings, const StateView
     return std::nullopt;
   }
   const NodeAuthority& own = *settings.authority;
-  BatchOp op = batch();
-  if (!record) {
-    op.compare.push_back(
-        {std::string(kAuthorityKey), CompareTarget::kExists, CompareRelation::kEqual, 0, Blob()});
-  } else {
-    op.compare.push_back({std::string(kAuthorityKey), CompareTarget::kModRevision, CompareRelation::kEqual,
-                          record->mod_revision.value, Blob()});
-  }
-  op.then.push_back(put(std::string(kAuthorityKey),
-                        encode(StoredAuthority{own.certificate, crypto.wrap(own.key, kAuthorityKeyPlace),
-                                               own.roots, own.pin, own.not_after})));
-  return op;
+  JoinChange change(store);
+  change.depend_on(kAuthorityKey);
+  change.put(kAuthorityKey, encode(StoredAuthority{own.certificate, crypto.wrap(own.key, kAuthorityKeyPlace),
+                                                   own.roots, own.pin, own.not_after}));
+  return change.batch();
 }
 
 std::span<const Operation> join_operations() { return kJoinOperations; }

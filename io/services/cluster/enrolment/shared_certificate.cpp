@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/archive.h"
+#include "core/base/types.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/contract/cluster/balancer_agent.h"
@@ -122,19 +123,15 @@ Step delete_shared_certificate(ClusterService& node, Call& call, Now now) {
 // Agents pass the email address and the URL to the ACME client, so these must not contain characters that
 // need quoting.
 void check_acme_fields(json::Fields& in, contract::AcmeRequest& request) {
-  const auto has_only = [](const std::string& text, const std::string& signs) {
-    return std::ranges::all_of(text, [&](char c) {
-      return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || signs.contains(c);
-    });
-  };
   check_acme_options(in, request);
   std::string& email = request.email = std::string(without_stray_spaces(request.email));
   if (email.starts_with("mailto:")) email.erase(0, email.find(':') + 1);
   if (!email.empty() && (std::ranges::count(email, '@') != 1 || email.find_first_of("@-.") == 0 ||
-                         email.ends_with('@') || !has_only(email, "@._+-")))
+                         email.ends_with('@') || !is_alphanumeric(email, "@._+-")))
     in.error("email", "must be a valid email address, such as you@example.org");
   std::string& url = request.directory = std::string(without_stray_spaces(request.directory));
-  if (!url.empty() && (!url.starts_with("https://") || url.ends_with("//") || !has_only(url, ":/._-~%[]")))
+  if (!url.empty() &&
+      (!url.starts_with("https://") || url.ends_with("//") || !is_alphanumeric(url, ":/._-~%[]")))
     in.error("directory", "must be a valid URL, such as https://acme.example.org/directory");
   if (!request.ca || request.ca->empty()) return;
   const std::string& ca = *request.ca = plain_text(*request.ca);
@@ -212,7 +209,7 @@ void limit_omissions(const FrontCertificate& shared, const StoredAcme& acme, int
   if (acme.renew_at_ms == 0 || (is_due && acme.failures >= limits::kAcmeFailuresBeforeOmitting)) return;
   task.kept_names = task.names;
   std::erase_if(task.kept_names,
-                [&](const std::string& name) { return std::ranges::count(missing, name) > 0; });
+                [&](const std::string& name) { return std::ranges::contains(missing, name); });
 }
 
 CertificatePlan plan_acme_lock(ClusterService& node, const BalancerAgent& agent, JoinChange& change,

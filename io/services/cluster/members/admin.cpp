@@ -15,6 +15,7 @@
 #include "io/protocols/auth/tokens/bearer.h"
 #include "io/protocols/auth/tokens/recovery_token.h"
 #include "io/services/cluster/service.h"
+#include "io/services/handler_helpers.h"
 
 namespace patronus::api {
 namespace {
@@ -91,7 +92,7 @@ Step drain(ClusterService& node, Call& call, Now) {
   const bool force = TRY(flag(call.request, "force"));
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   const Status status = node.control.node_status();
-  const bool others_serve = std::any_of(status.nodes.begin(), status.nodes.end(), [&](const NodeView& other) {
+  const bool others_serve = std::ranges::any_of(status.nodes, [&](const NodeView& other) {
     return other.id != status.id && other.voter && other.healthy && !other.draining;
   });
   if (others_serve || force || status.draining) return set_draining(node, call, true);
@@ -99,21 +100,14 @@ Step drain(ClusterService& node, Call& call, Now) {
                                       "no other node can accept new clients: all others are draining or "
                                       "unreachable; undrain or start one of them first, or use ?force=1");
   // A leader that has only just been elected hasn't heard the others yet (seeds 41010 and 23729).
-  refusal.retryable = std::any_of(status.nodes.begin(), status.nodes.end(), [](const NodeView& other) {
-    return other.voter && !other.last_contact_ms;
-  });
+  refusal.retryable = std::ranges::any_of(
+      status.nodes, [](const NodeView& other) { return other.voter && !other.last_contact_ms; });
   return refusal;
 }
 
 Step undrain(ClusterService& node, Call& call, Now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   return set_draining(node, call, false);
-}
-
-bool shows(const http::Request& request, auth::Crypto& crypto, const auto& make_token) {
-  const std::string* header = request.header("authorization");
-  const auto given = header == nullptr ? std::nullopt : auth::credentials_of(*header, "recovery");
-  return given && auth::is_authentic(*given, crypto, make_token);
 }
 
 std::optional<Problem> refuse_beginning(const Call& call, const RecoveryInfo& remains) {
@@ -146,7 +140,8 @@ std::optional<Problem> refuse_recovery(const Call& call, const NodeId& self, con
                ? auth::recovery_token(cluster, one)
                : auth::founding_token(cluster, self, remains.last_term.value, remains.last_index.value, one);
   };
-  if (!shows(call.request, crypto, token)) {
+  const auto credentials = authorization_of(call.request, "recovery");
+  if (!credentials || !auth::is_authentic(*credentials, crypto, token)) {
     return Problem::unauthenticated(
         "unauthorized",
         "a recovery token for this node's current state is required (`patronusctl node recover` derives it "

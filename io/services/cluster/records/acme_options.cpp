@@ -13,6 +13,7 @@
 #include "io/contract/cluster/balancer_limits.h"
 #include "io/node/operations/rewrap.h"
 #include "io/protocols/auth/limits.h"
+#include "io/services/stored_records.h"
 
 namespace patronus::api {
 namespace {
@@ -47,9 +48,8 @@ struct StoredAcmeOptions {
 };
 
 StoredAcmeOptions stored_acme_options(const StateView& state) {
-  const std::optional<KeyView> record = state.get(kJoinNamespace, kAcmeOptionsKey);
-  return record ? deserialized<StoredAcmeOptions>(record->value).value_or(StoredAcmeOptions{})
-                : StoredAcmeOptions{};
+  return stored_record<StoredAcmeOptions>(state, kJoinNamespace, kAcmeOptionsKey)
+      .value_or(StoredAcmeOptions{});
 }
 
 std::optional<AcmeSecrets> secrets_of(const StoredAcmeOptions& options, auth::Crypto& crypto) {

@@ -107,7 +107,7 @@ void check_front_names(json::Fields& in, std::vector<std::string>& names) {
     if (!why && is_pattern && parse_ip(name)) why = "combines a wildcard with an IP address";
     if (why) return in.error("names", "contains '" + typed + "', which " + *why);
     if (is_pattern) name.insert(0, "*.");
-    if (std::ranges::count(checked, name) == 0) checked.push_back(std::move(name));
+    if (!std::ranges::contains(checked, name)) checked.push_back(std::move(name));
   }
   names = std::move(checked);
 }
@@ -120,8 +120,8 @@ std::vector<std::string> names_not_covered(const std::vector<std::string>& names
   std::vector<std::string> missing = names;
   std::erase_if(missing, [&](const std::string& name) {
     const size_t dot = name.find('.');
-    return std::ranges::count(lower, name) > 0 ||
-           (dot != std::string::npos && std::ranges::count(lower, "*" + name.substr(dot)) > 0);
+    return std::ranges::contains(lower, name) ||
+           (dot != std::string::npos && std::ranges::contains(lower, "*" + name.substr(dot)));
   });
   return missing;
 }

@@ -8,6 +8,7 @@
 #include "io/node/operations/rewrap.h"
 #include "io/protocols/auth/remote.h"
 #include "io/services/cluster/records/balancer_names.h"
+#include "io/services/stored_records.h"
 
 namespace patronus::api {
 namespace {
@@ -22,30 +23,10 @@ struct RevokedBalancer {
   void serialize(auto& ar) { ar(until_ms); }
 };
 
-template <typename Stored>
-Stored front_record(const StateView& state, std::string_view key) {
-  const std::optional<KeyView> record = state.get(kJoinNamespace, key);
-  return record ? deserialized<Stored>(record->value).value_or(Stored{}) : Stored{};
-}
-
-// By the rest of their keys.
-template <typename Stored>
-std::map<std::string, Stored> front_records(const StateView& state, std::string_view prefix) {
-  std::map<std::string, Stored> all;
-  const std::string first(prefix);
-  state.kv().for_each(kJoinNamespace, {first, kNoEnd}, SIZE_MAX, [&](const KeyView& record) {
-    if (!record.key.starts_with(prefix)) return false;
-    if (std::optional<Stored> stored = deserialized<Stored>(record.value))
-      all.emplace(record.key.substr(prefix.size()), std::move(*stored));
-    return true;
-  });
-  return all;
-}
-
 }  // namespace
 
 std::map<std::string, StoredBalancer> stored_balancers(const StateView& state) {
-  return front_records<StoredBalancer>(state, kBalancerPrefix);
+  return stored_records<StoredBalancer>(state, kJoinNamespace, kBalancerPrefix);
 }
 
 std::string balancer_credential_hash(std::string_view credential, auth::Crypto& crypto) {
@@ -60,8 +41,8 @@ void revoke_balancer_ids(const StateView& state, const std::vector<std::string>&
                          JoinChange& change) {
   const std::string prefix(kRevokedBalancerPrefix);
   std::vector<std::pair<int64_t, std::string>> earlier;
-  for (const auto& [id, revoked] : front_records<RevokedBalancer>(state, prefix)) {
-    if (std::ranges::count(ids, id) == 0) earlier.emplace_back(revoked.until_ms, id);
+  for (const auto& [id, revoked] : stored_records<RevokedBalancer>(state, kJoinNamespace, prefix)) {
+    if (!std::ranges::contains(ids, id)) earlier.emplace_back(revoked.until_ms, id);
   }
   std::ranges::sort(earlier);
   // Each load balancer has two ids. At the limit, the oldest revocations are dropped early, because removing
@@ -88,7 +69,7 @@ std::vector<std::string> FrontSettings::host_names() const {
 }
 
 FrontSettings front_settings(const StateView& state) {
-  return front_record<FrontSettings>(state, kFrontSettingsKey);
+  return stored_record<FrontSettings>(state, kJoinNamespace, kFrontSettingsKey).value_or(FrontSettings{});
 }
 
 void StoredAcme::start_afresh(int64_t renewal_ms) {
@@ -101,7 +82,8 @@ void StoredAcme::start_afresh(int64_t renewal_ms) {
 }
 
 FrontCertificate front_certificate(const StateView& state) {
-  return front_record<FrontCertificate>(state, kFrontCertificateKey);
+  return stored_record<FrontCertificate>(state, kJoinNamespace, kFrontCertificateKey)
+      .value_or(FrontCertificate{});
 }
 
 bool may_begin_acme(const StateView& state, const FrontCertificate& shared, int64_t now_ms) {

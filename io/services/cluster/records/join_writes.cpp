@@ -4,6 +4,7 @@
 
 #include "io/contract/cluster/balancer_limits.h"
 #include "io/node/operations/responses.h"
+#include "io/services/handler_helpers.h"
 
 namespace patronus::api {
 namespace {
@@ -19,11 +20,7 @@ Step attempt_plan(const StateView& state, const std::optional<Caller>& caller, J
   JoinChange change(state);
   auto respond = TRY(plan(change, now));
   if (change.batch().then.empty()) return respond(now);
-  ClientWrite write;
-  if (caller)
-    write = write_by(*caller, change.batch());
-  else
-    write.op = change.batch();
+  ClientWrite write = caller ? write_by(*caller, change.batch()) : write_by_node(change.batch());
   return Write{std::move(write),
                [&state, caller, plan = std::move(plan), respond = std::move(respond), attempts_left](
                    const WriteResult& result, Now later) -> Step {

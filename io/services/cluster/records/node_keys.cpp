@@ -2,13 +2,14 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <string_view>
-#include <utility>
 
 #include "core/base/archive.h"
 #include "core/base/limits.h"
 #include "core/state/kv/access_keys.h"
 #include "core/state/state_view.h"
+#include "io/services/stored_records.h"
 
 namespace patronus::api {
 namespace {
@@ -40,16 +41,8 @@ std::string key_of_node(const NodeId& id, const std::string& key) { return id + 
 std::string used_name(const std::string& key) { return std::string(kUsedPrefix) + key; }
 std::string revoked_name(const std::string& key) { return std::string(kRevokedNodeKeyPrefix) + key; }
 
-std::vector<std::pair<std::string, UsedKey>> used_keys(const StateView& store) {
-  std::vector<std::pair<std::string, UsedKey>> keys;
-  const std::string first(kUsedPrefix);
-  store.kv().for_each(kJoinNamespace, {first, kNoEnd}, SIZE_MAX, [&](const KeyView& record) {
-    if (!record.key.starts_with(kUsedPrefix)) return false;
-    if (std::optional<UsedKey> used = deserialized<UsedKey>(record.value))
-      keys.emplace_back(record.key.substr(kUsedPrefix.size()), std::move(*used));
-    return true;
-  });
-  return keys;
+std::map<std::string, UsedKey> used_keys(const StateView& store) {
+  return stored_records<UsedKey>(store, kJoinNamespace, kUsedPrefix);
 }
 
 }  // namespace
@@ -57,8 +50,7 @@ std::vector<std::pair<std::string, UsedKey>> used_keys(const StateView& store) {
 std::optional<BatchOp> missing_node_key(const StateView& store, const NodeId& id, const std::string& key,
                                         int64_t not_after, int64_t now_s) {
   const std::string own = key_of_node(id, key);
-  const std::optional<KeyView> record = store.get(kJoinNamespace, used_name(own));
-  const std::optional<UsedKey> known = !record ? std::nullopt : deserialized<UsedKey>(record->value);
+  const auto known = stored_record<UsedKey>(store, kJoinNamespace, used_name(own));
   if (not_after <= now_s || (known && known->not_after >= not_after)) return std::nullopt;
   BatchOp op{std::string(kJoinNamespace), {}, {}, std::nullopt};
   op.then.push_back({StepKind::kPut, used_name(own), Blob(serialized(UsedKey{id, not_after})), ""});
@@ -112,7 +104,7 @@ std::vector<NodeId> removed_with_valid_keys(const StateView& store, int64_t now_
   std::vector<NodeId> nodes;
   for (const auto& [key, used] : used_keys(store)) {
     const bool is_valid = used.not_after > now_s && !store.get(kJoinNamespace, revoked_name(key));
-    if (is_valid && store.members().wanted(used.node) == nullptr && std::ranges::count(nodes, used.node) == 0)
+    if (is_valid && store.members().wanted(used.node) == nullptr && !std::ranges::contains(nodes, used.node))
       nodes.push_back(used.node);
   }
   return nodes;

@@ -10,6 +10,7 @@
 #include "core/raft/quorum.h"
 #include "io/node/gateway/gateway.h"
 #include "io/node/operations/settings_keys.h"
+#include "io/services/stored_records.h"
 
 namespace patronus::api {
 namespace {
@@ -30,22 +31,19 @@ bool stands_out(const NodeContext& node, const Member& member) {
   });
 }
 
-std::string record_of(const StateView& store, std::string_view ns, const NodeId& id) {
-  const std::optional<KeyView> stored = store.get(ns, id);
-  return stored ? std::string(stored->value) : std::string();
-}
-
 }  // namespace
 
-std::string zone_of(const StateView& store, const NodeId& id) { return record_of(store, kZoneNamespace, id); }
+std::string zone_of(const StateView& store, const NodeId& id) {
+  return stored_value(store, kZoneNamespace, id);
+}
 
 std::string etcd_address_of(const StateView& store, const NodeId& id) {
-  return record_of(store, kEtcdAddressNamespace, id);
+  return stored_value(store, kEtcdAddressNamespace, id);
 }
 
 std::optional<BatchOp> missing_record(const StateView& store, std::string_view ns, const NodeId& id,
                                       const std::string& text) {
-  if (record_of(store, ns, id) == text || store.rooms().system < limits::kKiB) return std::nullopt;
+  if (stored_value(store, ns, id) == text || store.rooms().system < limits::kKiB) return std::nullopt;
   return settings_batch(ns, id, text.empty() ? std::nullopt : std::optional(text), std::nullopt);
 }
 

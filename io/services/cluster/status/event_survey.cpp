@@ -33,7 +33,7 @@ events::Scan scan_findings(const ClusterService& node, Now now) {
   for (findings::Finding& finding : findings_in(node.self, status, reports, now.wall.unix_ms)) {
     scan.is_upgrading = scan.is_upgrading || finding.code == "mixed_versions";
     if ((finding.severity == findings::Severity::kOk && finding.code != kAdviceWithEvent) ||
-        std::ranges::count(kFindingsWithoutEvent, finding.code) > 0)
+        std::ranges::contains(kFindingsWithoutEvent, finding.code))
       continue;
     const bool is_critical = finding.severity == findings::Severity::kCritical;
     scan.problems.push_back(

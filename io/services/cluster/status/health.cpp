@@ -68,13 +68,12 @@ Step get_ready(ClusterService& node, Call& call, Now now) {
   const auto excluded = [&](const ComponentView& component) {
     return exclude != nullptr && component.name == *exclude;
   };
-  const bool known =
-      exclude == nullptr || std::any_of(status.components.begin(), status.components.end(), excluded);
+  const bool known = exclude == nullptr || std::ranges::any_of(status.components, excluded);
   if (!known)
     return Problem::bad_request("bad_parameter", "can't exclude unknown component '" + *exclude + "'");
-  const bool is_ready = std::all_of(
-      status.components.begin(), status.components.end(),
-      [&](const ComponentView& component) { return component.allows_ready() || excluded(component); });
+  const bool is_ready = std::ranges::all_of(status.components, [&](const ComponentView& component) {
+    return component.allows_ready() || excluded(component);
+  });
   const char* const word = status.draining ? "draining" : is_ready ? "ready" : "unready";
   contract::Readiness readiness{.status = word, .node = status.id};
   for (const ComponentView& one : status.components) {

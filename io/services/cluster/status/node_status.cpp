@@ -122,8 +122,7 @@ void fill_nodes(const NodeContext& node, Now now, Status& status) {
                   .state = member_state_name(member.state)};
     if (node.store.members().leaving().contains(member.id))
       view.state = member_state_name(MemberState::kLeaving);
-    const auto told =
-        std::find_if(members.begin(), members.end(), [&](const MemberView& m) { return m.id == member.id; });
+    const auto told = std::ranges::find(members, member.id, &MemberView::id);
     const auto link = node.links.find(member.id);
     if (told != members.end() && !status.leader.empty()) {
       view.healthy = told->healthy;
@@ -329,8 +328,8 @@ Status status_of(const Node& node, Now now) {
   status.settings_version = store.registry().cluster_settings().version();
   status.components = components_of(node, now);
   status.ready = !status.draining &&
-                 std::all_of(status.components.begin(), status.components.end(),
-                             [](const ComponentView& component) { return component.allows_ready(); });
+                 std::ranges::all_of(status.components,
+                                     [](const ComponentView& component) { return component.allows_ready(); });
   if (!status.cluster_id)
     status.waits_for = node.context().boot.is_replica ? "waiting for the leader to admit this replica"
                                                       : node.bootstrap().waits_for(node.context().boot);
