@@ -27,10 +27,13 @@ constexpr uint64_t kFailureWork = 200;
 
 void fail(std::string_view error) { throw CommandFailure{std::string(error)}; }
 
-void check_size(size_t bytes) {
-  if (bytes > limits::kWideValueBytesMax)
-    fail("ERR string exceeds maximum allowed size (" + std::to_string(limits::kWideValueBytesMax) +
-         " bytes)");
+void fail_too_large(size_t bytes_max) {
+  fail("ERR string exceeds maximum allowed size (" + std::to_string(bytes_max) + " bytes)");
+}
+
+void fail_subcommand(const Call& c, std::string_view command) {
+  fail("ERR unknown subcommand or wrong number of arguments for '" + std::string(c[1]) + "'. Try " +
+       std::string(command) + " HELP.");
 }
 
 Ranks Ranks::between(int64_t first, int64_t last, size_t size) {
@@ -120,7 +123,7 @@ bool Call::permits(std::string_view ns, Action action) const {
   if (ns == context.open_space) return !ns.empty();
   if (!keys.has_state()) throw NeedsState{};
   if (const FixedRights* rights = context.fixed_rights)
-    return std::ranges::count(action == Action::kRead ? rights->readable : rights->writable, ns) > 0;
+    return std::ranges::contains(action == Action::kRead ? rights->readable : rights->writable, ns);
   if (namespace_fault(ns)) return false;
   return !context.who || keys.state().registry().permits(*context.who, action, ns) ||
          (context.is_in_log && MUTANT(kNoGrantCheckAtApply));
@@ -194,7 +197,7 @@ int64_t Call::end_of(const KeyView& entry) const {
 
 void Call::put(std::string_view ns, const KeyView& content, Collection elements) {
   if (const auto fault = new_key_fault(content.key)) fail("ERR this key can't be stored: " + *fault);
-  check_size(content.value.size());
+  if (content.value.size() > limits::kWideValueBytesMax) fail_too_large(limits::kWideValueBytesMax);
   spend(kStoreWork, content.key.size() + (content.blob != nullptr ? 0 : content.value.size()));
   if (keys.has_state() && wants_key_events(keys.state()) && !keys.find(ns, content.key))
     notify(ns, 'n', "new", content.key);
@@ -279,7 +282,7 @@ bool Call::has_turn(std::string_view queue, size_t clients) {
   if (!context.waiter || context.waiter->overtakes || MUTANT(kPopOutOfTurn)) return true;
   const std::vector<Waiter> first = first_waiters(keys.state(), ns_, queue, clients);
   spend(first.size() * limits::kRedisFindWork);
-  return first.size() < clients || std::ranges::find(first, *context.waiter) != first.end();
+  return first.size() < clients || std::ranges::contains(first, *context.waiter);
 }
 
 Object Call::open_to_pop(std::string_view key, ValueType type) {

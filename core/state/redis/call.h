@@ -81,6 +81,10 @@ struct Object {
   }
   [[nodiscard]] bool empty() const { return size() == 0; }
   [[nodiscard]] bool has_ended(std::string_view payload) const;
+  // The tree whose ranks are the positions that clients see.
+  [[nodiscard]] const Tree& ranked() const {
+    return type == ValueType::kSortedSet ? elements.by_score : elements.rows;
+  }
 };
 
 // A range [first, end) of positions in a collection.
@@ -220,7 +224,8 @@ class Call {
   bool adds_ = false;
 };
 
-// Fails the command if `bytes` exceeds the size limit of a plain value.
-void check_size(size_t bytes);
+// These call fail() with Redis's errors for a value above `bytes_max`, and for a malformed subcommand.
+[[noreturn]] void fail_too_large(size_t bytes_max);
+[[noreturn]] void fail_subcommand(const Call& c, std::string_view command);
 
 }  // namespace patronus::redis

@@ -15,9 +15,7 @@ constexpr int64_t kLargestCount = std::numeric_limits<int64_t>::max();
 // `bytes_max` is the limit from protocol::kLargeElements on.
 void check_element(const Call& c, size_t bytes, size_t bytes_max) {
   if (c.context.version < protocol::kLargeElements) bytes_max = limits::kWideValueBytesMax;
-  if (bytes <= bytes_max) return;
-  fail("ERR string exceeds maximum allowed size (" +
-       std::to_string(std::min(bytes_max, limits::kRedisValueBytesMax)) + " bytes)");
+  if (bytes > bytes_max) fail_too_large(std::min(bytes_max, limits::kRedisValueBytesMax));
 }
 
 // True if copying the kept elements to a new collection is more work than removing the others. `keeps_ranks`:
@@ -130,7 +128,7 @@ void put_row(Call& c, Object& object, std::string_view name, std::string_view va
 
 void remove_ranks(Call& c, Object& object, Ranks ranks, bool removes_others) {
   const bool is_sorted_set = object.type == ValueType::kSortedSet;
-  const Tree all = is_sorted_set ? object.elements.by_score : object.elements.rows;
+  const Tree all = object.ranked();
   const size_t removed = removes_others ? all.size() - ranks.size() : ranks.size();
   // What is kept becomes a new collection, and later entries remove the old one.
   bool is_rebuilt = removed > all.size() - removed;
@@ -208,7 +206,7 @@ MultiPop read_multi_pop(const Call& c, size_t at, std::string_view first_end, st
 
 size_t count_to_pop(Call& c, const Object& object, const MultiPop& pop) {
   if (!c.context.waiter || pop.count == 1) return pop.count;
-  const Tree& tree = object.type == ValueType::kSortedSet ? object.elements.by_score : object.elements.rows;
+  const Tree& tree = object.ranked();
   size_t count = 0;
   size_t bytes = 0;
   tree.for_each(0, tree.size(), !pop.is_first_end, [&](const Tree::Entry& entry) {

@@ -36,6 +36,8 @@ inline constexpr KeyPositions kNoKeys{};
 inline constexpr KeyPositions kOneKey{1, 1, 1};
 inline constexpr KeyPositions kTwoKeys{1, 2, 1};
 inline constexpr KeyPositions kAllKeys{1, -1, 1};
+inline constexpr KeyPositions kSubcommandKey{2, 2, 1};
+inline constexpr KeyPositions kKeysThenTimeout{1, -2, 1};
 
 inline constexpr protocol::Version kSince2 = protocol::kCollections;
 

@@ -152,7 +152,7 @@ bool EntryRun::commit_keys(Share share) {
     }
     write_change(change, keys_);
     if (change.value) written_.emplace_back(change.ns, change.value.item);
-    if (std::ranges::find(grown_, change.ns) == grown_.end()) grown_.push_back(change.ns);
+    if (!std::ranges::contains(grown_, change.ns)) grown_.push_back(change.ns);
   }
   if (keys_.commit(grown_, share)) return false;
   for (const auto& [ns, last] : cleared) {
@@ -196,8 +196,7 @@ uint64_t with_reply(uint64_t hash, std::string_view reply) { return hash64(reply
 
 std::string_view too_much_work() {
   return "ERR this is too much at once, so nothing was done: a command, transaction or script can change "
-         "about "
-         "100,000 elements or return 64 MiB; use smaller ranges, or a scan";
+         "about 100,000 elements or return 64 MiB; use smaller ranges, or a scan";
 }
 
 Ran run_unit(Overlay& keys, Context context, const Unit& unit, Index at) {

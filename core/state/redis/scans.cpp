@@ -1,7 +1,6 @@
 #include "core/state/redis/scans.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "core/base/hash.h"
@@ -22,12 +21,6 @@ constexpr size_t kScannedAtOnce = 128;
 uint64_t cursor_of(std::string_view ns, std::string_view key) {
   const uint64_t cursor = hash64(key, hash64(ns)) & kCursorMask;
   return cursor == 0 ? 1 : cursor;  // 0 means the beginning, and the end
-}
-
-std::optional<uint64_t> read_cursor(std::string_view text) {
-  uint64_t cursor = 0;
-  const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), cursor);
-  return fault == std::errc() && end == text.data() + text.size() ? std::optional(cursor) : std::nullopt;
 }
 
 // Counts a scanned key in `looks`; a long key counts as several. Returns false above the limit.
@@ -164,7 +157,7 @@ void ScanCursors::remember(ScanPlace position) {
 
 std::string ScanCursors::place_of(std::string_view cursor, std::string_view ns, const Keys& keys,
                                   const ChangeLog& log, size_t& looks) const {
-  const std::optional<uint64_t> number = read_cursor(cursor);
+  const std::optional<uint64_t> number = unsigned_number(cursor);
   if (!number) return {};
   if (*number == 0) return {kAfterKey};
   // The place may be from an earlier scan, and another node may since have listed new keys that lie between
@@ -179,7 +172,7 @@ std::string ScanCursors::place_of(std::string_view cursor, std::string_view ns, 
 
 std::optional<uint64_t> ScanCursors::needs_search(std::string_view cursor, std::string_view ns,
                                                   const Keys& keys, const ChangeLog& log) const {
-  const uint64_t number = read_cursor(cursor).value_or(0);
+  const uint64_t number = unsigned_number(cursor).value_or(0);
   if (number == 0 || number > kCursorMask || places_.contains(number)) return std::nullopt;
   size_t looks = 0;
   const bool is_small = keys.space(ns).items.size() <= limits::kRedisCursorSearchMax;
@@ -226,7 +219,7 @@ void pack_with_place(std::string& packed, Words args, const ScanCursors& cursors
 // A cursor is one more than the hash with which the next row's name begins.
 void scan_collection(Call& c, ValueType type, std::vector<Named> (*in_order)(Call& c, const Object& object),
                      void (*reply_payload)(Call& c, std::string_view payload)) {
-  const std::optional<uint64_t> cursor = read_cursor(c[2]);
+  const std::optional<uint64_t> cursor = unsigned_number(c[2]);
   if (!cursor) fail(kInvalidCursor);
   const Object object = c.open(c[1], type);
   const ScanOptions options = object.exists ? read_scan_options(c, 3) : ScanOptions{};

@@ -24,10 +24,6 @@ Work work_to_change(size_t elements, const Tree& tree) {
   return tree.empty() ? 0 : work_to_change(elements, tree.bytes() / tree.size() * elements);
 }
 
-const Tree& tree_of_ranks(const Object& object) {
-  return object.type == ValueType::kSortedSet ? object.elements.by_score : object.elements.rows;
-}
-
 // The leading part of `ranks` that one step can remove.
 Ranks ranks_of_step(const Call& c, const Tree& tree, Ranks ranks) {
   Ranks part{ranks.first, ranks.first};
@@ -83,10 +79,10 @@ void resume_command(Call& c) {
 }
 
 void remove_ranks_and_finish(Call& c, Object& object, Ranks ranks, bool removes_others, FinishWrite finish) {
-  const size_t size = tree_of_ranks(object).size();
+  const size_t size = object.ranked().size();
   // remove_ranks() takes time for the smaller part.
   const size_t changed = std::min(ranks.size(), size - ranks.size());
-  if (c.context.step_work == 0 || work_to_change(changed, tree_of_ranks(object)) <= c.context.step_work) {
+  if (c.context.step_work == 0 || work_to_change(changed, object.ranked()) <= c.context.step_work) {
     remove_ranks(c, object, ranks, removes_others);
     return finish(c, object);
   }
@@ -96,7 +92,7 @@ void remove_ranks_and_finish(Call& c, Object& object, Ranks ranks, bool removes_
   std::erase_if(left, [](Ranks part) { return part.size() == 0; });
   c.rest = [key = std::string(object.key), object, left, finish = std::move(finish)](Call& step) mutable {
     object.key = key;
-    const Ranks part = ranks_of_step(step, tree_of_ranks(object), left.back());
+    const Ranks part = ranks_of_step(step, object.ranked(), left.back());
     remove_ranks(step, object, part);
     left.back().end -= part.size();
     if (left.back().size() == 0) left.pop_back();

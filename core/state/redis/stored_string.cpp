@@ -144,7 +144,7 @@ size_t plain_bitmap_max() { return CEILING(kLongStringBytes, kPlainBitmapBytesMa
 void check_string_size(const Call& c, size_t bytes) {
   const size_t most =
       c.context.version < protocol::kLongStrings ? limits::kWideValueBytesMax : limits::kRedisValueBytesMax;
-  if (bytes > most) fail("ERR string exceeds maximum allowed size (" + std::to_string(most) + " bytes)");
+  if (bytes > most) fail_too_large(most);
 }
 
 void put_string(Call& c, const KeyView& content) {

@@ -98,6 +98,12 @@ std::string literal_prefix(std::string_view pattern) {
   return prefix;
 }
 
+std::optional<uint64_t> unsigned_number(std::string_view text) {
+  uint64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
+}
+
 std::optional<double> real_number(std::string_view text) {
   const bool is_minus = take_sign(text);
   const bool is_hexadecimal = text.starts_with("0x") || text.starts_with("0X");

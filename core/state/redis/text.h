@@ -1,6 +1,7 @@
 // Helpers for command arguments: case-insensitive comparison, glob patterns, and non-integer numbers.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +17,8 @@ namespace patronus::redis {
 // The prefix that all matches of the pattern have.
 [[nodiscard]] std::string literal_prefix(std::string_view pattern);
 
+// Parses decimal digits. Unlike exact_number(), it accepts leading zeros and all 64 bits.
+[[nodiscard]] std::optional<uint64_t> unsigned_number(std::string_view text);
 // Parses a floating-point number, including infinity. nullopt for invalid text, NaN, and values outside the
 // range of a double.
 [[nodiscard]] std::optional<double> real_number(std::string_view text);

@@ -251,14 +251,7 @@ void Channels::deliver(const Message& message, Now now) {
       if (client.is_overrun) continue;
       announced.bytes += message.text.size() + name.size();
       gateway_.meter().add(limits::kRedisDeliveryWork + work_of_bytes(message.text.size() + name.size()));
-      ReplyWriter out = client.out();
-      out.push(own_kind == ChannelKind::kPattern ? 4 : 3);
-      out.text(own_kind == ChannelKind::kPattern ? "pmessage"
-               : own_kind == ChannelKind::kShard ? "smessage"
-                                                 : "message");
-      if (own_kind == ChannelKind::kPattern) out.text(own_name);
-      out.text(name);
-      out.text(message.text);
+      client.push_message(own_kind, own_name, name, message.text);
     }
   };
   if (const auto direct = channels_.find(channel); direct != channels_.end()) send(*direct);

@@ -103,9 +103,7 @@ Result<ClientFilter> read_kill_filter(Words args) {
   if (args.size() == 1) return ClientFilter{.address = std::string(args[0])};
   if (args.size() % 2 != 0) return Error::invalid(std::string(kSyntaxError));
   ClientFilter filter{.skips_caller = true};
-  for (size_t i = 0; i < args.size(); i += 2) {
-    TRY(read_kill_option(args[i], args[i + 1], filter));
-  }
+  for (size_t i = 0; i < args.size(); i += 2) TRY(read_kill_option(args[i], args[i + 1], filter));
   return filter;
 }
 

@@ -122,7 +122,21 @@ struct Connection {
   // True if the client can receive published messages. Other clients get only Sentinel events, and the
   // cluster doesn't record their subscriptions.
   [[nodiscard]] bool gets_messages() const { return session.is_known() && !is_at_sentinel_port; }
+  // In RESP2, messages look like replies, so a subscriber can send only a few commands.
+  [[nodiscard]] bool is_resp2_subscriber() const { return session.protocol == 2 && !subscriptions.empty(); }
   [[nodiscard]] ReplyWriter out() { return {output, session.protocol}; }
+  // Writes a Pub/Sub message. `kind` and `name` are those of the subscription that matches the channel.
+  void push_message(ChannelKind kind, std::string_view name, std::string_view channel,
+                    std::string_view text) {
+    ReplyWriter writer = out();
+    writer.push(kind == ChannelKind::kPattern ? 4 : 3);
+    writer.text(kind == ChannelKind::kPattern ? "pmessage"
+                : kind == ChannelKind::kShard ? "smessage"
+                                              : "message");
+    if (kind == ChannelKind::kPattern) writer.text(name);
+    writer.text(channel);
+    writer.text(text);
+  }
 
   // Its entry in the table, whose `output` counts `long_output` and unsent socket data.
   ConnectionTable::Place& place;

@@ -11,6 +11,7 @@
 #include "core/base/number_text.h"
 #include "core/base/text.h"
 #include "core/node/scripts/limits.h"
+#include "core/state/redis/call.h"
 #include "core/state/redis/text.h"
 #include "io/node/activity/report.h"
 #include "io/services/redis/command_table.h"
@@ -296,8 +297,7 @@ void answer_waitaof(const Asked& request) {
   if (!local) return request.out.error(kNoInteger);
   if (*local < 0 || *local > 1)
     return request.out.error("ERR value is out of range, value must between 0 and 1");
-  if (exact_number(request.words[2]).value_or(-1) < 0)
-    return request.out.error("ERR value is out of range, must be positive");
+  if (exact_number(request.words[2]).value_or(-1) < 0) return request.out.error(kNotPositive);
   if (refuse_bad_timeout(request)) return;
   request.out.array(2);
   request.out.number(1);

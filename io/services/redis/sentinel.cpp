@@ -18,15 +18,9 @@ std::string in_two_words(const Address& address) { return address.host + " " + s
 
 void send_event(Connection& client, std::string_view channel, const std::string& text) {
   for (const auto& [kind, name] : client.subscriptions) {
-    const bool is_pattern = kind == ChannelKind::kPattern;
     if (kind == ChannelKind::kShard || !(client.is_at_sentinel_port || is_sentinel_channel(name))) continue;
-    if (is_pattern ? !glob_matches(name, channel) : name != channel) continue;
-    ReplyWriter out = client.out();
-    out.push(is_pattern ? 4 : 3);
-    out.text(is_pattern ? "pmessage" : "message");
-    if (is_pattern) out.text(name);
-    out.text(channel);
-    out.text(text);
+    if (kind == ChannelKind::kPattern ? glob_matches(name, channel) : name == channel)
+      client.push_message(kind, name, channel, text);
   }
 }
 

@@ -14,15 +14,10 @@
 namespace patronus::redis {
 namespace {
 
-// In RESP2, messages look like replies, so a subscriber can send only a few commands.
-bool is_subscriber(const Connection& client) {
-  return client.session.protocol == 2 && !client.subscriptions.empty();
-}
-
 void answer_ping(const Asked& request) {
   const Words args = request.words;
   if (args.size() > 2) return request.out.error(wrong_word_count("ping"));
-  if (!is_subscriber(request.server.own))
+  if (!request.server.own.is_resp2_subscriber())
     return args.size() == 1 ? request.out.simple("PONG") : request.out.text(args[1]);
   request.out.array(2);
   request.out.text("pong");
@@ -98,7 +93,8 @@ void understand_as_sentinel(Words args, Connection& client, Task& task) {
   }
   task.info = &task.own->info;
   if (!task.info->takes(args.size())) return task.fail(wrong_word_count(task.info->name));
-  if (is_subscriber(client) && !task.suits_subscriber()) return task.fail(not_for_subscribers(*task.info));
+  if (client.is_resp2_subscriber() && !task.suits_subscriber())
+    return task.fail(not_for_subscribers(*task.info));
   client.client.last_command = task.info->name;
   task.read = args;
 }

@@ -68,7 +68,7 @@ void Server::understand(const Request& request, Conn& connection, Task& task, No
   const int64_t database = connection.transaction.database().value_or(session.database);
   if (const auto refusal = is_for_all ? std::nullopt : obstacle(gateway_, session, *task.info, database, now))
     return task.fail(*refusal);
-  if (session.protocol == 2 && !connection.subscriptions.empty() && !task.suits_subscriber())
+  if (connection.is_resp2_subscriber() && !task.suits_subscriber())
     return task.fail(not_for_subscribers(*task.info));
   if (!connection.was_served && task.info->name == "ping" && connection.subscriptions.empty() &&
       !gateway_.vouches(now))
@@ -241,7 +241,7 @@ void Server::run(ConnId conn, Conn& connection, Task&& task, bool caught_up, Now
       connection.gathering->task = std::move(task);
       return;
     }
-  } else if (connection.session.protocol == 2 && !connection.subscriptions.empty() && args.size() <= 2) {
+  } else if (connection.is_resp2_subscriber() && args.size() <= 2) {
     out.array(2);
     out.text("pong");
     out.text(args.size() == 2 ? args[1] : "");

@@ -134,7 +134,7 @@ void Waits::offer(const KeyName& name, Now now) {
     const Connection& client = clients_.at(conn);
     if (client.is_busy || client.blocked->type != key->type) continue;
     const std::optional<Waiter>& waiter = client.blocked->task.unit.waiter;
-    if (!waiter || std::ranges::find(first, *waiter) != first.end()) {
+    if (!waiter || std::ranges::contains(first, *waiter)) {
       chosen.push_back(conn);
     } else {
       next = conn;

@@ -60,9 +60,7 @@ std::set<std::string_view> names_of(Call& c, ChannelKind kind, std::string_view 
 }
 
 void list_channels(Call& c) {
-  if (c.count() > 3)
-    fail("ERR unknown subcommand or wrong number of arguments for '" + std::string(c[1]) +
-         "'. Try PUBSUB HELP.");
+  if (c.count() > 3) fail_subcommand(c, "PUBSUB");
   const std::set<std::string_view> names = names_of(c, kind_named_in(c.name()), c.count() == 3 ? c[2] : "*");
   c.out.array(names.size());
   for (const std::string_view name : names) c.text(name);

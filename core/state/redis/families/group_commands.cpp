@@ -216,19 +216,17 @@ void reply_pending_list(Call& c, const ConsumerGroup& group, std::optional<std::
 }
 
 constexpr protocol::Version kSinceGroups = protocol::kConsumerGroups;
-constexpr KeyPositions kKeyOfSubcommand{2, 2, 1};
 constexpr CommandInfo kGroupCommands[] = {
-    {"xgroup|create", xgroup_create, -5, kAdds, kKeyOfSubcommand, "Creates a consumer group", kSinceGroups,
+    {"xgroup|create", xgroup_create, -5, kAdds, kSubcommandKey, "Creates a consumer group", kSinceGroups,
      "mkstream entriesread"},
-    {"xgroup|createconsumer", xgroup_createconsumer, 5, kAdds, kKeyOfSubcommand, "Adds a consumer to a group",
+    {"xgroup|createconsumer", xgroup_createconsumer, 5, kAdds, kSubcommandKey, "Adds a consumer to a group",
      kSinceGroups},
-    {"xgroup|delconsumer", xgroup_delconsumer, 5, kWrites, kKeyOfSubcommand,
+    {"xgroup|delconsumer", xgroup_delconsumer, 5, kWrites, kSubcommandKey,
      "Removes a consumer with its pending entries", kSinceGroups},
-    {"xgroup|destroy", xgroup_destroy, 4, kWrites, kKeyOfSubcommand, "Removes a consumer group",
-     kSinceGroups},
-    {"xgroup|setid", xgroup_setid, -5, kWrites, kKeyOfSubcommand, "Sets the id after which a group delivers",
+    {"xgroup|destroy", xgroup_destroy, 4, kWrites, kSubcommandKey, "Removes a consumer group", kSinceGroups},
+    {"xgroup|setid", xgroup_setid, -5, kWrites, kSubcommandKey, "Sets the id after which a group delivers",
      kSinceGroups, "entriesread"},
-    {"xinfo|consumers", xinfo_consumers, 4, kReads, kKeyOfSubcommand, "Lists the consumers of a group",
+    {"xinfo|consumers", xinfo_consumers, 4, kReads, kSubcommandKey, "Lists the consumers of a group",
      kSinceGroups},
     {"xpending", xpending, -3, kReads, kOneKey, "Lists what was delivered and not acknowledged", kSinceGroups,
      "idle"},

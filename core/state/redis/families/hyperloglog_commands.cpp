@@ -160,12 +160,11 @@ void pfselftest(Call& c) {
   c.out.ok();
 }
 
-constexpr KeyPositions kKeyAfterSubcommand{2, 2, 1};
 constexpr CommandInfo kHyperLogLogCommands[] = {
     {"pfadd", pfadd, -2, kAdds, kOneKey, "Adds elements to a HyperLogLog", protocol::kBitmaps},
     {"pfcount", pfcount, -2, kReads, kAllKeys, "Estimates how many different elements were added",
      protocol::kBitmaps},
-    {"pfdebug", pfdebug, 3, kAdds, kKeyAfterSubcommand, "Shows or changes the encoding of a HyperLogLog",
+    {"pfdebug", pfdebug, 3, kAdds, kSubcommandKey, "Shows or changes the encoding of a HyperLogLog",
      protocol::kBitmaps, "getreg decode encoding todense"},
     {"pfmerge", pfmerge, -2, kAdds, kAllKeys, "Adds the elements of other HyperLogLogs", protocol::kBitmaps},
     {"pfselftest", pfselftest, 1, kReads, kNoKeys, "Checks the encodings and the estimate",

@@ -214,7 +214,6 @@ void object_fact(Call& c) {
   fail("ERR Patronus has no encodings, and doesn't record how keys are used");
 }
 
-constexpr KeyPositions kSecondWord{2, 2, 1};
 constexpr CommandInfo kKeyCommands[] = {
     // Runs the next step of a command in a long write.
     {"@resume", resume_command, 1, kWrites, kNoKeys, "", protocol::kSteppedCommands},
@@ -226,13 +225,13 @@ constexpr CommandInfo kKeyCommands[] = {
     {"flushall", flush_databases, -1, kWrites, kNoKeys, "Empties all databases that the token may write",
      kSince2, "sync async"},
     {"flushdb", flush_databases, -1, kWrites, kNoKeys, "Empties the database", kSince2, "sync async"},
-    {"memory|usage", memory_usage, -3, kReads, kSecondWord, "Returns what a key counts in the quota", kSince2,
-     "samples"},
+    {"memory|usage", memory_usage, -3, kReads, kSubcommandKey, "Returns what a key counts in the quota",
+     kSince2, "samples"},
     {"move", move_key, 3, kWrites, kOneKey, "Moves a key to another database", kSince2},
-    {"object|encoding", object_fact, 3, kReads, kSecondWord, "Says that there are no encodings", kSince2},
-    {"object|freq", object_fact, 3, kReads, kSecondWord, "Says that uses aren't counted", kSince2},
-    {"object|idletime", object_fact, 3, kReads, kSecondWord, "Says that uses aren't timed", kSince2},
-    {"object|refcount", object_fact, 3, kReads, kSecondWord, "Returns 1 for a key that exists", kSince2},
+    {"object|encoding", object_fact, 3, kReads, kSubcommandKey, "Says that there are no encodings", kSince2},
+    {"object|freq", object_fact, 3, kReads, kSubcommandKey, "Says that uses aren't counted", kSince2},
+    {"object|idletime", object_fact, 3, kReads, kSubcommandKey, "Says that uses aren't timed", kSince2},
+    {"object|refcount", object_fact, 3, kReads, kSubcommandKey, "Returns 1 for a key that exists", kSince2},
     {"randomkey", random_key, 1, kReads, kNoKeys, "Returns any key", kSince2},
     {"rename", rename_key, 3, kWrites, kTwoKeys, "Renames a key", kSince2},
     {"renamenx", rename_key, 3, kWrites, kTwoKeys, "Renames a key unless the new name is taken", kSince2},

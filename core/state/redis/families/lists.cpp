@@ -222,8 +222,7 @@ void lpos(Call& c) {
       if (rank == 0) {
         fail(
             "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use "
-            "negative to "
-            "start from the end of the list");
+            "negative to start from the end of the list");
       }
     } else if (c.is(i, "count")) {
       count = c.at_least(0, i + 1, "ERR COUNT can't be negative");
@@ -250,14 +249,10 @@ constexpr CommandInfo kListCommands[] = {
      kSince2, "left right"},
     {"blmpop", blmpop, -5, kBlockingPop, kNoKeys, "Pops from the first list that has elements, or waits",
      kSince2, "left right count"},
-    {"blpop",
-     blocking_pop,
-     -3,
-     kBlockingPop,
-     {1, -2, 1},
-     "Pops the first element, or waits for one",
+    {"blpop", blocking_pop, -3, kBlockingPop, kKeysThenTimeout, "Pops the first element, or waits for one",
      kSince2},
-    {"brpop", blocking_pop, -3, kBlockingPop, {1, -2, 1}, "Pops the last element, or waits for one", kSince2},
+    {"brpop", blocking_pop, -3, kBlockingPop, kKeysThenTimeout, "Pops the last element, or waits for one",
+     kSince2},
     {"brpoplpush", lmove, 4, kBlockingPop, kTwoKeys,
      "Moves the last element to another list, or waits for one", kSince2},
     {"lindex", lindex, 3, kReads, kOneKey, "Returns an element by its index", kSince2},

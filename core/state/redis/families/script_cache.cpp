@@ -99,7 +99,7 @@ void store_script(Call& c, std::string_view key, std::string_view text, const Sc
 }
 
 void keep_script(Call& c) {
-  check_size(c[2].size());
+  if (c[2].size() > limits::kWideValueBytesMax) fail_too_large(limits::kWideValueBytesMax);
   const std::string key = script_key(c, c[1]);
   const uint16_t own = c.context.version >= protocol::kRedis74 ? database_bit(c.context.database) : 0;
   c.out.ok();

@@ -2,7 +2,6 @@
 #include "core/state/redis/families/streams.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <string>
 #include <vector>
@@ -24,10 +23,7 @@ constexpr std::string_view kInvalidId = "ERR Invalid stream ID specified as stre
 std::optional<uint64_t> id_part(std::string_view text) {
   text.remove_prefix(std::min(text.find_first_not_of(' '), text.size()));
   if (text.starts_with('+')) text.remove_prefix(1);
-  uint64_t number = 0;
-  const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (fault != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number;
+  return unsigned_number(text);
 }
 
 }  // namespace
@@ -68,11 +64,6 @@ StreamId first_id(const Call& c, const Object& stream) {
 Call& reply_field(Call& c, std::string_view name) {
   c.text(name);
   return c;
-}
-
-void fail_subcommand(const Call& c, std::string_view command) {
-  fail("ERR unknown subcommand or wrong number of arguments for '" + std::string(c[1]) + "'. Try " +
-       std::string(command) + " HELP.");
 }
 
 std::string unbalanced_streams(const Call& c) {
@@ -409,8 +400,8 @@ void xinfo(Call& c) {
 constexpr CommandInfo kStreamCommands[] = {
     {"xadd", xadd, -5, kAdds, kOneKey, "Appends an entry", kSince2, "nomkstream maxlen minid limit"},
     {"xdel", xdel, -3, kWrites, kOneKey, "Removes entries", kSince2},
-    {"xinfo|groups", xinfo, 3, kReads, {2, 2, 1}, "Lists the consumer groups", kSince2},
-    {"xinfo|stream", xinfo, -3, kReads, {2, 2, 1}, "Describes a stream", kSince2, "full count"},
+    {"xinfo|groups", xinfo, 3, kReads, kSubcommandKey, "Lists the consumer groups", kSince2},
+    {"xinfo|stream", xinfo, -3, kReads, kSubcommandKey, "Describes a stream", kSince2, "full count"},
     {"xlen", [](Call& c) { c.number(c.length(open_stream(c, c[1]))); }, 2, kReads, kOneKey,
      "Counts the entries", kSince2},
     {"xrange", xrange, -4, kReads, kOneKey, "Returns a range of entries", kSince2, "count"},

@@ -41,6 +41,5 @@ void reply_entry(Call& c, const Tree::Entry& entry);
 Call& reply_field(Call& c, std::string_view name);
 // The error of XREAD and XREADGROUP if the numbers of keys and ids differ.
 [[nodiscard]] std::string unbalanced_streams(const Call& c);
-[[noreturn]] void fail_subcommand(const Call& c, std::string_view command);
 
 }  // namespace patronus::redis
