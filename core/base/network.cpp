@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/number_text.h"
+#include "core/base/text.h"
 
 namespace patronus {
 namespace {
@@ -164,9 +165,7 @@ std::optional<Network> parse_ip(std::string_view text) {
 }
 
 std::string networks_text(const std::vector<Network>& networks) {
-  std::string text;
-  for (const Network& network : networks) text += (text.empty() ? "" : ", ") + network.text();
-  return text;
+  return join(networks, ", ", &Network::text);
 }
 
 }  // namespace patronus

@@ -7,14 +7,6 @@ namespace {
 
 using namespace limits;
 
-// Reads the first byte, and the origin.
-Origin get_origin(Reader& in) {
-  (void)in.u8();
-  Origin origin;
-  InputArchive{in}(origin);
-  return origin;
-}
-
 // Skips what is before the operation without copying anything. True if that is of this kind.
 template <typename Op>
 bool skip_to(InputArchive& ar) {
@@ -84,8 +76,7 @@ std::optional<Command> decode_command(std::string_view bytes) {
 }
 
 bool corrects_time(const WriteOp& op) {
-  const auto* account = std::get_if<AccountOp>(&op);
-  return account != nullptr && std::holds_alternative<CorrectTimeOp>(*account);
+  return std::get_if<CorrectTimeOp>(std::get_if<AccountOp>(&op)) != nullptr;
 }
 
 bool corrects_time(std::string_view bytes) {
@@ -106,7 +97,9 @@ protocol::Version protocol_of_command(std::string_view bytes) {
 
 std::optional<Origin> decode_origin(std::string_view bytes) {
   Reader in(bytes);
-  const Origin origin = get_origin(in);
+  (void)in.u8();  // the version
+  Origin origin;
+  InputArchive{in}(origin);
   return in.ok() ? std::optional(origin) : std::nullopt;
 }
 

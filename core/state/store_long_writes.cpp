@@ -50,10 +50,8 @@ bool Store::holds_back(const WriteOp& op) const {
     return true;
   if (const std::string* ns = namespace_of(op)) return kv().is_held(*ns);
   // These may replace the keys of any namespace.
-  const auto* restore = std::get_if<RestoreOp>(&op);
-  const auto* application = std::get_if<ApplicationOp>(&op);
-  return (restore != nullptr && std::holds_alternative<FinishRestoreOp>(*restore)) ||
-         (application != nullptr && std::holds_alternative<RemoveApplicationOp>(*application));
+  return std::get_if<FinishRestoreOp>(std::get_if<RestoreOp>(&op)) != nullptr ||
+         std::get_if<RemoveApplicationOp>(std::get_if<ApplicationOp>(&op)) != nullptr;
 }
 
 WriteResult Store::execute_redis(const RedisOp& op, Transaction& keys) {

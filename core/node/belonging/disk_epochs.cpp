@@ -12,7 +12,7 @@ namespace {
 // True if the peer's disk is in a later epoch, or in the same one and that process has used it.
 bool comes_after(const PeerIdentity& peer, uint64_t epoch, uint64_t process) {
   if (peer.epoch != epoch) return peer.epoch > epoch;
-  return std::find(peer.processes.begin(), peer.processes.end(), process) != peer.processes.end();
+  return std::ranges::contains(peer.processes, process);
 }
 
 }  // namespace

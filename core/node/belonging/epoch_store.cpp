@@ -68,9 +68,7 @@ void EpochStore::begin_epoch(Raft& raft, RaftOutput& out) {
 void EpochStore::confirm(const DiskEpoch& known, Raft& raft, RaftOutput& out) {
   if (known.incarnation != own_ || known.epoch != record_.epoch || record_.epoch == 0 || record_.confirmed)
     return;
-  const bool was_here =
-      std::find(record_.processes.begin(), record_.processes.end(), known.process) != record_.processes.end();
-  if (!was_here) return;
+  if (!std::ranges::contains(record_.processes, known.process)) return;
   record_.confirmed = true;
   (void)raft.store_record(encode_epochs(record_), false, out);
 }

@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/base/text.h"
 #include "core/node/limits.h"
 #include "core/node/state_transfer.h"
 
@@ -112,8 +113,7 @@ std::vector<NodeId> StateComparison::undecided() const {
 std::string StateComparison::complaint() const {
   if (const HashBook::Standing own = standing(boot_.id); own.differs)
     return "state differs from the majority at entry " + std::to_string(own.at.value);
-  std::string names;
-  for (const NodeId& id : disputed_by()) names += (names.empty() ? "" : ", ") + id;
+  const std::string names = join(disputed_by());
   return names.empty() ? names : "state differs from " + names + ", and no state has a majority";
 }
 

@@ -16,8 +16,7 @@ void Health::add(std::string name, Now now, Duration silence_max) {
 }
 
 void Health::report(std::string_view name, bool ok, std::string_view text, Now now) {
-  const auto at = std::find_if(components_.begin(), components_.end(),
-                               [&](const Component& component) { return component.name == name; });
+  const auto at = std::ranges::find(components_, name, &Component::name);
   if (at == components_.end()) return;
   const bool was_silent = at->ok && at->is_silent(now);
   if (was_silent && !ok) {

@@ -19,12 +19,12 @@ constexpr Duration kSharedStepTime = std::chrono::nanoseconds(16);
 // The minimum charge of a write in a shared log, since every write is also parsed, replicated and answered.
 constexpr Work kSharedWriteWork = 2'000;
 
-std::pair<Incarnation, uint64_t> name_of_write(const Blob& command) {
+}  // namespace
+
+WriteName name_of_write(const Blob& command) {
   const Origin origin = decode_origin(command.view()).value_or(Origin{});
   return {origin.incarnation, origin.sequence};
 }
-
-}  // namespace
 
 bool Intake::has(const Blob& command) const {
   return !origins_.empty() && term_ == raft_.term() && origins_.contains(name_of_write(command));

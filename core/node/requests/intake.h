@@ -23,6 +23,10 @@
 
 namespace patronus {
 
+// Identifies a write by the incarnation of its node and its sequence number.
+using WriteName = std::pair<Incarnation, uint64_t>;
+[[nodiscard]] WriteName name_of_write(const Blob& command);
+
 class Intake {
  public:
   Intake(Raft& raft, const LogReserve& reserve) : raft_(raft), remedy_bytes_max_(reserve.margin / 2) {}
@@ -89,9 +93,9 @@ class Intake {
   const size_t remedy_bytes_max_;
   size_t remedy_bytes_ = 0;  // appended by remedies since the log became full
   Term term_;
-  std::map<uint64_t, Queue> queues_;                    // by application
-  Work clock_ = 0;                                      // virtual time: the highest Queue::served
-  std::set<std::pair<Incarnation, uint64_t>> origins_;  // of all queued writes
+  std::map<uint64_t, Queue> queues_;  // by application
+  Work clock_ = 0;                    // virtual time: the highest Queue::served
+  std::set<WriteName> origins_;       // of all queued writes
   uint64_t last_number_ = 0;
   std::deque<Admitted> admitted_;
   Work admitted_work_ = 0;

@@ -13,11 +13,6 @@ namespace {
 
 RedisOp& op_of(Command& command) { return std::get<RedisOp>(command.op); }
 
-WriteName name_of_command(const Blob& command) {
-  const Origin origin = decode_origin(command.view()).value_or(Origin{});
-  return {origin.incarnation, origin.sequence};
-}
-
 }  // namespace
 
 Lane::Lane(NodeContext& node, LaneCommons& commons, std::string application, bool is_aside)
@@ -65,12 +60,12 @@ void Lane::forget(const Request& request) {
 }
 
 void Lane::hold(const Blob& command, Charge charge) {
-  origins_.insert(name_of_command(command));
+  origins_.insert(name_of_write(command));
   held_.emplace_back(command, charge);
   bytes_ += command.size();
 }
 
-bool Lane::has(const Blob& command) const { return origins_.contains(name_of_command(command)); }
+bool Lane::has(const Blob& command) const { return origins_.contains(name_of_write(command)); }
 
 void Lane::list_delayed(Delayed& delayed) const {
   if (is_behind_ || waits_for_intake_) return;
@@ -148,7 +143,7 @@ void Lane::catch_up() {
 
 void Lane::propose_held(Now now, Effects& out) {
   for (const auto& [command, charge] : std::exchange(held_, {})) {
-    origins_.erase(name_of_command(command));
+    origins_.erase(name_of_write(command));
     bytes_ -= command.size();
     (void)node_.intake.propose(now, command, charge, out);
   }

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "core/node/context.h"
+#include "core/node/requests/intake.h"
 #include "core/node/requests/request.h"
 #include "core/node/scripts/messages.h"
 #include "core/node/scripts/staged_result.h"
@@ -30,7 +31,6 @@
 
 namespace patronus::scripts {
 
-using WriteName = std::pair<Incarnation, uint64_t>;  // its origin and its sequence number
 using Delayed = std::map<Incarnation, std::vector<uint64_t>>;
 
 // Data that all lanes of a leader share.

@@ -112,10 +112,7 @@ WriteResult Accounts::execute(const OpenSessionOp& op, Index, const Stamp& stamp
   // out.
   if (sessions_.count_of_user(op.user_id) >= limits::kSessionsPerUserMax) {
     const std::vector<Session> own = sessions_of(op.user_id);
-    const auto oldest = std::min_element(own.begin(), own.end(), [](const Session& a, const Session& b) {
-      return a.seen_lease_ms < b.seen_lease_ms;
-    });
-    (void)sessions_.erase(oldest->id);
+    (void)sessions_.erase(std::ranges::min_element(own, {}, &Session::seen_lease_ms)->id);
   }
   sessions_.put(session);
   const bool has_provider_factor =

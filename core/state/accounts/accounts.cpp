@@ -43,10 +43,8 @@ const User* Accounts::user_of_provider(const std::string& issuer, const std::str
 }
 
 const SigningKey* Accounts::key(std::string_view id) const {
-  for (const SigningKey& key : keys()) {
-    if (key.id == id) return &key;
-  }
-  return nullptr;
+  const auto found = std::ranges::find(keys(), id, &SigningKey::id);
+  return found == keys().end() ? nullptr : &*found;
 }
 
 const SigningKey* Accounts::active_key() const { return keys().empty() ? nullptr : &keys().back(); }

@@ -95,10 +95,7 @@ void SessionTable::put(const Session& session) {
   if (at == sessions_.end()) {
     at = sessions_.insert(std::move(packed)).first;
     std::vector<const Packed*>& own = by_user_[session.user_id];
-    const auto place =
-        std::lower_bound(own.begin(), own.end(), session.id,
-                         [](const Packed* one, const std::string& id) { return one->id() < id; });
-    own.insert(place, &*at);
+    own.insert(std::ranges::lower_bound(own, at->id(), {}, &Packed::id), &*at);
   } else {
     const Session old = at->session();
     PATRONUS_ASSERT(old.user_id == session.user_id, "a session belongs to one user");

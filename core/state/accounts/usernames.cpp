@@ -7,6 +7,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/base/text.h"
 #include "core/state/system_data.h"
 
 namespace patronus {
@@ -30,12 +31,6 @@ bool is_name_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_name_separator(char c) { return c == '.' || c == '-' || c == '_'; }
 bool is_name_character(char c) { return (c >= 'a' && c <= 'z') || is_name_digit(c); }
 
-std::string username_key(std::string_view name) {
-  std::string key(name);
-  for (char& c : key) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return key;
-}
-
 bool is_numbered_name(std::string_view key) {
   return key.starts_with(kNumberedPrefix) &&
          std::ranges::all_of(key.substr(kNumberedPrefix.size()), is_name_digit);
@@ -49,7 +44,7 @@ bool is_special_name(std::string_view name) {
 // Reduces text to lower-case letters and digits, with single separators between them.
 std::string stem_of(std::string_view text) {
   std::string stem;
-  for (const char c : username_key(text)) {
+  for (const char c : ascii_lower(text)) {
     const bool separates = is_name_separator(c) && !stem.empty() && !is_name_separator(stem.back());
     if (stem.size() < kStemBytesMax && (is_name_character(c) || separates)) stem += c;
   }
@@ -105,7 +100,7 @@ ChosenName chosen_name(const AccountOp& op) {
 }  // namespace
 
 std::optional<std::string> username_fault(std::string_view name) {
-  const std::string key = username_key(name);
+  const std::string key = ascii_lower(name);
   const auto is_allowed = [](char c) { return is_name_character(c) || is_name_separator(c); };
   const auto are_separators = [](char a, char b) { return is_name_separator(a) && is_name_separator(b); };
   if (key.empty() || key.size() > limits::kUsernameBytesMax)
@@ -121,7 +116,7 @@ Outcome check_username(const AccountOp& op, const Keys& keys) {
   const auto [user_id, name] = chosen_name(op);
   if (name.empty()) return Outcome::kOk;
   if (username_fault(name)) return Outcome::kRefused;
-  if (const std::optional<KeyView> owner = keys.get(kUsernameNamespace, username_key(name)))
+  if (const std::optional<KeyView> owner = keys.get(kUsernameNamespace, ascii_lower(name)))
     return owner->value == user_id ? Outcome::kOk : Outcome::kNameTaken;
   return keys.count(kUsernameNamespace) < limits::kUsernamesMax ? Outcome::kOk : Outcome::kLimitReached;
 }
@@ -129,7 +124,7 @@ Outcome check_username(const AccountOp& op, const Keys& keys) {
 void settle_username(const AccountOp& op, const WriteResult& result, Accounts& accounts, Transaction& keys) {
   const auto* of_provider = std::get_if<PutProviderUserOp>(&op);
   if (const auto [user_id, name] = chosen_name(op); !name.empty()) {
-    keys.put(kUsernameNamespace, {username_key(name), user_id});
+    keys.put(kUsernameNamespace, {ascii_lower(name), user_id});
     accounts.set_username(result.id, std::string(name));
   } else if (std::holds_alternative<CreateUserOp>(op) || (of_provider != nullptr && result.created)) {
     derive_username(result.id, of_provider == nullptr || !of_provider->is_email_doubtful, accounts, keys);

@@ -11,6 +11,7 @@
 
 #include "core/base/archive.h"
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "core/base/work.h"
 #include "core/state/operation_table.h"
 #include "core/state/rights/registry.h"
@@ -72,27 +73,14 @@ std::string rule_phrase(const LoginHost& host, const LoginRule& rule) {
       host.host + rule.path + (rule.is_public ? " public" : " for " + std::string(role_text(rule.role)));
   if (!rule.groups.empty()) text += " in " + either_of(rule.groups);
   if (!rule.conditions.methods.empty()) text += " by " + either_of(rule.conditions.methods);
-  Phrases networks;
-  for (const Network& network : rule.conditions.networks) networks.push_back(network.text());
-  if (!networks.empty()) text += " from " + either_of(networks);
+  if (!rule.conditions.networks.empty())
+    text += " from " + join(rule.conditions.networks, " or ", &Network::text);
   return text + (rule.conditions.needs_factor ? " with a second factor" : "") +
          (rule.is_widened ? " (widened)" : "");
 }
 
 Phrases application_phrases(const Application& application) {
-  Phrases parts;
-  const auto add_number = [&](const char* name, const std::optional<uint64_t>& number, const char* unit) {
-    if (number) parts.push_back(name + std::to_string(*number) + unit);
-  };
-  if (application.has_redis) parts.emplace_back("redis");
-  if (!application.etcd_namespace.empty()) parts.push_back("etcd " + application.etcd_namespace);
-  add_number("quota ", application.quota_bytes, "");
-  add_number("history ", application.history_bytes, "");
-  if (application.eviction != Eviction::kNone)
-    parts.push_back("eviction " + std::string(eviction_text(application.eviction)));
-  add_number("connections ", application.connections_max, "");
-  add_number("work ", application.work_percent, " %");
-  add_number("scripts ", application.script_seconds, " s");
+  Phrases parts = describe_resources(application);
   for (const LoginHost& host : application.hosts) {
     parts.push_back("host " + host.host);
     for (const LoginRule& rule : host.rules) parts.push_back(rule_phrase(host, rule));
@@ -307,6 +295,23 @@ class Describer {
 };
 
 }  // namespace
+
+std::vector<std::string> describe_resources(const Application& application) {
+  Phrases parts;
+  const auto add_number = [&](const char* name, const std::optional<uint64_t>& number, const char* unit) {
+    if (number) parts.push_back(name + std::to_string(*number) + unit);
+  };
+  if (application.has_redis) parts.emplace_back("redis");
+  if (!application.etcd_namespace.empty()) parts.push_back("etcd " + application.etcd_namespace);
+  add_number("quota ", application.quota_bytes, "");
+  add_number("history ", application.history_bytes, "");
+  if (application.eviction != Eviction::kNone)
+    parts.push_back("eviction " + std::string(eviction_text(application.eviction)));
+  add_number("connections ", application.connections_max, "");
+  add_number("work ", application.work_percent, " %");
+  add_number("scripts ", application.script_seconds, " s");
+  return parts;
+}
 
 std::string describe_access_change(const WriteOp& op, const Accounts& accounts, const Keys& keys,
                                    protocol::Version version) {

@@ -5,7 +5,9 @@
 #include <cstdlib>
 
 #include "core/base/mutant.h"
+#include "core/base/text.h"
 #include "core/state/accounts/api_token.h"
+#include "core/state/audit/access_changes.h"
 #include "core/state/kv/access_keys.h"
 #include "core/state/operation_table.h"
 #include "core/state/rights/registry.h"
@@ -16,12 +18,6 @@ namespace {
 bool is_audited_namespace(std::string_view ns) {
   const SystemData* row = system_data(ns);
   return row != nullptr && row->audit == SystemData::Audit::kAudited;
-}
-
-std::string listed(const std::vector<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : ", ") + word;
-  return text;
 }
 
 std::string shortened(const std::string& text, size_t bytes_max) {
@@ -88,7 +84,7 @@ std::string described(const NamespaceSettings& settings) {
     parts.push_back(std::string(grantee_text(grant.kind)) + " " + grant.name +
                     (grant.access == Action::kWrite ? " writes" : " reads"));
   }
-  return shortened(listed(parts), limits::kAuditDetailBytesMax);
+  return shortened(join(parts), limits::kAuditDetailBytesMax);
 }
 
 Audited audit_settings(const ClusterSettings& settings) {
@@ -97,12 +93,13 @@ Audited audit_settings(const ClusterSettings& settings) {
   std::vector<std::string> names;
   std::vector<std::string> edits;
   for (const SettingEdit& edit : change.edits) {
-    names.push_back(edit.name);
+    // Leading empty names get no separator. The text is part of the state.
+    if (!names.empty() || !edit.name.empty()) names.push_back(edit.name);
     edits.push_back(edit.name + (edit.after ? "=" + *edit.after : " unset"));
   }
   return audited(change.rolled_back_to ? "config.rollback" : "config.set",
-                 shortened(listed(names), limits::kAuditObjectBytesMax),
-                 shortened(listed(edits), limits::kAuditDetailBytesMax));
+                 shortened(join(names), limits::kAuditObjectBytesMax),
+                 shortened(join(edits), limits::kAuditDetailBytesMax));
 }
 
 Audited audit_config(std::string_view key, std::string_view value) {
@@ -129,19 +126,9 @@ Audited audit_config(std::string_view key, std::string_view value) {
 }  // namespace
 
 Audited audit_application(const PutApplicationOp& op, const WriteResult&) {
-  const Application& one = op.application;
-  std::vector<std::string> parts;
-  if (op.token) parts.push_back("token " + op.token->id);
-  if (one.has_redis) parts.emplace_back("redis");
-  if (!one.etcd_namespace.empty()) parts.push_back("etcd " + one.etcd_namespace);
-  if (one.quota_bytes) parts.push_back("quota " + std::to_string(*one.quota_bytes));
-  if (one.history_bytes) parts.push_back("history " + std::to_string(*one.history_bytes));
-  if (one.eviction != Eviction::kNone)
-    parts.push_back("eviction " + std::string(eviction_text(one.eviction)));
-  if (one.connections_max) parts.push_back("connections " + std::to_string(*one.connections_max));
-  if (one.work_percent) parts.push_back("work " + std::to_string(*one.work_percent) + " %");
-  if (one.script_seconds) parts.push_back("scripts " + std::to_string(*one.script_seconds) + " s");
-  for (const LoginHost& host : one.hosts) {
+  std::vector<std::string> parts = describe_resources(op.application);
+  if (op.token) parts.insert(parts.begin(), "token " + op.token->id);
+  for (const LoginHost& host : op.application.hosts) {
     parts.push_back("host " + host.host);
     for (const std::string& upstream : host.upstreams) parts.push_back("to " + upstream);
     for (const LoginRule& rule : host.rules) {
@@ -153,7 +140,7 @@ Audited audit_application(const PutApplicationOp& op, const WriteResult&) {
     }
   }
   const char* action = op.expected ? "app.set" : op.token ? "app.add" : "app.adopt";
-  return audited(action, op.name, shortened(listed(parts), limits::kAuditDetailBytesMax));
+  return audited(action, op.name, shortened(join(parts), limits::kAuditDetailBytesMax));
 }
 
 Audited audit_creation(const CreateUserOp& op, const WriteResult&) {
@@ -170,7 +157,7 @@ Audited audit_update(const UpdateUserOp& op, const WriteResult&) {
   if (op.disabled) changes.emplace_back(*op.disabled ? "disabled" : "enabled");
   if (op.password) changes.emplace_back("password");
   if (op.drops_factors) changes.emplace_back("factors removed");
-  return audited("user.update", op.id, listed(changes));
+  return audited("user.update", op.id, join(changes));
 }
 
 Audited audit_factors(const ChangeFactorsOp& op, const WriteResult&) {

@@ -163,15 +163,13 @@ RowValue KeyedWrites::encoded(const Aged& aged) {
 
 std::optional<RowValue> KeyedWrites::row(std::string_view key) const {
   const Index kept_at{row_number(key).value_or(0)};
-  const auto at = std::lower_bound(by_age_.begin(), by_age_.end(), kept_at,
-                                   [](const Aged& aged, Index index) { return aged.kept_at < index; });
+  const auto at = std::ranges::lower_bound(by_age_, kept_at, {}, &Aged::kept_at);
   if (at == by_age_.end() || at->kept_at != kept_at) return std::nullopt;
   return encoded(*at);
 }
 
 std::optional<std::string> KeyedWrites::key_after(std::string_view key) const {
-  const auto next = std::upper_bound(by_age_.begin(), by_age_.end(), Index{row_number(key).value_or(0)},
-                                     [](Index index, const Aged& aged) { return index < aged.kept_at; });
+  const auto next = std::ranges::upper_bound(by_age_, Index{row_number(key).value_or(0)}, {}, &Aged::kept_at);
   return next == by_age_.end() ? std::nullopt
                                : std::optional(row_key(RowKind::kStoredResponse, next->kept_at.value));
 }

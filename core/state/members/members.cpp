@@ -31,8 +31,7 @@ bool Members::rebuilds_now(const NodeId& id, Incarnation incarnation) const {
 }
 
 bool Members::was_removed(Incarnation incarnation) const {
-  const std::deque<Incarnation>& removed = removed_.only().all;
-  return incarnation && std::find(removed.begin(), removed.end(), incarnation) != removed.end();
+  return incarnation && std::ranges::contains(removed_.only().all, incarnation);
 }
 
 WriteResult Members::apply(const MemberOp& op, Index at, const Stamp&) {

@@ -3,6 +3,7 @@
 #include <set>
 #include <string_view>
 
+#include "core/base/text.h"
 #include "core/state/kv/key_ops.h"
 
 namespace patronus {
@@ -22,10 +23,9 @@ std::optional<std::string> selection_fault(const RestoreSelection& selection) {
 }
 
 std::string selection_text(const RestoreSelection& selection) {
-  std::string text;
-  for (const RestoredNamespace& names : selection)
-    text += (text.empty() ? "" : ", ") + names.from + (names.is_copy() ? " as " + names.to : "");
-  return text;
+  return join(selection, ", ", [](const RestoredNamespace& names) {
+    return names.is_copy() ? names.from + " as " + names.to : names.from;
+  });
 }
 
 }  // namespace patronus

@@ -80,6 +80,8 @@ std::string_view Registry::user_behind(std::string_view id) const {
   return id;
 }
 
+const Application* Registry::application(std::string_view name) const { return find_in(applications_, name); }
+
 const Group* Registry::group(std::string_view name) const { return find_in(groups_, name); }
 
 const NamespaceSettings& Registry::settings(std::string_view ns) const {

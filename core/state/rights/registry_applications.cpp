@@ -89,11 +89,6 @@ Budget Registry::budget_of(std::string_view ns) const {
   return budget;
 }
 
-const Application* Registry::application(std::string_view name) const {
-  const auto at = applications_.find(name);
-  return at == applications_.end() ? nullptr : &at->second;
-}
-
 std::string_view Registry::owner_of(std::string_view ns) const { return owner_in(owners_, ns); }
 
 std::string_view Registry::application_at(std::string_view host) const { return owner_in(hosts_, host); }

@@ -235,8 +235,7 @@ std::vector<const PathKey*> fallback_order(const Tables& tables, const PolicyPai
   std::vector<std::pair<Rank, const PathKey*>> ranked;
   for (const Tables::PathRow* row : tables.paths_of(*pair.source, *pair.destination))
     ranked.emplace_back(rank_of(*row), &row->first);
-  std::stable_sort(ranked.begin(), ranked.end(),
-                   [](const auto& a, const auto& b) { return a.first < b.first; });
+  std::ranges::stable_sort(ranked, {}, &std::pair<Rank, const PathKey*>::first);
   std::vector<const PathKey*> order;
   order.reserve(ranked.size());
   for (const auto& [rank, key] : ranked) order.push_back(key);

@@ -162,9 +162,8 @@ std::optional<FieldFault> fault_of(const SiteFields& fields) {
     if (std::optional<std::string> fault = address_fault(endpoint.address)) {
       return FieldFault{place + "address", *fault};
     }
-    const auto is_same = [&](const SiteEndpoint& other) { return other.address == endpoint.address; };
     const auto here = fields.endpoints.begin() + static_cast<ptrdiff_t>(i);
-    if (std::any_of(fields.endpoints.begin(), here, is_same)) {
+    if (std::ranges::contains(fields.endpoints.begin(), here, endpoint.address, &SiteEndpoint::address)) {
       return FieldFault{place + "address", "is there twice"};
     }
     if (!is_interface_type(endpoint.interface_type)) {

@@ -188,8 +188,7 @@ WriteResult Tables::execute(const VerdictsOp& op, Index at, const Stamp& stamp) 
 
 bool Tables::has_endpoint(const EndpointKey& place) const {
   const Site* of = site(place.first);
-  return of != nullptr && std::any_of(of->fields.endpoints.begin(), of->fields.endpoints.end(),
-                                      [&](const SiteEndpoint& one) { return one.address == place.second; });
+  return of != nullptr && std::ranges::contains(of->fields.endpoints, place.second, &SiteEndpoint::address);
 }
 
 void Tables::drop_endpoint_states(const std::string& site, const std::vector<SiteEndpoint>& before) {
