@@ -48,6 +48,7 @@ template <typename Digest>
 class Digests {
  public:
   [[nodiscard]] bool empty() const { return all_.empty(); }
+  [[nodiscard]] size_t size() const { return all_.size(); }
   [[nodiscard]] std::string_view prefix() const { return prefix_; }
 
   // The range [first, second) of keys that have the same digest as this lead, so that only a full comparison

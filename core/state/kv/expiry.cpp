@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/assert.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/state/kv/collections/field_ends.h"
@@ -135,6 +136,7 @@ size_t remove_some(const std::string& ns, size_t count_max, Transaction& keys, b
     if (first_field_end(first.view()) > keys.keys().lease_ms()) break;
     left -= remove_fields(ns, first, left, keys);
   }
+  PATRONUS_INVARIANT(left <= count_max, "removals stay within their limit");
   return left;
 }
 

@@ -154,6 +154,7 @@ void Item::pack(const std::vector<Item*>& items) {
 void Item::destroy() {
   if (head_->key_at == sizeof(Head) + sizeof(Packed)) {
     size_t* alive = reinterpret_cast<Packed*>(head_ + 1)->alive;
+    PATRONUS_INVARIANT(*alive > 0, "a shared allocation counts its live items");
     if (--*alive == 0) ::operator delete(alive);
     return;
   }

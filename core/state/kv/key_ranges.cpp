@@ -4,6 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/assert.h"
+
 namespace patronus {
 namespace {
 
@@ -27,6 +29,8 @@ void KeyRanges::add(const KeyRange& range) {
   for (; at != ends_.end() && reaches_key(end, at->first); at = ends_.erase(at)) {
     if (reaches_end(at->second, end)) end = std::move(at->second);
   }
+  PATRONUS_INVARIANT(at == ends_.begin() || !reaches_key(std::prev(at)->second, first),
+                     "ranges neither overlap nor touch");
   ends_.emplace_hint(at, std::move(first), std::move(end));
 }
 

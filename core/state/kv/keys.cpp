@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/assert.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
@@ -182,6 +183,9 @@ void Keys::exchange(const Slot& slot, std::string_view key, const Item& after, c
   const bool is_touched = old.mod_revision >= touched_from_ && !decides_access(ns);
   if (!is_touched && (after || !MUTANT(kForgetErasedRow))) touch(ns, key);
   if (changed_ && (before || after)) changed_->push_back({std::string(ns), after ? after : before});
+  PATRONUS_INVARIANT(!after || made.key == key, "an item is stored under its own key");
+  PATRONUS_INVARIANT(position == items.end() || (before ? key == position->key() : key < position->key()),
+                     "a slot is at the lower bound of its key");
   if (before && after) {
     items.replace(position, after);
   } else if (before) {
@@ -211,6 +215,9 @@ void Keys::exchange(const Slot& slot, std::string_view key, const Item& after, c
   } else if (ns == kApplicationNamespace && before) {
     for (const std::string& owned : namespaces_of_application(key, old.value)) evicted_.erase(owned);
   }
+  PATRONUS_INVARIANT(expiring.size() <= items.size(), "the expiry index has only stored keys");
+  PATRONUS_INVARIANT(space->second.leased_count <= items.size() && items.size() <= count_,
+                     "the counters agree with the stored keys");
   follow_collection(old, made);
   meter_.add(limits::kChangedKeyWork);
   settle(space);
@@ -227,6 +234,7 @@ void Keys::count_in(Spaces::iterator space, const Item& item, const KeyView& one
   adjust(hash_, hash_in(ns, one), adds);
   adjust(bytes_, cost, adds);
   adjust(keys.bytes, cost, adds);
+  PATRONUS_INVARIANT(adds || count_ > 0, "a removed key was counted");
   adjust<size_t>(count_, 1, adds);
   if (one.expires_lease_ms != 0) adjust<size_t>(expiring_count_, 1, adds);
   if (keys.is_cleared(one)) {
@@ -235,11 +243,15 @@ void Keys::count_in(Spaces::iterator space, const Item& item, const KeyView& one
     adjust<size_t>(cleared_count_, 1, adds);
   }
   if (const int64_t end_ms = first_field_end(one); end_ms != 0) {
+    PATRONUS_INVARIANT(adds || keys.by_field_end.find({end_ms, one.key}) != nullptr,
+                       "a hash with expiring fields is in their index");
     if (adds) keys.by_field_end.insert(item);
     if (!adds) keys.by_field_end.erase({end_ms, one.key});
   }
   if (one.lease) adjust<size_t>(keys.leased_count, 1, adds);
   if (one.lease && adds) attachments_.insert({ns, item});
+  PATRONUS_INVARIANT(adds || !one.lease || attachments_.find({one.lease, ns, one.key}) != nullptr,
+                     "a key with a lease is attached to it");
   if (one.lease && !adds) attachments_.erase({one.lease, ns, one.key});
   if (is_long_key(one.key)) {
     name_row(ns, one.key, row_key_);
@@ -344,6 +356,8 @@ void Keys::update_due(std::string_view ns, Space& keys, bool is_full) {
   if (keys.clearing || must_evict) due = 1;
   if (keys.hold) due = 0;
   if (due == keys.due_lease_ms) return;
+  PATRONUS_INVARIANT(keys.due_lease_ms == 0 || due_.contains({keys.due_lease_ms, std::string(ns)}),
+                     "a namespace with a due time is scheduled");
   due_.erase({keys.due_lease_ms, std::string(ns)});
   if (due != 0) due_.emplace(due, ns);
   keys.due_lease_ms = due;

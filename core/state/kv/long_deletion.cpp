@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/assert.h"
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
 #include "core/state/history/keys_at.h"
@@ -47,6 +48,7 @@ std::optional<WriteResult> LongDeletion::delete_some(Transaction& keys) {
           return true;
         });
     for (const Item& item : found) keys.remove(ns_, item.key());
+    PATRONUS_INVARIANT(deletion.step < result_.steps.size(), "each deletion has a result");
     StepResult& done = result_.steps[deletion.step];
     done.deleted += found.size();
     if (deletion.returns_old) returned_.insert(returned_.end(), found.begin(), found.end());

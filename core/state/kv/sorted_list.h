@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/state/kv/sorted_node.h"
 
 namespace patronus {
@@ -112,8 +113,12 @@ class SortedList {
     insert(before, std::move(element));
   }
   // The element has the same key as the one that it replaces, which is returned.
-  T replace(Position at, T element) { return std::exchange(element_at(top_, at.path_), std::move(element)); }
+  T replace(Position at, T element) {
+    PATRONUS_INVARIANT(Order::of(*at) == Order::of(element), "a replacement has the same key");
+    return std::exchange(element_at(top_, at.path_), std::move(element));
+  }
   T erase(Position at) {
+    PATRONUS_INVARIANT(at != end(), "the erased element exists");
     T element = std::move(element_at(top_, at.path_));
     top_.erase(at.path_, 1);
     return element;

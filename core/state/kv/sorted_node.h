@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/assert.h"
 #include "core/state/kv/digests.h"
 
 namespace patronus {
@@ -36,6 +37,8 @@ class SortedNode {
   // Fills in `path`, which must be all zeros. Returns true if the key exists. Otherwise the path is the
   // insert position in a leaf, which may be the leaf's end. The node must not be empty.
   bool search(const auto& key, const Lead& lead, SortedPath& path) const {
+    PATRONUS_INVARIANT(digests_.empty() || digests_.size() == size(),
+                       "all entries have a digest, or none has");
     auto [first, end] = digests_.empty() ? std::pair<size_t, size_t>(0, size()) : digests_.ties(lead);
     // Keys that are less than all elements belong to the first child.
     if (!kIsLeaf && first == 0) first = 1;
@@ -67,11 +70,13 @@ class SortedNode {
     size_t at = path[kLevel];
     if constexpr (kIsLeaf) {
       add(at, std::move(element));
+      PATRONUS_INVARIANT(count_ == size(), "a leaf counts its elements");
       return at == 0;
     } else {
       if (entries_.empty()) entries_.emplace_back();
       const bool appends = at == size();
       if (appends) path[kLevel - 1] = entries_[--at].size();
+      PATRONUS_INVARIANT(entries_[at].size() < kEntriesMax, "a full child is split");
       const bool is_first = entries_[at].insert(path, std::move(element));
       if (is_first) follow(at);
       // Elements that come in order fill their nodes.
@@ -83,6 +88,7 @@ class SortedNode {
 
   // Removes elements of one leaf. Returns true if the node's first one was among them.
   bool erase(const SortedPath& path, size_t count) {
+    PATRONUS_INVARIANT(count <= count_, "a node counts all elements below it");
     count_ -= count;
     const size_t at = path[kLevel];
     if constexpr (kIsLeaf) {
@@ -91,6 +97,7 @@ class SortedNode {
     } else {
       const bool was_first = entries_[at].erase(path, count);
       if (entries_[at].size() == 0) {
+        PATRONUS_INVARIANT(entries_[at].count() == 0, "a child without entries counts no elements");
         remove(at, 1);
       } else {
         if (was_first) follow(at);
@@ -121,12 +128,14 @@ class SortedNode {
   auto nth(size_t at) { return entries_.begin() + static_cast<std::ptrdiff_t>(at); }
 
   void add(size_t at, Entry&& entry) {
+    PATRONUS_INVARIANT(at <= size(), "an entry is inserted within its node");
     grow_tightly(entries_);
     entries_.insert(nth(at), std::move(entry));
     digests_.insert(at);
     follow(at);
   }
   void remove(size_t at, size_t count) {
+    PATRONUS_INVARIANT(at + count <= size(), "the removed entries exist");
     entries_.erase(nth(at), nth(at + count));
     digests_.erase(at, count);
     if (digests_.empty()) digest_all();
@@ -147,6 +156,7 @@ class SortedNode {
 
   // Moves the entries from `at` on to a new node, and returns it.
   SortedNode split(size_t at) {
+    PATRONUS_INVARIANT(at > 0 && at < size(), "a split leaves no empty node");
     SortedNode upper;
     upper.entries_.assign(std::make_move_iterator(nth(at)), std::make_move_iterator(entries_.end()));
     entries_.erase(nth(at), entries_.end());

@@ -140,6 +140,7 @@ void Transaction::follow_history_budgets(const Step& step) {
 
 void Transaction::commit() {
   for (Step& step : steps_) {
+    PATRONUS_INVARIANT(step.before || step.after, "a step writes or removes a key");
     if (is_system_namespace(step.ns)) follow_history_budgets(step);
     if (step.event == kEvictedEvent) ++keys_.evicted_[step.ns];
     if (!step.is_news || is_system_namespace(step.ns)) continue;

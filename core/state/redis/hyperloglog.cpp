@@ -6,6 +6,7 @@
 #include <functional>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/base/bytes.h"
 
 namespace patronus::redis {
@@ -94,6 +95,9 @@ double ertl_tau(double x) {
 std::string encoded_run(uint8_t value, size_t length) {
   if (length == 0) return "";
   const size_t stored = length - 1;
+  PATRONUS_INVARIANT(
+      value <= kHllSparseValueMax && length <= (value > 0 ? kHllValueRunMax : HyperLogLog::kRegisters),
+      "a run fits the sparse encoding");
   if (value > 0) return {static_cast<char>(0x80U | (value - 1U) << 2U | stored)};
   if (length <= kHllShortZerosMax) return {static_cast<char>(stored)};
   return {static_cast<char>(0x40U | stored >> 8U), static_cast<char>(stored)};
@@ -177,6 +181,8 @@ uint8_t HyperLogLog::dense_register(size_t index) const {
 }
 
 void HyperLogLog::set_dense_register(size_t index, uint8_t value) {
+  PATRONUS_INVARIANT(is_dense() && bytes_.size() == kHllDenseBytes && index < kRegisters,
+                     "the dense encoding has all registers");
   const size_t bit = index * kHllRegisterBits;
   unsigned flipped = (unsigned{value} ^ dense_register(index)) << (bit % 8);
   for (size_t at = kHllHeaderBytes + bit / 8; flipped != 0; ++at, flipped >>= 8U)

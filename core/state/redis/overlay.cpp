@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 
@@ -157,12 +158,14 @@ size_t Overlay::count(std::string_view ns) const {
 }
 
 void Overlay::put(std::string_view ns, std::string_view key, Value value) {
+  PATRONUS_INVARIANT(!value || value.item.key() == key, "a value is stored under its own key");
   steps_.emplace_back(ns, key, std::move(value));
 }
 
 std::optional<Value> Overlay::take_replaced(size_t number) {
   const bool is_cleared = index(steps_[number].ns).contains(std::string_view());
   const size_t previous = indexed_[number].previous;
+  PATRONUS_INVARIANT(previous <= number, "a change replaces an earlier change");
   if (previous == 0) return is_cleared ? std::optional(Value()) : std::nullopt;
   Step& earlier = steps_[previous - 1];
   if (earlier.value) earlier.erased = earlier.value.item.key();
@@ -176,6 +179,7 @@ uint64_t Overlay::new_collection_id() {
 void Overlay::roll_back(Mark to) {
   for (; indexed_.size() > to.steps; indexed_.pop_back()) {
     const auto [space, name, previous] = indexed_.back();
+    PATRONUS_INVARIANT(name->second == indexed_.size(), "the index has the latest step of each key");
     name->second = previous;
     if (previous == 0) space->erase(name);
   }

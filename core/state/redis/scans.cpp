@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/base/hash.h"
 #include "core/state/rows.h"
 
@@ -149,6 +150,7 @@ std::span<const CommandInfo> scan_commands() { return kScanCommands; }
 void ScanCursors::remember(ScanPlace position) {
   if (places_.insert_or_assign(position.cursor, std::move(position.after)).second)
     oldest_.push_back(position.cursor);
+  PATRONUS_INVARIANT(places_.size() == oldest_.size(), "each remembered cursor is queued for eviction");
   if (oldest_.size() > limits::kRedisCursorsMax) {
     places_.erase(oldest_.front());
     oldest_.pop_front();

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/base/number_text.h"
 #include "core/state/kv/long_job.h"
 #include "core/state/redis/stepped_writes.h"
@@ -109,6 +110,7 @@ Slices::Step Slices::run_next(std::string_view packed, Call& call, std::string& 
   if (words_left_ == 0) begin_command(packed);
   if (words_left_ == 0) return run_whole(packed, call);
   Reader in(packed.substr(at_));
+  PATRONUS_INVARIANT(words_left_ % step_ == 0, "a slice never splits a pair of arguments");
   std::vector<std::string_view> args(head_.begin(), head_.end());
   for (Work work = 0; words_left_ > 0 && work < long_step_work() && in.ok(); words_left_ -= step_) {
     for (size_t i = 0; i < step_; ++i)

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
@@ -125,6 +126,8 @@ void StoredString::grow(size_t size, size_t plain_max) {
 }
 
 void StoredString::write(size_t offset, std::string_view bytes) {
+  PATRONUS_INVARIANT(offset + bytes.size() <= size_ && (is_long_ || (copy_ && copy_->size() == size_)),
+                     "grow() comes before write()");
   if (is_long_) return write_parts(c_, value_.elements.rows, offset, bytes);
   copy_->replace(offset, bytes.size(), bytes);
 }

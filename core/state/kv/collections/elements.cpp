@@ -3,6 +3,7 @@
 #include <functional>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
@@ -67,6 +68,7 @@ uint64_t Elements::content_of(uint64_t id) const {
 
 void Elements::refer(uint64_t id, ValueType type, bool adds) {
   const auto held = all_.try_emplace(id).first;
+  PATRONUS_INVARIANT(adds || held->second.keys > 0, "a collection counts the keys that refer to it");
   held->second.keys = adds ? held->second.keys + 1 : held->second.keys - 1;
   held->second.type = type;
   settle(held);
@@ -107,6 +109,7 @@ Collection Elements::exchange(uint64_t id, Collection after, WorkMeter& meter) {
               work_of_bytes(old.value_or("").size() + made.value_or("").size()));
   };
   Tree::diff(held->second.collection.rows, after.rows, std::cref(follow));
+  PATRONUS_INVARIANT(count_ >= held->second.collection.size(), "the element count includes each collection");
   count_ += after.size() - held->second.collection.size();
   std::swap(held->second.collection, after);
   settle(held);
@@ -130,6 +133,8 @@ void Elements::reap(size_t count_max, WorkMeter& meter) {
   size_t large_bytes = 0;
   while (!garbage_.empty() && removed < count_max && large_bytes < kLargeReapedBytes) {
     const uint64_t id = *garbage_.begin();
+    PATRONUS_INVARIANT(!of(id).empty() && all_.at(id).keys == 0,
+                       "garbage has elements, and no key refers to it");
     const Tree rows = of(id).rows;
     size_t count = 0;
     rows.for_each(0, count_max - removed, false, [&](const Tree::Entry& row) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/work.h"
 #include "core/state/kv/collections/collection.h"
@@ -61,6 +62,7 @@ std::string read_parts(const Tree& parts, size_t offset, size_t count) {
 size_t write_part(Tree& parts, size_t offset, std::string_view bytes) {
   const std::string name = name_of_part(offset);
   const size_t within = offset % kStringPartBytes;
+  PATRONUS_INVARIANT(within + bytes.size() <= kStringPartBytes, "a write stays within one part");
   std::string part(parts.find(name).value_or(""));
   const size_t copied = std::max(part.size(), within + bytes.size());
   part.resize(copied);

@@ -120,6 +120,9 @@ Successors edit_leaf(Node& leaf, Edit& edit, bool is_first) {
   if (old) edit.freed = edit.sought.key.size() + old->size();
   const Tree::Entry entry{edit.sought.key, edit.value.value_or(std::string_view())};
   const size_t end = is_found ? rank + 1 : rank;
+  PATRONUS_INVARIANT(
+      (rank == 0 || leaf.key(rank - 1) < entry.key) && (end == leaf.size || entry.key < leaf.key(end)),
+      "the keys of a leaf are in ascending order");
   if (edit.value && (bytes_of(entry) > kLeafBytes || has_large_entry(leaf)))
     return Successors::around(leaf, rank, end, entry);
   Node* made = with_entry(leaf, rank, end, edit.value ? &entry : nullptr);
@@ -144,6 +147,7 @@ bool fit_together(const Node& left, const Node& right) {
 // no nodes if nothing changes.
 Successors edit_node(Node& node, Edit& edit, bool is_first, bool is_own) {
   if (node.height == 0) return edit_leaf(node, edit, is_first);
+  PATRONUS_INVARIANT(node.size <= kChildrenMax, "a node with too many children is split");
   is_own = is_own && node.holders == 1 && node.twin == nullptr;
   const std::span<Child> children = node.children();
   size_t first = child_for(node, edit.sought);
@@ -151,6 +155,13 @@ Successors edit_node(Node& node, Edit& edit, bool is_first, bool is_own) {
   if (const Node& child = *children[first].node;
       node.height == 1 && first > 0 && has_large_entry(child) && edit.sought.key < child.key(0))
     --first;
+  PATRONUS_INVARIANT(children[first].node->height + 1 == node.height, "all leaves are at the same depth");
+  PATRONUS_INVARIANT(children[first].count == children[first].node->count,
+                     "a parent has the entry count of each child");
+  PATRONUS_INVARIANT(children[first].last == prefix_of(last_key(children[first].node)),
+                     "a parent has the prefix of each child's greatest key");
+  PATRONUS_INVARIANT(first == 0 || last_key(children[first - 1].node) < last_key(children[first].node),
+                     "children are in ascending order");
   size_t end = first + 1;
   Successors below = edit_node(*children[first].node, edit, is_first && first == 0, is_own);
   if (!edit.changes) return below;
@@ -229,6 +240,7 @@ class Walk {
   // Descends into the node, and visits only its items [first, end).
   void enter(size_t first, size_t end) {
     if (node_->height > 0) {
+      PATRONUS_INVARIANT(depth_ < kHeightMax, "no tree is higher than the limit");
       left_[depth_++] = node_->children().first(end).subspan(first);
     } else {
       at_ = first;
@@ -330,9 +342,11 @@ bool Tree::change(std::string_view key, const Value& value) {
   tree_nodes::Edit edit{{key}, value};
   const tree_nodes::Successors top = tree_nodes::edit_node(*root_, edit, true, true);
   if (!edit.changes) return false;
+  PATRONUS_INVARIANT(bytes_ >= edit.freed, "the byte count includes each entry");
   bytes_ += (value ? key.size() + value->size() : 0) - edit.freed;
   release_root();
   root_ = tree_nodes::root_of(top);
+  PATRONUS_INVARIANT(!empty() || bytes_ == 0, "an empty tree has no bytes");
   return true;
 }
 

@@ -12,6 +12,7 @@
 #include <span>
 #include <string_view>
 
+#include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/state/kv/collections/tree.h"
 
@@ -95,6 +96,8 @@ inline Node* hold(Node& node) {
 }
 
 inline void release(Node* node) {
+  PATRONUS_INVARIANT(node->holders > 0, "each reference is released once");
+  PATRONUS_INVARIANT(node->twin == nullptr || node->twin->twin == node, "twins point at each other");
   if (--node->holders > 0) return;
   if (node->height > 0) {
     std::span<Child> held = node->children();
@@ -107,6 +110,8 @@ inline void release(Node* node) {
 
 // The caller fills in the items and the count.
 inline Node* allocate(uint8_t height, size_t size, size_t entry_bytes) {
+  PATRONUS_INVARIANT(size > 0 && size <= UINT16_MAX && entry_bytes <= UINT32_MAX,
+                     "a node is not empty, and its sizes fit its header");
   const size_t bytes = height > 0 ? sizeof(Node) + size * sizeof(Child) : leaf_bytes(size, entry_bytes);
   Node* node = std::construct_at(static_cast<Node*>(::operator new(bytes)));
   node->entry_bytes = static_cast<uint32_t>(entry_bytes);
@@ -119,6 +124,7 @@ inline Node* allocate(uint8_t height, size_t size, size_t entry_bytes) {
 // Links a copy to its original, from which it differs in the items [first, end). A node has only one twin, so
 // a previous twin is unlinked and gets its own references to the common children.
 inline void make_twins(Node& original, Node& copy, size_t first, size_t end) {
+  PATRONUS_INVARIANT(first <= end && end <= original.size, "twins differ in a range of the original's items");
   if (original.twin != nullptr) {
     for (size_t i = 0; original.height > 0 && i < original.size; ++i) {
       if (i < original.own_first || i >= original.own_end) hold(*original.children()[i].node);
@@ -134,6 +140,8 @@ inline void make_twins(Node& original, Node& copy, size_t first, size_t end) {
 
 // Appends the items from `first` to before `end`. `to` has `at` items so far.
 inline void copy_items(Node& to, size_t at, const Node& from, size_t first, size_t end) {
+  PATRONUS_INVARIANT(first <= end && end <= from.size && at + (end - first) <= to.size,
+                     "the copied items are within both nodes");
   if (from.height > 0) {
     for (const Child& child : from.children().first(end).subspan(first)) {
       to.children()[at++] = {hold(*child.node), child.last, child.count};
@@ -158,6 +166,7 @@ inline Node* part_of(const Node& node, size_t first, size_t end) {
 }
 
 inline Node* joined(const Node& left, const Node& right) {
+  PATRONUS_INVARIANT(left.height == right.height, "only siblings are merged");
   Node* both =
       allocate(left.height, size_t{left.size} + right.size, size_t{left.entry_bytes} + right.entry_bytes);
   copy_items(*both, 0, left, 0, left.size);
@@ -200,6 +209,8 @@ inline Node* with_entry(Node& leaf, size_t first, size_t end, const Tree::Entry*
   copy_items(*copy, 0, leaf, 0, first);
   if (entry != nullptr) copy_entry(*copy, first, *entry);
   copy_items(*copy, first + added, leaf, end, leaf.size);
+  PATRONUS_INVARIANT(copy->count == size && copy->starts()[size] == copy->entry_bytes,
+                     "the entries fill the leaf exactly");
   make_twins(leaf, *copy, first, end);
   return copy;
 }
