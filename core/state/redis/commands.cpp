@@ -13,7 +13,7 @@
 namespace patronus::redis {
 namespace {
 
-constexpr size_t kQuotedBytesMax = 128;  // of the arguments that an error message quotes
+constexpr size_t kShownBytesMax = 128;  // of the arguments that an error message quotes
 
 // Redis commands that Patronus doesn't support, separated by spaces. A command stays in this list after it is
 // implemented, since earlier cluster versions must return the same error.
@@ -62,7 +62,7 @@ using CommandBuckets = std::array<std::vector<NamedCommand>, 1'024>;
 // A case-insensitive hash.
 size_t bucket_of(std::string_view word) {
   size_t hash = 0;
-  for (const char c : word.substr(0, kQuotedBytesMax)) hash = hash * 37 + (static_cast<uint8_t>(c) | 0x20U);
+  for (const char c : word.substr(0, kShownBytesMax)) hash = hash * 37 + (static_cast<uint8_t>(c) | 0x20U);
   return hash % std::tuple_size_v<CommandBuckets>;
 }
 
@@ -182,22 +182,22 @@ const CommandInfo* find_command(Words args) {
 }
 
 std::string unknown_command(Words args, protocol::Version version) {
-  const std::string name = ascii_lower(args[0].substr(0, kQuotedBytesMax));
+  const std::string name = ascii_lower(args[0].substr(0, kShownBytesMax));
   if (has_subcommands(name, version))
     return args.size() == 1 ? wrong_word_count(name) : unknown_subcommand(args);
-  const std::string unknown = "ERR unknown command '" + std::string(args[0].substr(0, kQuotedBytesMax)) + "'";
+  const std::string unknown = "ERR unknown command '" + std::string(args[0].substr(0, kShownBytesMax)) + "'";
   for (const auto& [what, names] : kLeftOut) {
     if (!name.contains(' ') && names.contains(' ' + name + ' '))
       return unknown + ": Patronus doesn't support " + std::string(what);
   }
   std::string arguments;
-  for (size_t i = 1; i < args.size() && arguments.size() < kQuotedBytesMax; ++i)
-    arguments += "'" + std::string(args[i].substr(0, kQuotedBytesMax - arguments.size())) + "' ";
+  for (size_t i = 1; i < args.size() && arguments.size() < kShownBytesMax; ++i)
+    arguments += "'" + std::string(args[i].substr(0, kShownBytesMax - arguments.size())) + "' ";
   return unknown + ", with args beginning with: " + arguments;
 }
 
 std::string unknown_subcommand(Words args) {
-  return "ERR unknown subcommand '" + std::string(args[1].substr(0, kQuotedBytesMax)) + "'. Try " +
+  return "ERR unknown subcommand '" + std::string(args[1].substr(0, kShownBytesMax)) + "'. Try " +
          ascii_upper(args[0]) + " HELP.";
 }
 
