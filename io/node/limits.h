@@ -5,38 +5,40 @@
 
 namespace patronus::limits {
 
-// Beyond a limit of connections there is room for those whose client hasn't said yet who it is.
+// Above a connection limit, unauthenticated connections get extra slots: 1/kNewcomersShare of the limit, at
+// most kNewcomersMax.
 inline constexpr size_t kNewcomersShare = 16;
 inline constexpr size_t kNewcomersMax = 512;
-inline constexpr Duration kShortageShown = 10s;  // after a client was disconnected to admit another one
+inline constexpr Duration kShortageShown = 10s;  // how long a reached limit is reported
 inline constexpr size_t kProxyWeight = 8;  // a trusted proxy may have this many times a client's connections
 
 // HTTP.
 inline constexpr size_t kHttpPipelineMax = 16;
 inline constexpr size_t kHttpFlushesPerTurn = 1'024;      // pipelined responses in one turn of the event loop
-inline constexpr size_t kSmallValueBytes = 2 * kKiB;      // a read of it never waits for a later turn
+inline constexpr size_t kSmallValueBytes = 2 * kKiB;      // a read of such a value is never postponed
 inline constexpr size_t kHttpReplayBytesMax = 64 * kMiB;  // requests that wait until this node has caught up
 
-// Writes that wait for room in their application's share.
-inline constexpr size_t kWaitingWritesFactor = 4;  // times as many bytes as may be pending
-inline constexpr size_t kWaitingWritesShare = 2;   // but at most this part of the memory for clients
-inline constexpr int64_t kCommitTimeShare = 5;     // this part of the request timeout is left for the commit
+// Writes that are queued because their application's share is used up.
+inline constexpr size_t kWaitingWritesFactor = 4;  // the queue holds this multiple of the pending write limit
+inline constexpr size_t kWaitingWritesShare = 2;   // but at most 1/2 of the memory for clients
+inline constexpr int64_t kCommitTimeShare = 5;     // 1/5 of the request timeout is left for the commit
 
-// Requests about one node that another one was asked (?node=ID).
+// Requests that one node relays to another node (?node=ID).
 inline constexpr size_t kRelayedBytesMax = kMiB + 64 * kKiB;  // a request or response between the nodes
-inline constexpr size_t kRelayBacklogMax = 4 * kMiB;          // with more to send, a link takes none
-inline constexpr size_t kRelaysServedMax = 1'024;             // that a node answers at a time
-inline constexpr Duration kRelaySilenceMax =
-    1s;  // then a node that the cluster doesn't hear isn't waited for
+// A link with a larger backlog accepts no relayed request.
+inline constexpr size_t kRelayBacklogMax = 4 * kMiB;
+inline constexpr size_t kRelaysServedMax = 1'024;  // relayed requests that a node serves at a time
+inline constexpr Duration kRelaySilenceMax = 1s;   // after this time, stop waiting for a node that is offline
 
 // Streams: watches and WebSockets.
 inline constexpr size_t kStreamMessagesPerTurn = 64;  // from a gRPC client
 inline constexpr Duration kSocketCheckInterval = 5s;  // between pings and checks of the client's session
-inline constexpr Duration kSocketSilenceMax = 20s;    // then a client that answers no ping is gone
-inline constexpr Duration kSocketClosePatience = 2s;  // for the client's answer when a WebSocket is closed
+// A client that answers no ping for this long is disconnected.
+inline constexpr Duration kSocketSilenceMax = 20s;
+inline constexpr Duration kSocketClosePatience = 2s;  // the timeout for the client's WebSocket close frame
 
 // Records of tokens' use, and log output.
-inline constexpr Duration kTokenUsePrecision = 5min;  // of the time of a token's last use in the state
+inline constexpr Duration kTokenUsePrecision = 5min;  // precision of a token's stored time of last use
 inline constexpr Duration kTokenUseRetry = 30s;
 inline constexpr size_t kFailuresToldPerSecond = 10;  // failed or slow requests that are logged
 inline constexpr Duration kSlowWrite = 1s;            // a write that took this long is logged
@@ -45,16 +47,17 @@ static_assert(kRelayBacklogMax >= 2 * kRelayedBytesMax && kRelayBacklogMax <= kI
               "relayed requests hold a link up no longer than entries do");
 static_assert(kSocketSilenceMax > 3 * kSocketCheckInterval, "some pings were not answered");
 
-// Applications leave this part of the pending writes to logins, renewals and administration.
+// 1/8 of the pending write limit is reserved for logins, lease renewals and administration.
 inline constexpr size_t kReservedWritesShare = 8;
 
-// What an idle connection takes, measured with tests/e2e/cluster/test_counted_memory.py.
+// The memory of an idle connection, measured with tests/e2e/cluster/test_counted_memory.py.
 inline constexpr size_t kConnectionBytes = 4 * kKiB;
 inline constexpr size_t kGrpcConnectionBytes = 32 * kKiB;
-inline constexpr size_t kTlsConnectionBytes = 20 * kKiB;  // in addition
+inline constexpr size_t kTlsConnectionBytes = 20 * kKiB;  // added for TLS
 inline constexpr size_t kWaitingRequestBytes = 2 * kKiB;  // besides its target and its body
 inline constexpr size_t kStreamBytes = kKiB;              // and as much for each prefix that it watches
-// Memory that no pool explains costs no client a connection while all connections keep less.
+// If the process uses more memory than its pools account for, connections are closed only if together they
+// keep more than this.
 inline constexpr size_t kKeptBytesSpared = 4 * kMiB;
 
 }  // namespace patronus::limits

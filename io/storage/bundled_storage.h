@@ -1,4 +1,5 @@
-// What copies of the state need to know of the bundled application. bundled.cpp registers it.
+// What the SQLite database and restores need to know about the bundled application (the SD-WAN). bundled.cpp
+// registers it.
 #pragma once
 
 #include <cstddef>
@@ -20,8 +21,8 @@ using Columns = std::vector<sqlite::Value>;
 // Returns the value of a row of the state, if there is one with this key.
 using FindRow = std::function<std::optional<std::string>(const std::string& key)>;
 
-// A table of the database that other programs read. Each row of the state of one kind is the source of those
-// rows of the table that have one value in the first column.
+// A table of the SQLite database that other programs read. Each state row of the kind `source` produces all
+// table rows that share one value in the first column.
 struct SqlTable {
   std::string_view name;
   size_t column_count;

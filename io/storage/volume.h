@@ -28,7 +28,7 @@ class Volume {
   [[nodiscard]] bool is_writable() const { return ::access(nearest().c_str(), W_OK) == 0; }
 
  private:
-  // The directory, or the one in which it would be created.
+  // The directory, or its nearest ancestor that exists.
   [[nodiscard]] std::string nearest() const {
     std::error_code error;
     std::filesystem::path path = std::filesystem::absolute(directory_, error);

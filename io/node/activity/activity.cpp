@@ -69,7 +69,8 @@ void Activity::follow_state(std::shared_ptr<Ledger>& ledger) {
   const StateView& store = gateway_.store();
   const Application* stored = store.registry().application(ledger->name);
   const int64_t created = stored == nullptr ? 0 : stored->created_wall_ms;
-  // An application must not inherit from a removed one with its name. One that is adopted keeps its figures.
+  // A new application must not inherit the stats of a removed application with the same name. If the ledger
+  // had no application object before, it keeps its stats.
   if (created != ledger->created_wall_ms) {
     ledger->is_retired = ledger->created_wall_ms != 0;
     if (ledger->is_retired) ledger = std::make_shared<Ledger>(ledger->name);
@@ -83,7 +84,7 @@ void Activity::follow_state(std::shared_ptr<Ledger>& ledger) {
   ledger->note_evictions(evicted);
 }
 
-// The id is the time with ten more bits, which tell the entries of one millisecond apart.
+// The id is the time in milliseconds, plus ten low bits that distinguish entries of the same millisecond.
 SlowEntry Activity::new_slow_entry(Now now) {
   const uint64_t of_time = static_cast<uint64_t>(now.wall.unix_ms) << 10;
   slow_entries_ = std::max(slow_entries_ + 1, of_time + (id_prefix_ >> 32) % 512);
@@ -103,7 +104,7 @@ void Activity::end_periods(Instant now) {
   const int64_t ended = (now - period_ends_) / limits::kActivityPeriod + 1;
   period_ends_ = period_ends_ + ended * limits::kActivityPeriod;
   const StateView& store = gateway_.store();
-  // So there are no more ledgers than tokens, applications and connections.
+  // Drop unused ledgers, so that their number is bounded by the tokens, applications and connections.
   std::erase_if(ledgers_, [&](const auto& entry) {
     return entry.second.use_count() == 1 && store.api_token(entry.second->token) == nullptr &&
            store.registry().application(entry.first) == nullptr;

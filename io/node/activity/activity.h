@@ -1,4 +1,7 @@
-// What applications do (README.md): this node's ledgers, its reports from them, and the way to ask all nodes.
+// Usage statistics of applications (README.md).
+//
+// A Ledger has the counters of one application on this node, divided into periods of ten seconds. A Query
+// asks for some of them, and a Report is one node's response. The Gatherer collects the reports of all nodes.
 #pragma once
 
 #include <cstdint>
@@ -20,33 +23,34 @@ namespace patronus::activity {
 
 class Activity final : private Gatherer::Host {
  public:
-  // PeerLinks::relay().
+  // Sends bytes to another node, as PeerLinks::relay() does. Returns false if there is no link.
   using Relay = std::function<bool(const NodeId& to, std::string_view bytes)>;
-  // The Redis server's part of a report. `ledger` is null if the application has none at this node.
+  // Fills the Redis section of a report. `ledger` is null if the application has no ledger on this node.
   using RedisPart = std::function<void(const Query& query, const NodeId& asker, const Ledger* ledger,
                                        RedisReport& report, Now now)>;
   using Ledgers = std::map<std::string, std::shared_ptr<Ledger>, std::less<>>;
 
-  // The gateway must outlive it. Without `relay` it reaches no other node.
+  // `gateway` must outlive this object. Without `relay`, queries reach no other node.
   Activity(Gateway& gateway, Now now, Relay relay = nullptr);
   Activity(const Activity&) = delete;
   Activity& operator=(const Activity&) = delete;
 
   void set_redis_part(RedisPart part) { redis_part_ = std::move(part); }
 
-  // Of the application of a program that was just identified.
+  // Finds or creates the ledger of the caller's application. The caller must be an API token that was just
+  // identified.
   [[nodiscard]] std::shared_ptr<Ledger> ledger_of(const Caller& program);
   [[nodiscard]] const Ledgers& ledgers() const { return ledgers_; }
-  // Differs from the ids of other nodes' connections, and fits a number of JavaScript.
+  // A cluster-wide id for the connection. It has 53 bits, so JavaScript can represent it exactly.
   [[nodiscard]] uint64_t client_id(uint64_t conn) const { return id_prefix_ | (conn & UINT32_MAX); }
-  // With its id and time.
+  // A slow log entry in which only the id and the time are set.
   [[nodiscard]] SlowEntry new_slow_entry(Now now);
 
   [[nodiscard]] Gatherer& gatherer() { return gatherer_; }
-  // Without asking other nodes.
+  // Runs the query on this node only, and lists all other nodes as missing.
   [[nodiscard]] Gathered own_part(const Query& query, Now now);
 
-  // Ends periods and rounds. Call it at deadline().
+  // Closes the current period if it is over, and times out queries to other nodes. Call it at deadline().
   void serve(Now now);
   [[nodiscard]] Instant deadline() const;
 
@@ -71,7 +75,7 @@ class Activity final : private Gatherer::Host {
   RedisPart redis_part_;
   Gatherer gatherer_{*this};
   Ledgers ledgers_;
-  std::deque<uint64_t> past_work_;  // of all applications in each period that has ended, the latest first
+  std::deque<uint64_t> past_work_;  // the work of all applications in each past period, newest first
   Instant period_ends_;
   const uint64_t id_prefix_;
   uint64_t slow_entries_ = 0;

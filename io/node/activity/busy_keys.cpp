@@ -26,7 +26,8 @@ void BusyKeys::add(std::string_view ns, std::string_view key) {
     until_sample_ = weight_ = 1;
     return;
   }
-  // The distances vary, or a client that repeats a few commands would always be sampled at the same one.
+  // Randomize the sampling interval, or a client that cycles through a few commands would always be sampled
+  // at the same command.
   draws_ = draws_ * 6'364'136'223'846'793'005 + 1'442'695'040'888'963'407;  // Knuth's generator for MMIX
   until_sample_ = 1 + static_cast<uint32_t>(draws_ >> 40) % (2 * limits::kKeySampleStride - 1);
   weight_ = limits::kKeySampleStride;

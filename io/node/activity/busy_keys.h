@@ -24,7 +24,7 @@ class BusyKeys {
  private:
   struct Counter {
     uint64_t hash = 0;
-    uint64_t inherited = 0;  // from the key that it has replaced; it counts for the rank, but isn't shown
+    uint64_t inherited = 0;  // the evicted key's count; included in rank(), but not reported
     KeyCount count = {};
 
     [[nodiscard]] uint64_t rank() const { return inherited + count.requests; }
@@ -33,7 +33,7 @@ class BusyKeys {
   std::vector<Counter> present_;
   std::vector<Counter> earlier_;
   uint32_t until_sample_ = 1;
-  uint32_t weight_ = 1;   // for how many requests the next sample stands
+  uint32_t weight_ = 1;   // the number of requests that the next sample represents
   uint32_t samples_ = 0;  // in this period
   uint32_t periods_ = 0;
   uint64_t draws_ = 0;

@@ -19,7 +19,7 @@ struct Envelope {
   uint8_t kind = kOwnKind;
   NodeId from = {};
   NodeId to = {};
-  std::string application = {};  // with the ticket it names the round
+  std::string application = {};  // together with `ticket`, identifies the round
   uint64_t ticket = 0;
   bool is_report = false;
   std::string_view body = {};
@@ -44,7 +44,7 @@ bool Gatherer::is_own(std::string_view bytes) { return bytes.starts_with(static_
 bool Gatherer::ask(Query&& query, Done&& done, Now now) {
   const std::string application = query.application;
   Queue& queue = rounds_[application];
-  // The round that is under way may have missed what the client did before it asked.
+  // Don't join the round in flight: it may have missed what the client did just before this query.
   auto round = std::find_if(queue.begin() + (queue.empty() ? 0 : 1), queue.end(),
                             [&](const Round& queued) { return queued.query == query; });
   if (round == queue.end()) {
@@ -64,7 +64,7 @@ void Gatherer::begin(Round& round, Now now) {
   const std::vector<NodeId> others = host_.others();
   std::erase_if(late_,
                 [&](const auto& entry) { return std::ranges::find(others, entry.first) == others.end(); });
-  // A report for an earlier process of this node must fit no round.
+  // Start at a random ticket, so that a late report for this node's previous process matches no round.
   if (last_ticket_ == 0) last_ticket_ = host_.random_word() >> 1;
   round.ticket = ++last_ticket_;
   const std::string body = serialized(round.query);
@@ -100,7 +100,7 @@ void Gatherer::received(const NodeId& link, std::string_view bytes, Now now) {
   const std::optional<Envelope> got = deserialized<Envelope>(bytes);
   if (!got) return;
   if (got->to != host_.self()) {
-    // From one replica to another. It is passed on once at most.
+    // Forward a message between two replicas, which have no direct link. It is forwarded at most once.
     if (got->from == link) (void)host_.send(got->to, bytes);
     return;
   }

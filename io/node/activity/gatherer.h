@@ -1,6 +1,8 @@
-// Asks all nodes and replicas a Query, over the links between nodes and past the core, and collects their
-// reports. One question about each application is under way at a time, and equal ones that wait share the
-// next round. So a client that asks without pause costs the other nodes one report for each round trip.
+// Sends a Query to all nodes and replicas over the peer links, bypassing Raft, and collects their reports.
+//
+// A round is one such broadcast with its responses. Each application has one round in flight at a time, and
+// equal queries that wait share the next round. So a client that polls without pause costs each other node
+// one report per round trip.
 #pragma once
 
 #include <cstdint>
@@ -28,25 +30,27 @@ class Gatherer {
     [[nodiscard]] virtual const NodeId& self() const = 0;
     // The other nodes and replicas.
     [[nodiscard]] virtual std::vector<NodeId> others() const = 0;
-    // Sends the bytes to that node, or to one that passes them on. False if there is no link.
+    // Sends the bytes to the node, directly or through a node that forwards them. False if there is no link.
     [[nodiscard]] virtual bool send(const NodeId& to, std::string_view bytes) = 0;
     [[nodiscard]] virtual Report report(const Query& query, const NodeId& asker, Now now) = 0;
+    // How much of the current activity period has elapsed.
     [[nodiscard]] virtual Duration in_period(Instant now) const = 0;
     [[nodiscard]] virtual uint64_t random_word() = 0;
   };
-  // It must not ask again before it returns.
+  // Receives the result of a query. The callback must not call ask().
   using Done = std::function<void(const std::shared_ptr<const Gathered>&)>;
 
-  // The host must outlive it.
+  // `host` must outlive this object.
   explicit Gatherer(Host& host) : host_(host) {}
 
-  // `done` follows, perhaps at once. Returns false instead if too many questions wait.
+  // Calls `done` with the reports, possibly before it returns. If too many queries are waiting, it returns
+  // false and never calls `done`.
   [[nodiscard]] bool ask(Query&& query, Done&& done, Now now);
   // True if these bytes from another node are for received().
   [[nodiscard]] static bool is_own(std::string_view bytes);
   void received(const NodeId& link, std::string_view bytes, Now now);
   void lost_link(const NodeId& node, Now now);
-  // Ends the rounds whose time is over.
+  // Finishes the rounds that have timed out.
   void serve(Now now);
   [[nodiscard]] Instant deadline() const;
 
@@ -59,16 +63,16 @@ class Gatherer {
     std::set<NodeId> awaited = {};
     Gathered result = {};
   };
-  using Queue = std::deque<Round>;  // the first is under way
+  using Queue = std::deque<Round>;  // the first round is in flight
 
   void begin(Round& round, Now now);
-  // Ends the application's first round if it awaits nobody, and begins the next.
+  // Finishes the application's first round if no report is outstanding, and starts the next round.
   void advance(const std::string& application, Now now);
 
   Host& host_;
   std::map<std::string, Queue> rounds_;  // by application
-  // Nodes that have let a round wait in vain, and when to ask them again. No round waits for such a node
-  // until it has responded, so a node that hangs delays only the first one.
+  // Nodes that missed a round's deadline, and when to query each again. No round waits for such a node until
+  // it has responded, so a hung node delays only one round.
   std::map<NodeId, Instant> late_;
   uint64_t last_ticket_ = 0;
 };

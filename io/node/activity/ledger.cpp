@@ -7,7 +7,7 @@
 namespace patronus::activity {
 namespace {
 
-// With one more, at which every search ends.
+// The latency buckets' upper bounds in nanoseconds. The extra last bound ends every search.
 constexpr auto kBoundsNs = [] {
   std::array<uint64_t, limits::kLatencyBounds.size() + 1> bounds{};
   for (size_t i = 0; i < limits::kLatencyBounds.size(); ++i)
@@ -66,7 +66,7 @@ void Ledger::forget_slow(Protocol protocol) {
   std::erase_if(slow_, [&](const SlowEntry& entry) { return entry.protocol == protocol; });
 }
 
-// The state's count begins anew when the settings of a namespace change.
+// The state's eviction counter restarts at 0 when the settings of a namespace change.
 void Ledger::note_evictions(uint64_t all) {
   present_.evictions += all - std::min(all, evicted_);
   evicted_ = all;
@@ -132,10 +132,10 @@ uint64_t Ledger::latency_ns() const {
 
 void Client::join(std::shared_ptr<Ledger> ledger) {
   if (ledger == ledger_) return;
-  if (ledger_) ledger_->clients_.erase(place_);
+  if (ledger_) ledger_->clients_.erase(position_);
   ledger_ = std::move(ledger);
   requests = 0;
-  if (ledger_) place_ = ledger_->clients_.insert(ledger_->clients_.end(), this);
+  if (ledger_) position_ = ledger_->clients_.insert(ledger_->clients_.end(), this);
 }
 
 }  // namespace patronus::activity

@@ -1,5 +1,6 @@
-// What one application does at this node. Each of its connections keeps a pointer to it, so counting a
-// request needs no search by name.
+// A Ledger has the usage counters of one application on this node, divided into periods of
+// limits::kActivityPeriod. Each of the application's connections (a Client) points to the ledger, so counting
+// a request needs no lookup by name.
 #pragma once
 
 #include <cstddef>
@@ -23,12 +24,12 @@
 
 namespace patronus::activity {
 
-// A request that has got its response.
+// A completed request, as it is counted.
 struct Served {
   Protocol protocol = Protocol::kHttp;
-  std::string_view command;  // from a fixed table: its address identifies it
+  std::string_view command;  // must point into a static table: counts are keyed by its address
   bool has_failed = false;
-  std::optional<Duration> latency = {};  // nullopt: it waits by design, or needs no other node
+  std::optional<Duration> latency = {};  // nullopt if the request blocks by design, or needs no other node
   Work work = 0;
   size_t bytes_in = 0;
   size_t bytes_out = 0;
@@ -48,37 +49,37 @@ class Ledger {
   explicit Ledger(std::string application) : name(std::move(application)), label(name) {}
 
   void count(const Served& request);
-  // `entry` has what `request` lacks. `client` is null if it has left.
+  // Completes `entry` from the request, and adds it to the slow log. `client` is null if it has disconnected.
   void note_slow(const Served& request, SlowEntry&& entry, const Client* client);
   void forget_slow(Protocol protocol);
-  // `all`: how many keys this node has evicted from `spaces`.
+  // `all` is the total number of keys that this node has evicted from `spaces`.
   void note_evictions(uint64_t all);
-  // So many were evicted from a namespace before it was added to `spaces`.
+  // Excludes `count` evictions that happened in a namespace before it was added to `spaces`.
   void ignore_evictions(uint64_t count) { evicted_ += count; }
   void end_period();
-  // Forgets names of keys and arguments.
+  // Clears the busiest keys and the slow log, which contain key names and arguments.
   void forget_keys();
 
-  // The present one first.
+  // All retained periods, starting with the current period.
   [[nodiscard]] std::vector<Period> periods() const;
-  // So many of them together.
+  // The sum of the latest `periods` periods, including the current period.
   [[nodiscard]] Period last(size_t periods) const;
   [[nodiscard]] Period since_start() const;
   [[nodiscard]] std::vector<CommandCount> commands() const;
-  // Of all requests together.
+  // The total latency of all requests.
   [[nodiscard]] uint64_t latency_ns() const;
   [[nodiscard]] const std::deque<SlowEntry>& slow() const { return slow_; }
   [[nodiscard]] const std::list<Client*>& clients() const { return clients_; }
 
-  const std::string name;  // Registry::application_of()
-  std::string label;       // the name, or "token:" and its name for a token that belongs to no application
-  std::string token;       // the id of the token that has connected last
+  const std::string name;           // Registry::application_of()
+  std::string label;                // `name`, or "token:NAME" for a token that belongs to no application
+  std::string token;                // the id of the token that has connected last
   int64_t created_wall_ms = 0;      // of the application's object; 0 if it has none
   std::vector<std::string> spaces;  // the namespaces that its tokens own
-  bool is_retired = false;  // its application was removed, and only old connections and requests have it
+  bool is_retired = false;  // the application was removed; only old connections and requests use this ledger
   BusyKeys keys;
-  uint64_t accepted_redis = 0;  // connections
-  uint64_t refused = 0;         // connections of any protocol, for a limit
+  uint64_t accepted_redis = 0;  // Redis connections accepted
+  uint64_t refused = 0;         // connections of any protocol refused because of a limit
 
  private:
   friend class Client;
@@ -90,7 +91,7 @@ class Ledger {
   Period ended_;             // all periods before the present one
   uint64_t evicted_ = 0;
   std::unordered_map<const char*, CommandCount> commands_;
-  const char* last_command_ = nullptr;  // with its count, since pipelines repeat a command
+  const char* last_command_ = nullptr;  // caches the last lookup, since pipelines repeat a command
   CommandCount* last_count_ = nullptr;
   std::deque<SlowEntry> slow_;
   std::list<Client*> clients_;
@@ -105,7 +106,7 @@ class Client {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
-  // From then on it is that application's. Null: it is nobody's.
+  // Moves the connection to this ledger, or with null, out of any ledger.
   void join(std::shared_ptr<Ledger> ledger);
   [[nodiscard]] const std::shared_ptr<Ledger>& ledger() const { return ledger_; }
   // Without a port if that is unknown.
@@ -114,18 +115,18 @@ class Client {
   Protocol protocol;
   const uint64_t conn;  // its ConnId
   Address address;
-  std::string forwarded_for;  // the header from which the address is, if a proxy has sent one
+  std::string forwarded_for;  // the X-Forwarded-For header that `address` was taken from, if any
   const Instant accepted_at;
   Instant heard_at;
   std::string_view last_command = "NULL";
   uint64_t requests = 0;
-  // What a Redis client has said about itself; null for others.
+  // The name and library that a Redis client has set for itself. Null for other protocols.
   const std::string* name = nullptr;
   const std::string* library = nullptr;
 
  private:
   std::shared_ptr<Ledger> ledger_;
-  std::list<Client*>::iterator place_;
+  std::list<Client*>::iterator position_;
 };
 
 }  // namespace patronus::activity

@@ -1,4 +1,4 @@
-// Limits of what a node keeps and tells about the activity of applications.
+// Limits of the usage statistics that a node keeps and reports for applications.
 #pragma once
 
 #include <chrono>
@@ -11,16 +11,17 @@
 namespace patronus::limits {
 
 inline constexpr std::chrono::seconds kActivityPeriod{10};
-inline constexpr size_t kActivityPeriods = 90;  // that are kept, with the present one
-inline constexpr size_t kRecentPeriods = 6;     // in a summary, with the present one
+inline constexpr size_t kActivityPeriods = 90;  // periods retained, including the current period
+inline constexpr size_t kRecentPeriods = 6;     // periods in a summary, including the current period
 
 // A request is slow if it takes this much processor time, or it or its response has this many bytes.
 inline constexpr std::chrono::microseconds kSlowTime{10'000};
 inline constexpr size_t kSlowBytes = 256 * kKiB;
-inline constexpr size_t kSlowKept = 32;    // of one application at one node
-inline constexpr size_t kSlowShown = 128;  // of all nodes together
+inline constexpr size_t kSlowKept = 32;    // slow log entries per application and node
+inline constexpr size_t kSlowShown = 128;  // slow log entries in the merged list of all nodes
 
-// The first requests of a period all count for the busiest keys, and then one in kKeySampleStride.
+// To find the busiest keys, the first kKeysCountedExactly requests of a period are all counted. After that,
+// one in kKeySampleStride is sampled.
 inline constexpr uint32_t kKeysCountedExactly = 256;
 inline constexpr uint32_t kKeySampleStride = 64;
 inline constexpr size_t kBusyKeysKept = 24;
@@ -30,14 +31,14 @@ inline constexpr size_t kShownKeyBytes = 128;
 inline constexpr size_t kShownClientsMax = 1'000;
 inline constexpr size_t kShownClientsDefault = 200;
 inline constexpr size_t kShownSources = 20;
-inline constexpr size_t kReportedSources = 100;  // by one node
+inline constexpr size_t kReportedSources = 100;  // client hosts in one node's report
 
-inline constexpr size_t kMeasuredApplications = 100;  // that have series of their own in /metrics
+inline constexpr size_t kMeasuredApplications = 100;  // applications with their own series in /metrics
 
-// Questions to other nodes.
+// Queries to other nodes. kGatherPatience is the timeout for their reports.
 inline constexpr std::chrono::seconds kGatherPatience{1};
-inline constexpr size_t kGatherRoundsMax = 256;      // different questions about one application that wait
-inline constexpr size_t kGatherWaitersMax = 16'384;  // for one of them
+inline constexpr size_t kGatherRoundsMax = 256;      // distinct queued queries per application
+inline constexpr size_t kGatherWaitersMax = 16'384;  // requests that wait for the same query
 inline constexpr size_t kActivityReportBytesMax = 3 * kMiB;
 
 }  // namespace patronus::limits

@@ -1,4 +1,4 @@
-// A question about an application, which one node asks all nodes.
+// A query about an application's activity, which one node sends to all nodes.
 #pragma once
 
 #include <cstddef>
@@ -16,15 +16,15 @@ enum class Topic : uint8_t {
   kClients,
   kSlow,
   kResetSlow,  // of Redis commands
-  // The Redis server completes these.
+  // The Redis server fills the reports for the following topics.
   kRedisInfo,
   kRedisList,
   kRedisKill,
   kRedisMonitor,
   kRedisRedirect,     // a client redirects its invalidations to the target
-  kRedisEndRedirect,  // and no longer does
-  kRedisTargets,      // which of the targets still get them
-  kRedisCursor,       // the place of a cursor of SCAN
+  kRedisEndRedirect,  // the client stops redirecting
+  kRedisTargets,      // which targets still receive invalidations
+  kRedisCursor,       // the position of a SCAN cursor
 };
 
 // CLIENT TRACKING with REDIRECT to a client at another node (io/services/redis/redirects.cpp).
@@ -32,9 +32,9 @@ struct Redirect {
   static constexpr size_t kTargetsMax = 65'536;
 
   std::vector<uint64_t> targets = {};  // ids of clients
-  // The others are for kRedisRedirect.
+  // The remaining members are used only by kRedisRedirect.
   std::string first_namespace = {};
-  uint32_t databases = 0;        // a bit for each that the target must be allowed to read
+  uint32_t databases = 0;        // bit mask of the databases that the target must be allowed to read
   bool invalidates_all = false;  // the client has tracked before, so the target may have missed something
 
   void serialize(auto& ar) {
@@ -52,7 +52,7 @@ struct Query {
 
   Topic topic = Topic::kSummary;
   std::string application = {};
-  uint32_t limit = 0;                       // of kClients
+  uint32_t limit = 0;                       // the maximum number of clients, for kClients
   std::vector<std::string> arguments = {};  // filters of CLIENT LIST and KILL, tracked prefixes, or a cursor
   uint64_t client = 0;                      // the id of the client that has sent CLIENT KILL or TRACKING
   Redirect redirect = {};

@@ -38,7 +38,7 @@ void Period::join(const Period& other) {
   connections += other.connections;
 }
 
-// Like Prometheus, it takes the requests of a bucket to be spread evenly.
+// Like Prometheus, assume that the latencies in a bucket are evenly distributed.
 std::optional<double> Period::quantile_ms(double part) const {
   const uint64_t all = std::accumulate(latencies.begin(), latencies.end(), uint64_t{0});
   if (all == 0) return std::nullopt;

@@ -1,4 +1,5 @@
-// What a node responds to a Query. It travels between nodes, so a change needs a new cluster version.
+// A Report is one node's response to a Query (query.h). Reports are sent between nodes, so a change to their
+// format needs a new cluster version.
 #pragma once
 
 #include <array>
@@ -20,13 +21,13 @@ namespace patronus::activity {
 enum class Protocol : uint8_t { kHttp = 1, kRedis, kEtcd };
 [[nodiscard]] std::string_view protocol_name(Protocol protocol);
 
-// A report's size limits all of its texts and lists.
+// The limit for strings and lists that are bounded only by the size of a report.
 inline constexpr size_t kAny = limits::kActivityReportBytesMax;
 
-// Requests by their latency: up to each of limits::kLatencyBounds, and above the last.
+// A latency histogram: one bucket for each of limits::kLatencyBounds, and one for anything slower.
 using Latencies = std::array<uint64_t, limits::kLatencyBounds.size() + 1>;
 
-// What an application did during some time.
+// An application's counters for one interval of time.
 struct Period {
   uint64_t requests = 0;
   uint64_t errors = 0;
@@ -37,14 +38,14 @@ struct Period {
   uint64_t slow = 0;
   uint64_t largest_bytes = 0;
   uint64_t longest_ns = 0;
-  uint64_t connections = 0;  // at its end
+  uint64_t connections = 0;  // open at the end of the period
   Latencies latencies = {};
 
-  // The time that follows this one, at the same node.
+  // Adds the counters of the following period on the same node.
   void append(const Period& later);
-  // The same time at another node.
+  // Adds another node's counters for the same period.
   void join(const Period& other);
-  // The latency that this part of the requests, from 0 to 1, did not exceed. nullopt if there were none.
+  // Estimates a latency quantile; `part` is 0.99 for the 99th percentile. nullopt if no request was timed.
   [[nodiscard]] std::optional<double> quantile_ms(double part) const;
 
   void serialize(auto& ar) {
@@ -65,7 +66,7 @@ struct SummaryRow {
   }
 };
 
-// Since the node started.
+// The totals for one command since the node started.
 struct CommandCount {
   Protocol protocol = Protocol::kHttp;
   std::string command = {};
@@ -128,12 +129,12 @@ struct SourceCount {
 };
 
 struct SlowEntry {
-  uint64_t id = 0;  // rises with the time
+  uint64_t id = 0;  // increases with time
   int64_t wall_ms = 0;
   Protocol protocol = Protocol::kHttp;
   std::string command = {};
-  std::string ns = {};                      // who may read it may see the arguments
-  std::vector<std::string> arguments = {};  // shortened
+  std::string ns = {};                      // only callers who may read this namespace see the arguments
+  std::vector<std::string> arguments = {};  // truncated by shortened()
   std::string address = {};
   std::string client_name = {};
   uint64_t latency_ns = 0;
@@ -152,7 +153,7 @@ struct SlowEntry {
 
 struct MonitorLine {
   int64_t wall_ms = 0;
-  std::string ns;  // who may read it may see the line
+  std::string ns;  // only callers who may read this namespace see the line
   std::string text;
 
   void serialize(auto& ar) {
@@ -162,7 +163,7 @@ struct MonitorLine {
   }
 };
 
-// What Redis's own commands need.
+// One node's data for Redis commands such as INFO, CLIENT LIST and MONITOR.
 struct RedisReport {
   uint64_t connected = 0;
   uint64_t blocked = 0;
@@ -170,14 +171,14 @@ struct RedisReport {
   uint64_t refused = 0;
   uint64_t per_second = 0;  // commands
   uint64_t killed = 0;
-  std::string list = {};  // of CLIENT LIST; or '>' and the place of a cursor
+  std::string list = {};  // the output of CLIENT LIST, or '>' and the position of a cursor
   std::vector<MonitorLine> lines = {};
   bool has_lost_lines = false;
   uint64_t tracking = 0;  // clients
   uint64_t tracked_keys = 0;
   uint64_t tracked_reads = 0;  // a key counts once for each client
   uint64_t tracked_prefixes = 0;
-  std::vector<uint64_t> targets = {};  // those of Redirect that this node sends invalidations to
+  std::vector<uint64_t> targets = {};  // the Redirect::targets to which this node sends invalidations
 
   void serialize(auto& ar) {
     for (uint64_t* number : {&connected, &blocked, &accepted, &refused, &per_second, &killed})
@@ -194,8 +195,8 @@ struct RedisReport {
 // Each topic fills only its own members.
 struct Report {
   std::vector<SummaryRow> summary = {};
-  std::vector<Period> periods = {};     // the present one first, without gaps
-  std::vector<uint64_t> all_work = {};  // of all applications, in the same order
+  std::vector<Period> periods = {};     // the current period first, without gaps
+  std::vector<uint64_t> all_work = {};  // the work of all applications, in the order of `periods`
   std::vector<CommandCount> commands = {};
   std::vector<KeyCount> keys = {};
   uint64_t connections = 0;
@@ -218,15 +219,15 @@ struct Report {
   }
 };
 
+// The reports of all nodes for one query.
 struct Gathered {
   std::vector<std::pair<NodeId, Report>> reports = {};  // by the node's id
   std::vector<NodeId> missing = {};
-  Duration in_period{};  // how much of the present period had passed
+  Duration in_period{};  // how much of the current period had elapsed
 
-  // These merge the reports.
-  // By protocol and name.
+  // The command counts of all nodes, summed by protocol and command.
   [[nodiscard]] std::vector<CommandCount> commands() const;
-  // The latest first, each with its node; at most limits::kSlowShown.
+  // The slow log entries of all nodes, newest first, each with its node; at most limits::kSlowShown.
   [[nodiscard]] std::vector<std::pair<const NodeId*, const SlowEntry*>> slow() const;
   [[nodiscard]] uint64_t sum(uint64_t RedisReport::* count) const;
 };
@@ -236,8 +237,7 @@ struct ArgumentLimits {
   size_t bytes_each = 0;
   size_t bytes = 0;
 };
-// Shortens them as Redis does for its slow log. The result says what is left out, such as "... (7 more
-// bytes)".
+// Truncates a command's arguments as Redis does for its slow log, with markers such as "... (7 more bytes)".
 [[nodiscard]] std::vector<std::string> shortened(std::span<const std::string_view> arguments,
                                                  const ArgumentLimits& most);
 inline constexpr ArgumentLimits kSlowArguments{31, limits::kShownKeyBytes, limits::kKiB};

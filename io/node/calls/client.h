@@ -1,4 +1,4 @@
-// Where calls come from: a connection of HTTP, or a call of gRPC.
+// The dispatcher's view of a client: an HTTP connection or a gRPC call.
 #pragma once
 
 #include <string>
@@ -15,17 +15,19 @@ class CallingClient {
  public:
   virtual ~CallingClient() = default;
   [[nodiscard]] virtual const Remote& remote() const = 0;
-  // ConnectionTable::claim() for its connection.
+  // Counts the client's connection for the application, as ConnectionTable::claim() does.
   [[nodiscard]] virtual bool claim(std::string_view application, Now now) = 0;
-  // Of its connection.
+  // The usage stats of the client's connection.
   [[nodiscard]] virtual activity::Client& figures() = 0;
-  // Once for each Dispatcher::begin(), perhaps at once. It must not detach the client.
+  // Delivers the response. Called once for each Dispatcher::begin(), possibly before that returns. It must
+  // not detach the client.
   virtual void answer(http::Response&& response, const std::string& request_id, Now now) = 0;
-  // For the rest of a response that goes on; null if the client takes none.
+  // Where the body of a streaming response is written; null if the client can't receive a stream.
   [[nodiscard]] virtual http::Outlet* outlet() = 0;
-  // The outlet has got something.
+  // Called after data was appended to the outlet, so that the server flushes it.
   virtual void touch() {}
-  // True if it can't send any more. A proxy closes the connection of a client that has left in that way.
+  // True if the client has closed its sending side. That is how a proxy signals that its own client has
+  // disconnected.
   [[nodiscard]] virtual bool has_left() const { return false; }
 };
 

@@ -1,4 +1,4 @@
-// Counts the requests of programs for keys, leases and locks in their application's ledger.
+// Counts API tokens' requests for keys, leases and locks in the ledger of the token's application.
 #include <algorithm>
 #include <array>
 #include <string>
@@ -40,7 +40,8 @@ void Dispatcher::begin_counting(Waiting& waiting, const api::Call& call, std::st
   client.heard_at = now.mono;
   client.last_command = operation.id;
   ++client.requests;
-  // A proxy passes on the requests of many clients over one connection. Its own header is the last.
+  // A proxy forwards the requests of many clients over one connection. The last X-Forwarded-For header is the
+  // proxy's own.
   const auto& headers = call.request.headers;
   const auto forwarded = std::find_if(headers.rbegin(), headers.rend(), [](const http::Header& header) {
     return header.name == std::string_view("x-forwarded-for");
@@ -53,7 +54,7 @@ void Dispatcher::begin_counting(Waiting& waiting, const api::Call& call, std::st
   waiting.counted.bytes_in = call.body().size();
 }
 
-// Before the handler, which may take the request.
+// Records the namespace and key. Must run before the handler, which may move the request away.
 void Dispatcher::note_place(Waiting& waiting, const api::Call& call, std::string_view ns) {
   waiting.counted.ns = ns;
   if (names_key(*waiting.target.operation))

@@ -23,7 +23,7 @@ ConnId Dispatcher::attach(CallingClient& client) {
 void Dispatcher::detach(ConnId conn) {
   streams_.remove(conn);
   const uint64_t request = clients_.extract(conn).mapped().request;
-  // Most clients have their answer, and then no pause is theirs.
+  // Most clients already have their response, so they can't own a paused request.
   if (request == 0) return;
   client_left();
   const auto at = waiting_.find(request);

@@ -1,5 +1,8 @@
-// Runs the operations of the services for the servers of HTTP and gRPC, and for other nodes. It checks the
-// caller, calls the handler, and gives that what it needs of the gateway, of other threads and of disks.
+// Runs API operations for the HTTP and gRPC servers, and for requests that other nodes relay.
+//
+// The dispatcher authenticates the caller and calls the operation's handler. The handler returns a Step
+// (io/node/operations/call.h): either the response, or an asynchronous action such as a write, with a
+// continuation that gets its result. A turn is one iteration of the event loop.
 #pragma once
 
 #include <algorithm>
@@ -39,25 +42,26 @@ class Dispatcher final : private Gateway::Codec {
    public:
     // Returns false if too many passwords are waiting; otherwise password_done() brings the result.
     [[nodiscard]] virtual bool hash_password(auth::PasswordJob&& job) = 0;
-    // snapshot_answered() brings the result of both. They return false if the caller must try again later.
+    // For both, snapshot_answered() delivers the result. They return false if the caller must retry later.
     [[nodiscard]] virtual bool make_snapshot(uint64_t ticket) = 0;
     [[nodiscard]] virtual bool query_snapshots(SnapshotQuery&& query) = 0;
-    // PeerLinks::relay().
+    // Sends bytes to another node, as PeerLinks::relay() does. Returns false if there is no link.
     [[nodiscard]] virtual bool relay(const NodeId&, std::string_view) { return false; }
   };
 
-  // All must outlive it.
+  // All arguments must outlive the dispatcher.
   Dispatcher(api::View& node, api::Subjects& subjects, ConnectionTable& table, activity::Activity& activity,
              Listener& listener);
 
   // The client must live until detach().
   void attach(ConnId conn, CallingClient& client) { clients_.emplace(conn, Attached{&client}); }
-  // For one of several on a connection. Returns a number that stands for its own.
+  // Attaches one of several clients that share a connection, such as a gRPC call. Returns a new id for the
+  // client.
   [[nodiscard]] ConnId attach(CallingClient& client);
   void detach(ConnId conn);
-  // CallingClient::has_left() has become true.
+  // Call it when CallingClient::has_left() has become true for any client.
   void client_left() { pauses_.next = Instant{}; }
-  // CallingClient::answer() follows.
+  // Starts a request. CallingClient::answer() delivers the response.
   void begin(ConnId conn, http::Request&& request, Now now);
   void begin(ConnId conn, const api::Target& target, api::Rpc&& rpc, const std::string& request_id, Now now);
   [[nodiscard]] api::Target target_of(const http::Request& request) const {
@@ -65,7 +69,8 @@ class Dispatcher final : private Gateway::Codec {
   }
   [[nodiscard]] Streams& streams() { return streams_; }
 
-  // For requests that a server refuses by itself. `given` is the client's id, if there is one.
+  // A request id for a request that a server rejects itself. `client_id` is the id that the client sent, or
+  // null; it is used if it is valid.
   [[nodiscard]] std::string new_request_id(const std::string* client_id);
   void count_request(std::string_view path, http::Method method, int status, Duration took);
 
@@ -79,18 +84,19 @@ class Dispatcher final : private Gateway::Codec {
   // The result of Ports::query_history().
   void history_answered(const history::Answer& answered, Now now);
 
-  // A member's request about this node, or its response to one of this node's.
+  // Handles a request that another member has relayed to this node, or the response to a request that this
+  // node has relayed.
   void relayed(const NodeId& from, std::string_view bytes, Now now);
   // The link to that node has ended.
   void lost_link(const NodeId& node, Now now);
 
-  // Goes on with what has waited for this turn: reads, streams, pauses and the job.
+  // Continues the work that waits for this turn: reads, streams, paused requests and the background job.
   void serve(Now now);
-  // From then on streams and pauses end, so that clients go to other nodes.
+  // While the node drains, streams and paused requests end, so that clients move to other nodes.
   void set_draining(bool draining) { draining_ = draining; }
   [[nodiscard]] bool is_draining() const { return draining_; }
   [[nodiscard]] size_t unanswered() const { return waiting_.size() + pauses_.all.size(); }
-  // Of requests that wait until this node has caught up.
+  // The size of the request bodies that wait until this node has caught up.
   [[nodiscard]] size_t held_bytes() const { return replay_bytes_; }
   // True if reads wait for nothing but the next serve().
   [[nodiscard]] bool needs_turn() const { return !postponed_.empty() || !gathered_.empty(); }
@@ -99,7 +105,7 @@ class Dispatcher final : private Gateway::Codec {
  private:
   // What a request adds to its application's ledger.
   struct Counted {
-    std::shared_ptr<activity::Ledger> ledger = nullptr;  // null: it doesn't count
+    std::shared_ptr<activity::Ledger> ledger = nullptr;  // null: the request isn't counted
     std::string ns = {};
     std::string key = {};
     size_t bytes_in = 0;
@@ -113,21 +119,22 @@ class Dispatcher final : private Gateway::Codec {
     http::Method method = http::Method::kGet;
     std::string request_id = {};
     Instant began = {};
-    std::unique_ptr<api::Validators> validators = nullptr;  // for reads: what the client already has
-    std::unique_ptr<api::Call> replay = nullptr;            // repeated when this node has applied enough
+    std::unique_ptr<api::Validators> validators = nullptr;  // for reads: the request's cache validators
+    std::unique_ptr<api::Call> replay = nullptr;            // run again once this node has caught up
     bool is_rpc = false;
     bool caught_up = false;    // the replayed request may rely on this node's state being recent
     bool only_reads = false;   // nothing was begun that must be completed
     bool reads_state = false;  // as in PostponedReads::Read
-    std::string user = {};     // whose share of what is scarce the request takes
-    // Who reads which namespace. The state that answers may be later than the one that has admitted them.
+    std::string user = {};     // whose share of limited resources the request uses
+    // The caller and the namespace of a read. Access is checked again when the read completes, since
+    // permissions may have changed meanwhile.
     std::optional<std::pair<Caller, std::string>> reader = {};
     std::string written = {};  // the namespace of an operation that may write
     size_t body_bytes = 0;
-    bool has_written = false;  // before its latest write
+    bool has_written = false;  // the request made another write before its latest
     Instant write_began = Instant::never();
     Counted counted = {};
-    // What follows, once the result is there.
+    // The continuation, which is called with the result of the pending step.
     std::variant<std::monostate, std::function<api::Step(const WriteResult&, Now)>,
                  std::function<api::Step(const ReadResult&, Now)>,
                  std::function<api::Step(const TransferResult&, Now)>,
@@ -141,17 +148,17 @@ class Dispatcher final : private Gateway::Codec {
   };
   struct Attached {
     CallingClient* client = nullptr;
-    uint64_t request = 0;  // the last one that the core was asked for
+    uint64_t request = 0;  // the id of its last request to the core; 0 once it has the response
   };
 
-  // Null if it is gone, or another node.
+  // Null if the client has disconnected, or if the request was relayed by another node.
   [[nodiscard]] CallingClient* client_of(ConnId conn) const;
 
   // requests.cpp
   void run(Waiting&& waiting, api::Call&& call, Now now);
   api::Who identify(const api::Operation& operation, const api::Call& call, Now now, bool stale_will_do);
-  // Checks that the caller may make the request. Returns false if it is answered, or waits until this node
-  // can tell.
+  // Authenticates and authorizes the caller. Returns false if the request was rejected, or must wait until
+  // this node has caught up.
   bool admit(Waiting& waiting, api::Call& call, Now now);
   void wait_to_catch_up(Waiting&& waiting, api::Call&& call, ClientRead&& read, Now now,
                         std::optional<Duration> timeout = std::nullopt);
@@ -193,7 +200,7 @@ class Dispatcher final : private Gateway::Codec {
   void turned_away(RequestId request, Now now) override;
   bool is_abandoned(RequestId request) const override;
   void finish(RequestId request, const Answer& answer, Now now);
-  // Answers postponed reads and questions to all nodes, as many as fit into this turn.
+  // Completes postponed reads and finished queries to all nodes, as many as fit into this turn.
   void serve_postponed(Now now);
   // Removes the request with this id; nullopt if there is none.
   std::optional<Waiting> take_waiting(uint64_t id);
@@ -206,7 +213,7 @@ class Dispatcher final : private Gateway::Codec {
   // polling.cpp
   void perform(RequestId id, Waiting&& waiting, api::AwaitNews&& step, Now now);
   void continue_poll(uint64_t request, api::AwaitNews::Reason reason, Now now);
-  // Continues those that are due, as many as fit into this turn.
+  // Resumes the long polls that are due, as many as fit into this turn.
   void serve_polls(Now now);
   [[nodiscard]] size_t polls_max() const;
 
@@ -226,31 +233,31 @@ class Dispatcher final : private Gateway::Codec {
   activity::Activity& activity_;
   Listener& listener_;
   std::unordered_map<ConnId, Attached> clients_;
-  ConnId next_client_ = ConnId{1} << 61;  // the driver never gets there
+  ConnId next_client_ = ConnId{1} << 61;  // above all ids that the driver assigns
   Relays relays_;
   Instant next_relay_check_;
   TurnBudget for_reads_{gateway_.meter()};
-  PostponedReads postponed_;                       // they stay in waiting_
+  PostponedReads postponed_;                       // their requests stay in waiting_
   std::unordered_map<uint64_t, Waiting> waiting_;  // by request id
-  std::deque<std::pair<uint64_t, std::shared_ptr<const activity::Gathered>>> gathered_;  // the same
+  std::deque<std::pair<uint64_t, std::shared_ptr<const activity::Gathered>>> gathered_;  // by request id
   uint64_t next_request_ = 1;
   struct {
-    Instant until;  // end of the second in which so many were logged
+    Instant until;  // the end of the second in which `told` failures were logged
     size_t told = 0;
   } failures_;
-  size_t replay_bytes_ = 0;  // of requests that wait to be repeated
+  size_t replay_bytes_ = 0;  // bodies of the requests that wait to be run again
   bool draining_ = false;
   Shares http_streams_{table_.limits().http_streams};
   Shares grpc_streams_{table_.limits().grpc_streams};
   Streams streams_;  // of clients_
-  LongPolls polls_;  // they stay in waiting_
+  LongPolls polls_;  // their requests stay in waiting_
   TurnBudget for_polls_{gateway_.meter()};
   struct {
     std::vector<std::pair<Waiting, api::Pause>> all;
     Shares shares{limits::kLockWaitsMax};
-    Instant next;           // when to look at them, if there are any
-    uint64_t released = 0;  // Keys::released() at the last look
-    Index applied;          // the same for Pause::is_over
+    Instant next;           // when to check the paused requests, if there are any
+    uint64_t released = 0;  // Keys::released() at the last check
+    Index applied;          // the applied index at the last check of Pause::is_over
   } pauses_;
 };
 

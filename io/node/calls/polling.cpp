@@ -1,4 +1,4 @@
-// Keeps the requests that wait for news (api::AwaitNews), and continues them.
+// Parks long-poll requests (api::AwaitNews), and resumes them.
 #include <algorithm>
 #include <functional>
 #include <optional>
@@ -10,8 +10,8 @@
 
 namespace patronus {
 
-// The rest of the connections is for other clients. By default this is also less than HAProxy opens to a
-// node.
+// Long polls may use 3/8 of the HTTP connections, which leaves the rest to other clients. By default that is
+// also fewer than HAProxy opens to a node.
 size_t Dispatcher::polls_max() const {
   return std::min(table_.limits().http.connections, table_.limits().connections) / 8 * 3;
 }
@@ -40,7 +40,7 @@ void Dispatcher::continue_poll(uint64_t request, api::AwaitNews::Reason reason, 
   gateway_.meter().add(limits::kRequestWork);
   std::optional<Waiting> waiting = take_waiting(request);
   if (!waiting) return;
-  waiting->began = now.mono;  // the wait is no latency
+  waiting->began = now.mono;  // the wait doesn't count as latency
   api::Step step =
       std::get<std::function<api::Step(api::AwaitNews::Reason, Now)>>(waiting->then)(reason, now);
   take_step(RequestId{next_request_++}, std::move(*waiting), std::move(step), now);

@@ -1,4 +1,4 @@
-// What all clients together may take of a node.
+// A node's limits for all of its clients together.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,7 @@ namespace patronus {
 
 struct ProtocolLimits {
   size_t connections = 0;
-  size_t input_bytes = 0;   // requests that are incomplete or under way
+  size_t input_bytes = 0;   // requests that are incomplete or in flight
   size_t output_bytes = 0;  // responses that clients have not read yet
 };
 
@@ -21,10 +21,10 @@ struct ClientLimits {
   ProtocolLimits redis{limits::kRedisConnectionsDefault, limits::kRedisInputBytesMax,
                        limits::kRedisUnwrittenBytesMax};
   ProtocolLimits grpc{limits::kGrpcConnectionsDefault, limits::kGrpcHeldInputMax, limits::kGrpcHeldOutputMax};
-  size_t connections = SIZE_MAX;  // of all protocols, by the files that the process may open
+  size_t connections = SIZE_MAX;  // across all protocols; derived from the open file limit
   size_t http_streams = limits::kHttpStreamsDefault;
   size_t grpc_streams = limits::kGrpcStreamsDefault;
-  size_t write_bytes = limits::kPendingWriteBytesMax;  // writes that are under way
+  size_t write_bytes = limits::kPendingWriteBytesMax;  // writes in flight
 };
 
 }  // namespace patronus

@@ -13,14 +13,14 @@
 namespace patronus {
 namespace {
 
-// When a connection has to be closed, up to this many busy ones are skipped.
+// When choosing a connection to evict, skip up to this many busy connections.
 constexpr int kBusySkipped = 8;
-// This part of the memory is freed at once, since that looks at all connections.
+// Free 1/8 of the memory at once, since each pass scans all connections.
 constexpr size_t kFreedShare = 8;
 constexpr std::string_view kUnfinished = " that are incomplete or queued";
 constexpr std::string_view kUnread = "unread responses";
 
-bool has_no_room(size_t connections, size_t strangers, size_t limit) {
+bool must_evict_stranger(size_t connections, size_t strangers, size_t limit) {
   return connections >= limit &&
          strangers >= std::clamp<size_t>(limit / limits::kNewcomersShare, 1, limits::kNewcomersMax);
 }
@@ -45,20 +45,21 @@ ConnectionTable::Place& ConnectionTable::add(ConnId conn, Protocol protocol, Cli
                                              const Remote& remote) {
   Pool& pool = pool_of(protocol);
   const bool is_full =
-      has_no_room(*pool.count, pool.strangers.size(), pool.limits.connections) ||
+      must_evict_stranger(*pool.count, pool.strangers.size(), pool.limits.connections) ||
       (protocol == Protocol::kHttp && pool.strangers.size() > 0 && BUGGIFY(kConnectionsFull));
-  if (is_full || has_no_room(places_.size(), count_of(&Pool::strangers), limits_.connections)) {
+  if (is_full || must_evict_stranger(slots_.size(), count_of(&Pool::strangers), limits_.connections)) {
     Pool* full = is_full ? &pool : nullptr;
     Place& loser = first_to_go(most_loaded(full, &Pool::strangers));
-    // The stranger only waited for room that an application has taken.
+    // If an application holds more connections than the evicted stranger's address, blame the application in
+    // the report.
     ClientRoom& applications = most_loaded(full, &Pool::applications);
     const bool is_innocent = applications.highest_load() > room_of(loser).highest_load();
     note({text_of_limit(full), is_innocent ? first_to_go(applications).application : "", loser.address});
     end(loser);
   }
   const std::optional<Network> ip = parse_ip(remote.ip);
-  Place& slot = places_[conn] = {conn, protocol, &server, auth::client_of(remote.ip, {}, proxies_).limit_key,
-                                 ip && proxies_.contains(*ip)};
+  Place& slot = slots_[conn] = {conn, protocol, &server, auth::client_of(remote.ip, {}, proxies_).limit_key,
+                                ip && proxies_.contains(*ip)};
   slot.idle_bytes = (protocol == Protocol::kGrpc ? limits::kGrpcConnectionBytes : limits::kConnectionBytes) +
                     (remote.secure ? limits::kTlsConnectionBytes : 0);
   set_kept(slot, 0);
@@ -74,15 +75,15 @@ void ConnectionTable::remove(Place& slot) {
   kept_ -= slot.kept;
   room_of(slot).remove(conn);
   --*pool_of(slot.protocol).count;
-  places_.erase(conn);
+  slots_.erase(conn);
   reconsider(large_inputs_.remove(conn));
 }
 
 void ConnectionTable::reconsider(const std::vector<ConnId>& conns) {
-  for (const ConnId conn : conns) places_.at(conn).server->reconsider(conn);
+  for (const ConnId conn : conns) slots_.at(conn).server->reconsider(conn);
 }
 
-// A pipeline whose replies aren't read yet has a limit of its own.
+// A connection with unread output isn't queued here: the limit for output applies to it.
 bool ConnectionTable::has_turn(const Place& slot, Instant active_at, Instant now) {
   const bool is_crowded =
       sum_of(&Pool::input) > std::min(bytes_max_ / limits::kCrowdedInputShare, limits::kCrowdedInputBytesMax);
@@ -99,8 +100,8 @@ void ConnectionTable::follow_budget(size_t bytes_max, size_t in_queues, Instant 
 }
 
 ClientServer* ConnectionTable::server_of(ConnId conn) const {
-  const auto at = places_.find(conn);
-  return at == places_.end() ? nullptr : at->second.server;
+  const auto at = slots_.find(conn);
+  return at == slots_.end() ? nullptr : at->second.server;
 }
 
 bool ConnectionTable::is_at_own_limit(std::string_view application) {
@@ -126,13 +127,13 @@ bool ConnectionTable::admit(Place& slot, std::string_view application) {
     Place& loser = first_to_go(room);
     note({text_of_limit(full), loser.application});
     const bool has_more = room.highest_load() > pool.applications.load_of(application) + limits::kProxyWeight;
-    // A client of HTTP loses nothing with a connection that it doesn't use.
+    // Closing an idle HTTP connection costs its client nothing.
     const bool is_spare = loser.protocol == Protocol::kHttp && !loser.server->is_busy(loser.conn);
     if (!has_more && !is_spare) return false;
     room.remove(loser.conn);
     loser.is_lost = true;
     lost_.push_back(loser.conn);
-    needs_look_ = true;
+    needs_check_ = true;
   }
   room_of(slot).remove(slot.conn);
   slot.application = application;
@@ -163,7 +164,7 @@ ClientRoom& ConnectionTable::most_loaded(Pool* full, ClientRoom Pool::* room) {
 
 ConnectionTable::Place& ConnectionTable::first_to_go(ClientRoom& room) {
   for (int skipped = 0;; ++skipped) {
-    Place& slot = places_.at(room.first_to_go().value());
+    Place& slot = slots_.at(room.first_to_go().value());
     if (skipped == kBusySkipped || !slot.server->is_busy(slot.conn)) return slot;
     room.touch(slot.conn);
   }
@@ -186,7 +187,7 @@ size_t ConnectionTable::room_to_keep() const { return kept_max() - std::min(kept
 
 void ConnectionTable::end_excess() {
   for (; !lost_.empty(); lost_.pop_back()) {
-    if (const auto at = places_.find(lost_.back()); at != places_.end()) end(at->second);
+    if (const auto at = slots_.find(lost_.back()); at != slots_.end()) end(at->second);
   }
   for (const Pool& pool : pools_) {
     const bool is_input_full = pool.input > pool.limits.input_bytes ||
@@ -201,7 +202,7 @@ void ConnectionTable::end_excess() {
   if (gives_way || kept_ > kept_max())
     free_memory(nullptr, &Place::kept, kept_ / kFreedShare,
                 "connections and their subscriptions and watches");
-  // The queues have limits of their own, and requests always get a part.
+  // The queues have their own limits, and requests and responses always get at least kClientBytesMin.
   if (held_bytes() <= std::max(room_to_keep(), limits::kClientBytesMin)) return;
   const size_t input = sum_of(&Pool::input);
   const size_t output = sum_of(&Pool::output);
@@ -210,16 +211,16 @@ void ConnectionTable::end_excess() {
       : free_memory(nullptr, &Place::output, output / kFreedShare, std::string(kUnread));
 }
 
-// The client that holds the most loses its largest connection, until enough is free.
+// Closes the largest connection of the client that holds the most memory, until `bytes` are freed.
 void ConnectionTable::free_memory(const Pool* pool, size_t Place::* held, size_t bytes,
                                   const std::string& what) {
   struct Client {
     size_t bytes = 0;
     std::set<std::pair<int64_t, ConnId>> connections;  // the largest first, then the oldest
   };
-  needs_look_ = true;  // this may not be enough
+  needs_check_ = true;  // one pass may not free enough
   std::map<std::string, Client> clients;
-  for (const auto& [conn, slot] : places_) {
+  for (const auto& [conn, slot] : slots_) {
     if ((pool != nullptr && &pool_of(slot.protocol) != pool) || slot.*held == 0) continue;
     Client& client = clients[client_of(slot)];
     client.bytes += slot.*held;
@@ -230,7 +231,7 @@ void ConnectionTable::free_memory(const Pool* pool, size_t Place::* held, size_t
   for (size_t freed = 0; !by_bytes.empty() && (freed == 0 || freed < bytes);) {
     const auto [own_bytes, name] = by_bytes.extract(std::prev(by_bytes.end())).value();
     auto& connections = clients.at(std::string(name)).connections;
-    Place& slot = places_.at(connections.extract(connections.begin()).value().second);
+    Place& slot = slots_.at(connections.extract(connections.begin()).value().second);
     if (!connections.empty()) by_bytes.emplace(own_bytes - slot.*held, name);
     freed += slot.*held;
     disconnect(slot, what + " have reached their memory limit");

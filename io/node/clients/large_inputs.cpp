@@ -8,13 +8,13 @@
 namespace patronus {
 
 bool LargeInputs::may_read(ConnId conn, std::string_view client, Instant active_at, Instant now) {
-  const auto [position, is_new] = places_.try_emplace(conn);
+  const auto [position, is_new] = positions_.try_emplace(conn);
   auto& [queue, own] = position->second;
   if (is_new) {
     queue = queues_.try_emplace(std::string(client)).first;
     own = queue->second.insert(queue->second.end(), {conn, active_at});
   }
-  // One that is silent, perhaps in an open transaction, keeps nobody waiting.
+  // An idle connection, such as one in an open transaction, doesn't block the connections behind it.
   size_t ahead = 0;
   for (auto other = queue->second.begin(); other != own && ahead < limits::kLargeInputsMax; ++other)
     if (other->waits || now - other->active_at < limits::kLargeInputSilence) ++ahead;
@@ -35,7 +35,7 @@ void LargeInputs::add_next(const Queue& queue, std::vector<ConnId>& conns) {
 
 std::vector<ConnId> LargeInputs::remove(ConnId conn) {
   std::vector<ConnId> next;
-  const auto position = places_.extract(conn);
+  const auto position = positions_.extract(conn);
   if (position.empty()) return next;
   const auto [queue, own] = position.mapped();
   if (own->waits) --waiting_;
@@ -48,7 +48,7 @@ std::vector<ConnId> LargeInputs::remove(ConnId conn) {
 std::vector<ConnId> LargeInputs::take_due(Instant now) {
   std::vector<ConnId> next;
   if (now < deadline()) return next;
-  next_look_ = now + limits::kLargeInputSilence / 4;
+  next_check_ = now + limits::kLargeInputSilence / 4;
   for (const auto& [client, queue] : queues_) add_next(queue, next);
   return next;
 }

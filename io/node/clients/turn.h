@@ -16,7 +16,7 @@
 
 namespace patronus {
 
-// A queue for each application. They take turns.
+// One queue per application. take() serves the queues in turn.
 template <typename Item>
 class RoundRobin {
  public:
@@ -29,7 +29,7 @@ class RoundRobin {
     at->second.push_back(std::move(item));
     ++size_;
   }
-  // It must not be empty.
+  // Requires !empty().
   [[nodiscard]] Item take() {
     auto at = queues_.upper_bound(last_);
     if (at == queues_.end()) at = queues_.begin();
@@ -44,13 +44,14 @@ class RoundRobin {
   [[nodiscard]] size_t size() const { return size_; }
 
  private:
-  // None is empty, except that the last one stays for its next item.
+  // No queue is empty, except that the last remaining queue is kept for reuse.
   std::map<std::string, std::deque<Item>, std::less<>> queues_;
   std::string last_;
   size_t size_ = 0;
 };
 
-// The read that follows one whose namespace a long write holds.
+// The read to retry with if a long write (a write that spans several log entries) holds the namespace of the
+// `first` read.
 [[nodiscard]] inline ClientRead after_long_write(const ReadResult& first, std::string_view ns) {
   const Consistency consistency = first.staleness ? Consistency::kStale : Consistency::kLinearizable;
   return {{}, ReachedQuery{std::string(ns)}, consistency, first.revision, {}};
@@ -67,7 +68,7 @@ class PostponedReads {
   };
 
   void add(std::string_view application, Read&& read) { reads_.add(application, std::move(read)); }
-  // The next one, with a result that is true of the state as it is now.
+  // Removes the next read, and updates its revision and staleness to the current state.
   [[nodiscard]] std::optional<Read> take(const StateView& store, Now now);
   [[nodiscard]] bool empty() const { return reads_.empty(); }
 

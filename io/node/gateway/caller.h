@@ -1,4 +1,4 @@
-// Who makes a request, in any protocol.
+// The authenticated sender of a request, in any protocol: a user, or a program with an API token.
 #pragma once
 
 #include <string>
@@ -14,13 +14,14 @@ struct Caller {
   std::string user;     // the id of a user, or of a program's token
   std::string session;  // empty for a program
   UserRole role = UserRole::kViewer;
-  bool is_confined = false;        // its token is for some namespaces, and nothing else
-  bool lacks_factor = false;       // a user who may do nothing but add a second factor
-  bool was_seen_lately = false;    // when the session was identified, Gateway::keep_alive() had nothing to do
+  bool is_confined = false;   // the token is restricted to certain namespaces
+  bool lacks_factor = false;  // a user who may do nothing but add a second factor
+  // The session was refreshed recently, so Gateway::keep_alive() can be skipped.
+  bool was_seen_lately = false;
   bool is_personal_token = false;  // only at an application's login; `session` is then the token's id
 
   [[nodiscard]] bool is_program() const { return session.empty(); }
-  // With this the state checks whether the caller is still known, and has the role.
+  // The data with which the state machine checks that the caller still exists and has the `needed` role.
   [[nodiscard]] Authority authority(UserRole needed) const { return {session, user, needed}; }
 };
 

@@ -1,5 +1,6 @@
-// Tells in which namespaces keys have changed since the last look. One that a long write holds is left out
-// until that is done, since its changes all have the revision at which it began.
+// Finds the namespaces whose keys have changed since the last call of look(). A namespace that a long write
+// (a write that spans several log entries) holds is reported only when the write is done, since all of its
+// changes have the revision at which it began.
 #pragma once
 
 #include <functional>
@@ -15,9 +16,9 @@ namespace patronus {
 class ChangeFollower {
  public:
   struct Found {
-    Index before;          // everything up to here was seen at the last look, unless it was held
+    Index before;          // the previous look() covered changes up to here, except in held namespaces
     bool is_known = true;  // false: any namespace may have changed, for example by a restore
-    // Each with the revision after which its changes are new.
+    // Each namespace maps to the revision after which its changes are new.
     std::map<std::string, Index, std::less<>> changed = {};
     std::map<std::string, Index, std::less<>> newly_held = {};
   };
@@ -37,7 +38,7 @@ class ChangeFollower {
     });
     return found;
   }
-  // For as long as nobody is interested.
+  // Advances like look(), but without a result. It is cheaper while nobody watches.
   void skip(const StateView& store) {
     if (store.kv().holds().empty() && held_.empty()) {
       seen_ = store.applied();

@@ -1,4 +1,5 @@
-// What a client shows to say who it is, and what a node makes of that.
+// The kinds of credentials that a client can present, and the results of checking them. A codec is the server
+// of one protocol, such as HTTP or Redis.
 #pragma once
 
 #include <optional>
@@ -26,7 +27,8 @@ struct Password {
   std::optional<std::string_view> name;
   std::string_view secret;
 };
-// A client's certificate: the token that it names, and the key that the client has proved to have.
+// A client certificate: the API token that it names, and the key that the client proved to own in the TLS
+// handshake.
 struct Certificate {
   std::string_view token;
   std::string_view key;
@@ -35,8 +37,8 @@ struct Certificate {
 struct PersonalToken {
   std::string_view id;
 };
-// Without a leader nobody can log in or renew a token. To find out why there is none, these two make the
-// caller a viewer.
+// Without a leader, nobody can log in or refresh a token. The next two kinds give the viewer role, so that an
+// operator can still diagnose the outage.
 struct RefreshToken {
   std::string_view text;
 };
@@ -51,15 +53,16 @@ using Credentials =
 
 // There are no credentials, or only sessions that have ended.
 struct Nobody {};
-// This node's state is too old to tell: it must first apply the entries up to `revision`, or, if that is 0,
-// all that are committed now.
+// This node's state is too old to check the credentials. It must first apply the entries up to `revision`,
+// or, if that is 0, all entries that are committed now.
 struct NotYet {
   Index revision;
 };
-// This node is cut off and can't tell; another one can. It must not say that the credentials are wrong.
+// This node is cut off from the cluster and can't check the credentials. The client should try another node,
+// and must not be told that they are wrong.
 struct CannotVouch {};
 struct WrongCredentials {
-  std::string reason;  // for people
+  std::string reason;  // the message for the user
 };
 
 using Identification = std::variant<Nobody, Caller, NotYet, CannotVouch, WrongCredentials>;

@@ -17,9 +17,9 @@
 namespace patronus {
 namespace {
 
-// A request's id is a serial number, and below it the request's place, counted from 1.
-constexpr int kPlaceBits = 32;
-constexpr uint64_t kPlaceMask = (uint64_t{1} << kPlaceBits) - 1;
+// A request id has a serial number in its high 32 bits, and the 1-based index in pending_ in its low 32 bits.
+constexpr int kSlotBits = 32;
+constexpr uint64_t kSlotMask = (uint64_t{1} << kSlotBits) - 1;
 
 std::optional<uint64_t> work_percent_of(const StateView& store, std::string_view application) {
   const Application* stored = store.registry().application(application);
@@ -31,7 +31,7 @@ size_t memory_of(const std::vector<T>& list) {
   return list.capacity() * sizeof(T);
 }
 
-// A step with a short key takes ten times as much memory as it has bytes in a request.
+// The memory of a batch's decoded steps. A step with a short key takes ten times its encoded size.
 size_t memory_of_steps(const WriteOp& op) {
   const auto* batch = std::get_if<BatchOp>(&op);
   if (batch == nullptr) return 0;
@@ -89,13 +89,13 @@ bool Gateway::authorize_anywhere(const Caller& caller, Action action) const {
 }
 
 void Gateway::submit(Asker asker, CoreRequest&& request, Now now, std::optional<Duration> timeout) {
-  const RequestId id = asker.codec == nullptr ? RequestId{} : take_place(asker).id;
+  const RequestId id = asker.codec == nullptr ? RequestId{} : take_slot(asker).id;
   ask(id, std::move(request), now, timeout.value_or(request_timeout_));
 }
 
 void Gateway::submit_counted(Asker asker, ClientWrite&& write, const std::string& user, size_t bytes,
                              Now now) {
-  Pending& pending = take_place(asker);
+  Pending& pending = take_slot(asker);
   WriteQueue::Claim& claim = pending.claim;
   claim.bytes = bytes + memory_of_steps(write.op);
   claim.work = expected_work(write.op, bytes);
@@ -105,18 +105,18 @@ void Gateway::submit_counted(Asker asker, ClientWrite&& write, const std::string
   if (writes_.grant(claim, now.mono)) return ask(pending.id, std::move(write), now, request_timeout_);
   write.request = pending.id;
   write.deadline = now.mono + request_timeout_;
-  if (!writes_.add({claim, std::move(write), end_of_patience(now)})) turn_away(pending, now);
+  if (!writes_.add({claim, std::move(write), queue_deadline(now)})) turn_away(pending, now);
 }
 
-Instant Gateway::end_of_patience(Now now) const {
+Instant Gateway::queue_deadline(Now now) const {
   return now.mono + (request_timeout_ - request_timeout_ / limits::kCommitTimeShare);
 }
 
 void Gateway::submit_read(Asker asker, ClientRead&& read, std::string_view application, Now now) {
   forget_removed_limit(work_limits_, store(), application);
   if (work_limits_.ready_at(application) <= now.mono) return submit(asker, std::move(read), now);
-  read.request = take_place(asker).id;
-  held_reads_[std::string(application)].push_back({std::move(read), end_of_patience(now)});
+  read.request = take_slot(asker).id;
+  held_reads_[std::string(application)].push_back({std::move(read), queue_deadline(now)});
 }
 
 void Gateway::charge(std::string_view application, Work work, Now now) {
@@ -125,7 +125,7 @@ void Gateway::charge(std::string_view application, Work work, Now now) {
 }
 
 void Gateway::serve_held_reads(Now now) {
-  // An answer that comes at once may add to them.
+  // An immediate response may add to held_reads_ during this loop.
   for (auto at = held_reads_.begin(); at != held_reads_.end();) {
     std::deque<HeldRead>& queue = at->second;
     const bool is_ready = work_limits_.ready_at(at->first) <= now.mono;
@@ -151,11 +151,11 @@ Instant Gateway::deadline() const {
 }
 
 void Gateway::serve_waiting(Now now) {
-  // An answer that comes at once leads here again.
+  // An immediate response re-enters this function.
   if ((writes_.empty() && held_reads_.empty()) || std::exchange(serves_waiting_, true)) return;
   serve_held_reads(now);
   while (std::optional<WriteQueue::Waiting> next = writes_.take_next(now.mono)) {
-    Pending& pending = pending_[(next->write.request.value & kPlaceMask) - 1];
+    Pending& pending = pending_[(next->write.request.value & kSlotMask) - 1];
     pending.claim = std::move(next->claim);
     if (pending.claim.taken == 0 || pending.asker.codec->is_abandoned(pending.asker.ticket)) {
       turn_away(pending, now);
@@ -168,17 +168,17 @@ void Gateway::serve_waiting(Now now) {
 }
 
 void Gateway::turn_away(Pending& pending, Now now) {
-  const Asker asker = free_place(pending);
+  const Asker asker = free_slot(pending);
   asker.codec->turned_away(asker.ticket, now);
 }
 
-Gateway::Asker Gateway::free_place(Pending& pending) {
+Gateway::Asker Gateway::free_slot(Pending& pending) {
   writes_.give_back(pending.claim);
-  unused_.push_back(static_cast<uint32_t>((std::exchange(pending.id, {}).value & kPlaceMask) - 1));
+  unused_.push_back(static_cast<uint32_t>((std::exchange(pending.id, {}).value & kSlotMask) - 1));
   return pending.asker;
 }
 
-Gateway::Pending& Gateway::take_place(Asker asker) {
+Gateway::Pending& Gateway::take_slot(Asker asker) {
   if (unused_.empty()) {
     unused_.push_back(static_cast<uint32_t>(pending_.size()));
     pending_.emplace_back();
@@ -186,7 +186,7 @@ Gateway::Pending& Gateway::take_place(Asker asker) {
   const uint32_t slot = unused_.back();
   unused_.pop_back();
   Pending& pending = pending_[slot];
-  pending.id = RequestId{uint64_t{++serial_} << kPlaceBits | (slot + 1)};
+  pending.id = RequestId{uint64_t{++serial_} << kSlotBits | (slot + 1)};
   pending.asker = asker;
   return pending;
 }
@@ -202,10 +202,10 @@ void Gateway::ask(RequestId id, CoreRequest&& request, Now now, Duration timeout
 }
 
 void Gateway::answered(RequestId request, const Answer& answer, Now now) {
-  const uint64_t number = request.value & kPlaceMask;
+  const uint64_t number = request.value & kSlotMask;
   if (number == 0 || number > pending_.size() || pending_[number - 1].id != request) return;
-  // The codec may submit another request, which takes this place.
-  const Asker asker = free_place(pending_[number - 1]);
+  // Free the slot first: the codec may submit another request, which reuses it.
+  const Asker asker = free_slot(pending_[number - 1]);
   serve_waiting(now);
   if (asker.codec != nullptr) asker.codec->answered(asker.ticket, answer, now);
 }

@@ -1,6 +1,6 @@
-// The one place between the clients' protocols and the node. It identifies callers, decides what they may do
-// in a namespace, counts their pending writes, passes their requests to the core and the answers back, and
-// knows who watches what. A codec (HTTP, Redis) only translates.
+// The single entry point from the client protocols to the node. It authenticates and authorizes callers,
+// limits their pending writes, passes requests to the core (Raft and the state machine) and responses back,
+// and tracks watches. A codec is the server of one protocol, such as HTTP or Redis; it only translates.
 #pragma once
 
 #include <cstddef>
@@ -44,7 +44,7 @@ class Gateway {
   class Core {
    public:
     virtual ~Core() = default;
-    // answered() follows, unless the request's id is 0.
+    // The core later calls Gateway::answered(), unless the request's id is 0.
     virtual void on_request(CoreRequest&& request) = 0;
     virtual void on_session_used(const std::string& id) = 0;
   };
@@ -52,14 +52,15 @@ class Gateway {
    public:
     virtual ~Codec() = default;
     virtual void answered(RequestId ticket, const Answer& answer, Now now) = 0;
-    // Instead of answered(), for a counted write that has found no room or is abandoned. Nothing was done.
+    // Called instead of answered() if a write from submit_counted() exceeded its share or was abandoned. The
+    // write had no effect.
     virtual void turned_away(RequestId ticket, Now now) { answered(ticket, refused(Outcome::kBusy), now); }
-    // True if a write that has waited for room needn't be done, since its client's connection is gone.
+    // True if a queued write can be dropped because its client has disconnected.
     [[nodiscard]] virtual bool is_abandoned(RequestId /*ticket*/) const { return false; }
   };
-  // Who gets an answer.
+  // Where the response to a request is delivered.
   struct Asker {
-    Codec* codec = nullptr;  // null: nobody waits for it
+    Codec* codec = nullptr;  // null: the response is dropped
     RequestId ticket = {};   // the codec's own number for the request
   };
 
@@ -67,44 +68,45 @@ class Gateway {
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
 
-  // `stale_will_do`: don't ask how old this node's state is, since the node has just caught up, or since the
-  // request is to find out why the node can't check tokens.
+  // Checks credentials. With `stale_will_do`, it doesn't check that this node's state is recent. Use that
+  // when the node has just caught up, or when the request diagnoses why the node can't check tokens.
   [[nodiscard]] Identification identify(const shown::Credentials& credentials, Now now, bool stale_will_do);
-  // For a connection that shows its token only once: false if the token has ended, or has lost its role.
+  // Rechecks a connection that authenticated only once. False if its token has expired, was revoked, or has
+  // lost its role.
   [[nodiscard]] bool confirm(const Caller& program, Now now);
-  // Of a program that was just identified.
+  // The API token of a program that was just identified.
   [[nodiscard]] const ApiToken& token_of(const Caller& program) const {
     return *store().api_token(program.user);
   }
-  // Where the caller's keys of etcd's API are. Valid until the next entry.
+  // The namespace of the caller's keys in the etcd API. Valid until the next log entry is applied.
   [[nodiscard]] std::string_view etcd_namespace(const Caller& caller) const;
-  // The caller's session was used, so it doesn't expire.
+  // Restarts the idle timeout of the caller's session.
   void keep_alive(const Caller& caller) {
     if (!caller.is_program()) core_.on_session_used(caller.session);
   }
 
-  // Whether the caller may read or write the keys and locks of a namespace, by this node's present state.
-  // To watch, and to fence by a lock, is to read.
+  // Whether the caller may read or write the keys and locks of a namespace, by this node's current state.
+  // Watching keys and fencing by a lock count as reads.
   [[nodiscard]] Permission authorize(const Caller& caller, Action action, std::string_view ns) const;
   // The same for leases, which need the right to any namespace.
   [[nodiscard]] bool authorize_anywhere(const Caller& caller, Action action) const;
 
-  // Gives the request its id and deadline, and passes it to the core. The answer may come before this
-  // returns. Without `patience`, the core has the request timeout.
+  // Gives the request its id and deadline, and passes it to the core. The response may come before this
+  // returns. `timeout` defaults to the node's request timeout.
   void submit(Asker asker, CoreRequest&& request, Now now, std::optional<Duration> timeout = std::nullopt);
-  // The same for a write whose `bytes` and work count for the share of the user's application, in all
-  // protocols together, until it is answered. It waits if the share has no room.
+  // Like submit(), but the write's `bytes` and work count against the share of the user's application, across
+  // all protocols, until it completes. The write is queued while the share is used up.
   void submit_counted(Asker asker, ClientWrite&& write, const std::string& user, size_t bytes, Now now);
-  // The same for a read, which waits while its application is beyond its limit of work. If that lasts too
-  // long, it fails with ReadFailure::kBusy.
+  // Like submit(), but the read is queued while its application is over its work limit. If it waits too long,
+  // it fails with ReadFailure::kBusy.
   void submit_read(Asker asker, ClientRead&& read, std::string_view application, Now now);
-  // A request of the application has taken so much work. It counts if the application has a limit.
+  // Charges a request's work to the application, if the application has a work limit.
   void charge(std::string_view application, Work work, Now now);
-  // Passes on the waiting requests that have room, and turns away those whose time is over. Call it at
+  // Submits the queued requests that fit their limits now, and rejects those that have timed out. Call it at
   // deadline().
   void serve_waiting(Now now);
   [[nodiscard]] Instant deadline() const;
-  // The core's answer, once it may be seen.
+  // Delivers the core's response to the codec. Call it only when the client may see the response.
   void answered(RequestId request, const Answer& answer, Now now);
   [[nodiscard]] size_t unanswered() const { return pending_.size() - unused_.size(); }
   [[nodiscard]] size_t held_bytes() const { return writes_.bytes(); }
@@ -125,7 +127,7 @@ class Gateway {
   [[nodiscard]] bool vouches(Now now) const;
   [[nodiscard]] ScriptService script_service() const;
   [[nodiscard]] bool is_draining() const;
-  [[nodiscard]] size_t cache_bytes_max() const;  // for one cache, by the budget of memory
+  [[nodiscard]] size_t cache_bytes_max() const;  // the limit for one cache, from the memory budget
   [[nodiscard]] uint64_t random_word() { return Reader(crypto_.random(sizeof(uint64_t))).u64(); }
   [[nodiscard]] const NodeId& self() const;
   [[nodiscard]] const ClusterId& cluster_id() const;
@@ -134,14 +136,14 @@ class Gateway {
   [[nodiscard]] Index commit() const;
   [[nodiscard]] Duration contact_timeout() const;
   [[nodiscard]] const Configuration& configuration() const;  // the latest in the log
-  // Or a replica.
+  // True for a member of the cluster, and also for a read replica.
   [[nodiscard]] bool is_member(const NodeId& id) const;
   [[nodiscard]] bool is_silent(const NodeId& member, Now now) const;
 
  private:
-  // A request that the core hasn't answered. Places are used again, so a request allocates nothing here.
+  // A request that waits for the core's response. Slots are reused, so a request allocates nothing here.
   struct Pending {
-    RequestId id;  // 0: the place is unused
+    RequestId id;  // 0: the slot is unused
     Asker asker;
     WriteQueue::Claim claim;  // of a counted write
   };
@@ -151,11 +153,12 @@ class Gateway {
     Instant until;
   };
 
-  // When a request that waits for its application's share is given up.
-  [[nodiscard]] Instant end_of_patience(Now now) const;
+  // The deadline of a request that is queued for its application's share. It leaves part of the request
+  // timeout for the commit.
+  [[nodiscard]] Instant queue_deadline(Now now) const;
   void serve_held_reads(Now now);
-  Pending& take_place(Asker asker);
-  Asker free_place(Pending& pending);
+  Pending& take_slot(Asker asker);
+  Asker free_slot(Pending& pending);
   void turn_away(Pending& pending, Now now);
   void ask(RequestId id, CoreRequest&& request, Now now, Duration timeout);
 
@@ -173,7 +176,7 @@ class Gateway {
   Watches watches_;
   TokenUses token_uses_;
   std::vector<Pending> pending_;
-  std::vector<uint32_t> unused_;  // places in pending_
+  std::vector<uint32_t> unused_;  // indexes of the free slots in pending_
   uint32_t serial_ = 0;           // of the last request
 };
 

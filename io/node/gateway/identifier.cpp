@@ -53,7 +53,8 @@ bool may_still_verify(const SigningKey& key, int64_t wall_ms) {
 }
 
 Identification Identifier::too_old(Now now) const {
-  // A load balancer sends clients to a new address before it has checked it, and a replica is soon admitted.
+  // Let requests wait at a new replica: a load balancer sends it clients before the first health check, and
+  // it will be admitted soon.
   const NodeContext& node = node_.context();
   const bool is_new_replica =
       node.boot.is_replica && !node.raft.had_leader_contact() && !node.has_no_leader(now);
@@ -188,7 +189,8 @@ Identification Identifier::identify(const shown::Sessions& sessions, Now now, bo
   return Nobody{};
 }
 
-// The provider doesn't say when a user leaves, so a personal token counts only as long as a session would.
+// The OIDC provider doesn't notify us when a user leaves. So a personal token works only as long after the
+// user's last login as a session would.
 bool Identifier::needs_provider_login(const User& user, Now now) const {
   const StateView& store = node_.store();
   if (!user.login.provider || store.version() < protocol::kClosedAccess) return false;

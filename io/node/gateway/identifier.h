@@ -21,7 +21,7 @@ class Identifier {
  public:
   Identifier(const Node& node, auth::Crypto& crypto) : node_(node), crypto_(crypto) {}
 
-  // As Gateway::identify().
+  // One overload for each kind of credentials. See Gateway::identify() for `stale_will_do`.
   [[nodiscard]] Identification identify(const shown::Token& token, Now now, bool stale_will_do);
   [[nodiscard]] Identification identify(const shown::Sessions& sessions, Now now, bool stale_will_do) const;
   [[nodiscard]] Identification identify(const shown::Password& password, Now now, bool stale_will_do) const;
@@ -36,10 +36,11 @@ class Identifier {
   Result<const auth::Claims*, Identification> verified(std::string_view token, Now now);
   [[nodiscard]] Identification identify_user(std::string_view token, Now now);
   [[nodiscard]] Identification identify_program(std::string id, Now now, bool stale_will_do) const;
-  // For a node that doesn't vouch. A leader confirms within a round trip how recent the state is.
+  // The result when this node's state isn't known to be recent: NotYet if a leader can be expected to confirm
+  // it soon, otherwise CannotVouch.
   [[nodiscard]] Identification too_old(Now now) const;
-  // Why a token is refused that this node's state doesn't know. A node whose state is old, for example
-  // because it has just started, must not log the user out: the client is to ask another node.
+  // The result for a token that isn't in this node's state. If that state may be old, as after a start, the
+  // result is CannotVouch, so that the client tries another node instead of logging the user out.
   [[nodiscard]] Identification unknown(std::string reason, Now now) const;
 
   [[nodiscard]] bool needs_provider_login(const User& user, Now now) const;
@@ -50,16 +51,17 @@ class Identifier {
   mutable int64_t provider_age_ms_ = 0;
   auth::Crypto& crypto_;
   auth::TokenCache cache_;
-  std::string active_key_;  // when the cache was last checked against it
+  std::string active_key_;  // the id of the signing key that was active when cache_ was last checked
 };
 
 // Whether a token that hasn't expired can be signed with this key. False if the key was replaced so long ago
 // that all its tokens have expired.
 [[nodiscard]] bool may_still_verify(const SigningKey& key, int64_t wall_ms);
 
-// True if the user's role needs a second factor, and the user has none. A provider has rules of its own.
+// True if the user's role requires a second factor and the user has none. Users of an OIDC provider are
+// exempt, since it has its own rules.
 [[nodiscard]] bool lacks_factor(const User& user, const Registry& registry);
-// The same by this value of the setting.
+// The same, where `roles` is the value of the setting that lists such roles.
 [[nodiscard]] bool lacks_factor(const User& user, std::string_view roles);
 
 }  // namespace patronus

@@ -16,21 +16,21 @@ class Permit {
   enum class State : uint8_t {
     kValid,
     kOver,     // the session or token has ended, or the caller lacks the role or a second factor
-    kUnknown,  // this node is cut off and can't tell; another one can
+    kUnknown,  // this node is cut off from the cluster, so the client should try another node
   };
 
   // Lets a stream continue as long as the caller has this role.
   Permit(Gateway& gateway, Caller caller, UserRole role = UserRole::kViewer)
       : gateway_(gateway), caller_(std::move(caller)), role_(role) {}
 
-  // A session that turns out to be valid doesn't expire.
+  // If the session is valid, this also restarts its idle timeout.
   [[nodiscard]] State check(Now now) const {
     if (!gateway_.vouches(now)) return State::kUnknown;
     if (is_over(now)) return State::kOver;
     gateway_.keep_alive(caller_);
     return State::kValid;
   }
-  // By this node's state, however old that is.
+  // True if the caller has lost access according to this node's state, even if that state is stale.
   [[nodiscard]] bool is_over(Now now) const {
     const StateView& store = gateway_.store();
     if (store.check(caller_.authority(role_), gateway_.cluster_stamp(now)) != Outcome::kOk) return true;

@@ -18,10 +18,11 @@ class TokenUses {
   void note(const std::string& token_id, int64_t wall_ms) { uses_[token_id].wall_ms = wall_ms; }
   // The latest use that this node knows of; 0 if there was none.
   [[nodiscard]] int64_t last(const StateView& store, const std::string& token_id) const;
-  // What the state lacks, or nullopt. The write also removes the records of revoked tokens.
+  // A write that stores the uses that the state lacks; nullopt if none is due. The write also removes the
+  // records of revoked tokens.
   [[nodiscard]] std::optional<BatchOp> take_write(const StateView& store, int64_t wall_ms);
-  // For a record of a user's use of an application, which is due until its entry is applied. True at most
-  // once in kTokenUseRetry for each name.
+  // Limits how often a user's use of an application is proposed, since the record stays due until its entry
+  // is applied. Returns true at most once per kTokenUseRetry for each name.
   [[nodiscard]] bool may_propose(std::string name, int64_t wall_ms);
 
  private:

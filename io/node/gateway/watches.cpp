@@ -27,14 +27,15 @@ std::set<ConnId> Watches::update(const StateView& store) {
   if (!found.is_known) {
     for (const auto& [id, subscription] : subscriptions_) concerned.insert(id);
   }
-  // They stop being up to date until the long write is done.
+  // The watchers of these namespaces lag until the long write is done.
   for (const auto& [ns, before] : found.newly_held) {
     if (index_.has(ns)) index_.find_all(ns, concerned);
   }
   for (const auto& [ns, before] : found.changed) {
     if (!index_.has(ns)) continue;
     const ChangeList changes = store.change_log().of(ns);
-    // If that takes too long, each subscriber looks for itself when it has its turn.
+    // Match the changes against the index. If that takes too long, notify all watchers of the namespace,
+    // which then scan the changes themselves.
     size_t steps = 0;
     auto at = changes.after(before);
     for (; at != changes.end() && steps < limits::kWatchComparesPerTurn; ++at)

@@ -32,7 +32,7 @@ class Watches {
     virtual void lag_from(Index revision) = 0;
   };
 
-  // Whether this user may have so many more watches.
+  // True if the user may open `count` more watches.
   [[nodiscard]] bool has_room(const std::string& user, size_t count) const {
     return shares_.has_room(user, count);
   }
@@ -41,7 +41,8 @@ class Watches {
                                          std::span<const Watch> watched);
   void unsubscribe(SubscriptionId id);
 
-  // Tells those who watch something of what was applied since the last call, and returns their connections.
+  // Calls lag_from() of each subscriber whose keys have changed since the last call, and returns their
+  // connections.
   [[nodiscard]] std::set<ConnId> update(const StateView& store);
   // Everything up to here was compared with the watches, except in namespaces that a long write holds.
   [[nodiscard]] Index matched() const { return changes_.seen(); }
@@ -52,7 +53,7 @@ class Watches {
     Subscriber* subscriber = nullptr;
     std::string user;
     std::span<const Watch> watched;
-    size_t share = 0;  // in shares_
+    size_t share = 0;  // the amount taken from shares_
   };
 
   WatchIndex index_;

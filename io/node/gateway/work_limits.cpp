@@ -15,7 +15,7 @@ constexpr Duration kWorkStepTime = std::chrono::nanoseconds(25);
 void WorkLimits::charge(std::string_view application, Work work, uint64_t percent, Instant now) {
   auto at = ready_at_.find(application);
   if (at == ready_at_.end()) {
-    // These include the applications that were removed.
+    // Drop idle entries, which include those of removed applications.
     if (ready_at_.size() >= limits::kApplicationsMax)
       std::erase_if(ready_at_, [&](const auto& entry) { return entry.second + kBurst < now; });
     at = ready_at_.emplace(application, now - kBurst).first;

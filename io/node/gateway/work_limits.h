@@ -1,6 +1,6 @@
-// Keeps applications to the part of this node's time that an administrator has given them. Work is charged
-// when it is done, and the application's next requests wait until so much time has passed that the work is
-// within its part (the generic cell rate algorithm).
+// Limits each application to the percentage of this node's CPU time that an administrator has set. Work is
+// charged after it is done. The application's next requests then wait until its average is within the limit
+// (the generic cell rate algorithm).
 #pragma once
 
 #include <chrono>
@@ -17,18 +17,18 @@ namespace patronus {
 
 class WorkLimits {
  public:
-  // An application that was idle may use its part of this much time at once.
+  // An idle application may use its percentage of this much time in one burst.
   static constexpr Duration kBurst = std::chrono::seconds(1);
-  // More is forgiven, so that one large request doesn't stop its application for minutes.
+  // The longest wait, so that one large request doesn't block its application for minutes.
   static constexpr Duration kDebtMax = std::chrono::seconds(30);
 
   void charge(std::string_view application, Work work, uint64_t percent, Instant now);
-  // From when on its requests may begin.
+  // The earliest time at which the application's next request may start.
   [[nodiscard]] Instant ready_at(std::string_view application) const {
     const auto at = ready_at_.find(application);
     return at == ready_at_.end() ? Instant() : at->second;
   }
-  // For one that has no limit any more.
+  // Call it when the application's limit was removed.
   void forget(std::string_view application);
   [[nodiscard]] bool empty() const { return ready_at_.empty(); }
 

@@ -14,10 +14,10 @@ WriteQueue::WriteQueue(size_t bytes_max, const WorkLimits& work_limits)
       waiting_bytes_max_(limits::kWaitingWritesFactor * bytes_max),
       applications_bytes_max_(bytes_max - bytes_max / limits::kReservedWritesShare),
       pending_(bytes_max),
-      waiting_room_(waiting_bytes_max_) {}
+      queued_(waiting_bytes_max_) {}
 
 void WriteQueue::set_memory_max(size_t bytes) {
-  waiting_room_.set_most(std::min(waiting_bytes_max_, bytes / limits::kWaitingWritesShare));
+  queued_.set_most(std::min(waiting_bytes_max_, bytes / limits::kWaitingWritesShare));
 }
 
 bool WriteQueue::take(Claim& claim, Instant now) {
@@ -41,8 +41,8 @@ void WriteQueue::give_back(Claim& claim) {
 }
 
 bool WriteQueue::add(Waiting&& waiting) {
-  waiting.room = waiting_room_.take(waiting.claim.account, waiting.claim.bytes);
-  if (waiting.room == 0) return false;
+  waiting.reserved_bytes = queued_.take(waiting.claim.account, waiting.claim.bytes);
+  if (waiting.reserved_bytes == 0) return false;
   std::deque<Waiting>& queue = waiting_[waiting.claim.account];
   queue.push_back(std::move(waiting));
   return true;
@@ -55,7 +55,7 @@ std::optional<WriteQueue::Waiting> WriteQueue::take_next(Instant now) {
     Waiting next = std::move(queue.front());
     queue.pop_front();
     if (queue.empty()) waiting_.erase(at);
-    waiting_room_.give_back(next.claim.account, next.room);
+    queued_.give_back(next.claim.account, next.reserved_bytes);
     return next;
   }
   served_at_ = now;

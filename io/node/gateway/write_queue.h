@@ -1,6 +1,5 @@
-// Each application's share of a node's pending writes, and the writes that wait for room in it. They wait
-// here rather than at the leader, since only a write that has not left its node can be given up with
-// certainty.
+// Limits each application's share of a node's pending writes, and queues the writes that don't fit. They wait
+// here rather than at the leader, since a write can be safely abandoned only while it has not left its node.
 #pragma once
 
 #include <cstddef>
@@ -18,37 +17,38 @@ namespace patronus {
 
 class WriteQueue {
  public:
-  // What a write takes of a share.
+  // The part of an application's share that one write needs. `account` names the application.
   struct Claim {
     std::string account;
     size_t bytes = 0;
     Work work = 0;
-    size_t taken = 0;  // of the bytes for pending writes; 0: the claim isn't granted
+    size_t taken = 0;  // bytes reserved from the share; 0 until the claim is granted
   };
   struct Waiting {
     Claim claim;
     ClientWrite write;
     Instant until;
-    size_t room = 0;  // that it takes while it waits
+    size_t reserved_bytes = 0;  // bytes reserved in the queue while the write waits
   };
 
   // `bytes_max` is for all pending writes.
   WriteQueue(size_t bytes_max, const WorkLimits& work_limits);
 
-  // False if the share has no room, or other writes wait for it.
+  // Reserves the claim. False if the share is used up, or if earlier writes of the account are queued.
   [[nodiscard]] bool grant(Claim& claim, Instant now) {
     return !waiting_.contains(claim.account) && take(claim, now);
   }
   void give_back(Claim& claim);
-  // False if too much waits already.
+  // Queues a write. False if the queue is full.
   [[nodiscard]] bool add(Waiting&& waiting);
-  // The next write whose claim is granted, or whose time is over.
+  // Removes the next write whose claim can be granted, or that has timed out. In the second case its
+  // `claim.taken` is 0.
   [[nodiscard]] std::optional<Waiting> take_next(Instant now);
   [[nodiscard]] bool empty() const { return waiting_.empty(); }
   [[nodiscard]] Instant deadline() const;
-  // Of the writes that wait, and of those that are under way.
-  [[nodiscard]] size_t bytes() const { return pending_.taken() + waiting_room_.taken(); }
-  // All clients may have so much memory.
+  // The size of all writes that are queued or in flight.
+  [[nodiscard]] size_t bytes() const { return pending_.taken() + queued_.taken(); }
+  // Sets the memory budget of all clients, of which the queue may use a part.
   void set_memory_max(size_t bytes);
 
  private:
@@ -59,8 +59,9 @@ class WriteQueue {
   const size_t applications_bytes_max_;  // the rest is for logins, renewals and administration
   Instant served_at_;                    // of the last take_next() that found nothing
   WriteShares pending_;
-  WriteShares waiting_room_;
-  // By account. None is 0 or empty, except that a lone account's work stays for its next write.
+  WriteShares queued_;
+  // By account. Entries that become 0 or empty are erased, except that the only entry of work_ is kept for
+  // reuse.
   std::map<std::string, Work> work_;
   std::map<std::string, std::deque<Waiting>> waiting_;
 };

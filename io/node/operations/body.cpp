@@ -9,10 +9,10 @@
 namespace patronus::api {
 namespace {
 
-// What any body may have, so that a value of the wrong type gets an error that names its field.
+// Every body may be nested this deeply, so that a value of the wrong type gets an error that names its field.
 constexpr size_t kBodyDepthMin = 4;
 
-// How many objects and lists can be open at once in a body with this table.
+// The maximum nesting depth of objects and lists in a body with this schema.
 size_t depth_of(const Object& table) {
   size_t depth = table.base != nullptr ? depth_of(*table.base) : 1;
   for (const contract::Field& field : table.fields) {

@@ -1,4 +1,5 @@
-// The background work of services. Each registers its own, and the driver runs all of them in each turn.
+// A duty is a background task of a service. Services register their duties, and the driver runs all of them
+// in each turn of the event loop.
 #pragma once
 
 #include <functional>
@@ -22,8 +23,8 @@ class DutyHost {
   virtual ~DutyHost() = default;
 
   virtual const Node& node() const = 0;
-  // Submits a write of the cluster's own, which takes from the reserve and not from an application's share.
-  // Nobody waits for it, so a duty looks at the state again, and repeats the write if it is still missing.
+  // Submits an internal write, which uses the reserve and not an application's share. There is no response,
+  // so the duty must check the state later, and repeat the write if it was lost.
   virtual void write_own(WriteOp&& op) = 0;
   void write_if_any(std::optional<BatchOp>&& op) {
     if (op) write_own(std::move(*op));
@@ -31,22 +32,22 @@ class DutyHost {
   virtual void report(Report&& report) = 0;
   // Lets the core act on what was reported.
   virtual void wake_node() = 0;
-  // To the other members and all replicas. Returns false while the node has no links yet.
+  // Sends a message to the other members and all replicas. Returns false while the node has no links yet.
   virtual bool send_to_all(MessageBody&& body) = 0;
 };
 
 class Duties {
  public:
-  // It does a bounded amount of work, and leaves the rest for its next call.
+  // A step must do a bounded amount of work, and leave the rest for its next call.
   using Step = std::function<void(DutyHost&, Now)>;
   using Deadline = std::function<Instant()>;
 
-  // The step is called in each turn, however busy the node is. `deadline` says when it needs one at the
-  // latest. Without it the step waits for the next heartbeat.
+  // Calls the step in each turn, however busy the node is. `deadline` returns the latest time of the next
+  // call. Without it, an idle node calls the step at its next heartbeat.
   void add(Step step, Deadline deadline = nullptr);
   // The step is called in the first turn after each interval, while the node's state is current.
   void every(Duration interval, Step step);
-  // Makes all those due, since something that they depend on has changed.
+  // Makes all periodic steps due at once. Call it when something that they depend on has changed.
   void repeat_soon();
 
   void step(DutyHost& host, Now now);

@@ -8,9 +8,9 @@
 
 namespace patronus::api {
 
-// A misspelt name would lock everybody out, and give its access to any later group of that name. Returns what
-// to say about a group that doesn't exist, as the rest of a sentence. One that logins at the provider fill
-// exists.
+// Returns nullopt if the group exists or OIDC logins fill it. Otherwise returns the end of an error message,
+// such as "does not exist; did you mean ops?". A misspelt name would lock everybody out, and would give
+// access to any later group with that name.
 [[nodiscard]] std::optional<std::string> unknown_group(const StateView& store, const std::string& name);
 
 }  // namespace patronus::api

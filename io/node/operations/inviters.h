@@ -12,7 +12,8 @@ namespace patronus::api {
 
 // The id to store with a new invitation: the administrator behind the caller, or else the caller's token.
 [[nodiscard]] std::string inviter_for(const StateView& store, const Caller& caller);
-// An invitation that names nobody may be any earlier administrator's.
+// True if the inviter is still an administrator. An empty `inviter` comes from an older cluster version; such
+// an invitation is valid while all administrators of that time remain.
 [[nodiscard]] bool may_still_invite(const StateView& store, std::string_view inviter);
 
 }  // namespace patronus::api

@@ -20,7 +20,7 @@ using contract::kNoPasswordToken;
 // No public key has this hash.
 std::string unreachable_key() { return std::string(limits::kKeyNameBytes, '0'); }
 
-// After DNS rebinding, a page reaches this machine under the name of the page's own site.
+// Checks the Host header: with DNS rebinding, a web page reaches this machine under the page's own host name.
 bool names_loopback(const std::string* host) {
   if (host == nullptr) return false;
   std::optional<Address> address = parse_address(*host);

@@ -1,4 +1,5 @@
-// A Record has no type. A collection has a record that names its type, but a client can write such a one too.
+// Guesses the value type of a Record, which doesn't store it. The record of a Redis collection has an empty
+// value and a special content type, but a client can write such a record too.
 #pragma once
 
 #include <cstdint>

@@ -17,7 +17,8 @@ namespace patronus::api {
 // For the audit log.
 inline constexpr const char* kRewrapChange = "encrypted with the new cluster secret";
 
-// Encrypts `wrapped` with the active secret. False if it is already, or if no secret decrypts it.
+// Re-encrypts `wrapped` with the active cluster secret. `context` must be the text that it was wrapped with.
+// False if it already uses that secret, or if no secret decrypts it.
 [[nodiscard]] inline bool rewrap(std::string& wrapped, std::string_view context,
                                  auth::ClusterSecrets& secrets) {
   std::optional<std::string> plain = secrets.active().unwrap(wrapped, context);
@@ -29,7 +30,7 @@ inline constexpr const char* kRewrapChange = "encrypted with the new cluster sec
   return !is_under_active;
 }
 
-// Replaces the value of a key that exists, unless that has changed meanwhile.
+// A compare-and-swap that replaces the key's value unless the key changes meanwhile. The key must exist.
 [[nodiscard]] inline BatchOp replacement_of(const StateView& state, std::string_view ns, std::string_view key,
                                             std::string value) {
   const uint64_t revision = state.get(ns, key)->mod_revision.value;

@@ -1,4 +1,4 @@
-// The words of the contract in which the rows of operations are written.
+// Imports the schema helpers that the tables of operations use.
 #pragma once
 
 #include "io/contract/fields.h"

@@ -1,4 +1,5 @@
-// The live settings by which this node works: its own, and the cluster's for the rest.
+// This node's effective live settings (those that can change without a restart). The node's own value of a
+// setting overrides the cluster's value.
 #pragma once
 
 #include <string>
@@ -15,21 +16,21 @@ namespace patronus::api {
 
 // The result of reading the node's file again.
 struct ReloadOutcome {
-  std::vector<std::string> needs_restart;  // variables that have changed, and are not live
+  std::vector<std::string> needs_restart;  // changed variables that take effect only after a restart
   std::string error;                       // why nothing was changed; empty after a success
 };
 
-// What follows from the set-up of the load balancers.
+// Settings that are derived from the configuration of the load balancers.
 struct ImpliedSettings {
   std::vector<std::string> proxies;  // IP addresses that are trusted besides those of the setting
-  std::string public_url;            // counts if neither the node nor the cluster sets it
+  std::string public_url;            // used if neither the node nor the cluster sets a URL
 };
 
 class SettingsInUse {
  public:
   SettingsInUse(OwnSettings own, const StateView& store);
 
-  // The cluster's settings may have changed.
+  // Recomputes the values. Call it when the cluster's settings may have changed.
   void follow(const StateView& store);
   void set_own(OwnSettings own, const StateView& store);
   void set_implied(ImpliedSettings implied, const StateView& store);

@@ -1,5 +1,5 @@
-// What the operations on namespaces, groups and the cluster's settings share. Each of these is a key of the
-// system (core/state/rights/registry.h).
+// Helpers for the operations on namespaces, groups and the cluster's settings. Each of these objects is
+// stored as a key in a system namespace (core/state/rights/registry.h).
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ namespace patronus::api {
 
 // Like write_conditions(). It also takes If-Match: "0", which is the ETag of settings that nobody has set.
 Checked<Expected> settings_conditions(const http::Request& request);
-// The 412 for settings that have this revision, and not the expected one.
+// The 412 response for settings whose revision is `present` instead of the expected revision.
 [[nodiscard]] Problem settings_changed(Index present);
 
 // A batch that stores the value, or deletes the key if `value` is nullopt.

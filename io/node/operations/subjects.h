@@ -1,4 +1,4 @@
-// All that the node knows of its services.
+// The interface through which the dispatcher reaches the services, which implement the API's operations.
 #pragma once
 
 #include <optional>
@@ -12,8 +12,8 @@
 
 namespace patronus::api {
 
-// Work that outlasts the request which began it. In each turn, the dispatcher asks for its next query and its
-// next write.
+// A background job that outlives the request that started it, such as a restore. In each turn of the event
+// loop, the dispatcher asks for its next query and its next write.
 class Job {
  public:
   virtual ~Job() = default;
@@ -29,7 +29,7 @@ class Job {
   virtual bool answered(RequestId request, const WriteResult& result, Now now) = 0;
 
   [[nodiscard]] virtual std::optional<std::pair<RequestId, http::Response>> take_answer() = 0;
-  // A log line for the operator when it has started or ended.
+  // A log line for the operator, if the job has just started or ended.
   [[nodiscard]] virtual std::optional<std::string> take_notice() = 0;
 };
 
@@ -41,7 +41,7 @@ class Subjects {
   // Calls the operation's handler with the view that it takes.
   [[nodiscard]] virtual Step handle(const Operation& operation, Call& call, Now now) = 0;
   [[nodiscard]] virtual Job& job() = 0;
-  // Wakes the streams and long polls for which there is news. It is called in each turn.
+  // Wakes the streams and long polls that have new data. It is called in each turn of the event loop.
   virtual void feed(Streams& streams, LongPolls& polls, Now now) = 0;
   // When the job or feed() needs a turn.
   [[nodiscard]] virtual Instant deadline() const = 0;

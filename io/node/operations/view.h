@@ -1,5 +1,5 @@
-// What every handler may use of the node that it runs on. A subject that needs more, or keeps something
-// between requests, derives a service of its own from it.
+// View has the parts of the node that every API handler may use. A service that needs more, or keeps state
+// between requests, derives from it.
 #pragma once
 
 #include <string>
@@ -46,9 +46,10 @@ class NodeControl {
   virtual ProcessFigures process_figures() const = 0;
   // Tells the other nodes, so that they count the failure too.
   virtual void share_login_failure(LoginFailed&& failure) = 0;
-  // Driver::drain_for_operator().
+  // Starts or ends draining for maintenance. `by` names the operator in the log. False if the node is
+  // shutting down, or if it is leaving the cluster and `on` is false.
   [[nodiscard]] virtual bool drain_for_operator(bool on, const std::string& by) = 0;
-  // CopyWanted{true}.
+  // Asks the core to bring the dashboard database up to date early.
   virtual void hurry_copies() = 0;
   virtual RecoveryInfo recovery_info() const = 0;
   // Continues alone as a new cluster, after the answer is sent.
@@ -67,11 +68,11 @@ struct View {
   Ports& ports;
   NodeControl& control;
   Metrics& metrics;
-  const std::string& redirect_scheme;  // of the other nodes
+  const std::string& redirect_scheme;  // the URL scheme for redirects to other nodes
 
   // The cluster's time, by which sessions and tokens expire.
   [[nodiscard]] Stamp cluster_stamp(Now now) const { return gateway.cluster_stamp(now); }
-  // The client behind the load balancers.
+  // The original client of a request, by X-Forwarded-For if it came through trusted proxies.
   [[nodiscard]] auth::Client client_of(const http::Request& request, const Remote& remote) const {
     return auth::client_of(remote.ip, request.all("x-forwarded-for"), settings.values().trusted_proxies);
   }

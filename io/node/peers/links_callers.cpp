@@ -1,6 +1,6 @@
-// Which accepted streams count. A node is the process that answers at its address. So the messages of a
-// caller wait until this node's own link leads to the same process, and a copy of a machine, which runs at
-// another address, has no effect.
+// Verifies incoming peer connections ("callers"). The real node is the process that answers at the node's
+// address. So a caller's messages are held until this node's outgoing link reaches the same process. A clone
+// of a machine, which runs at another address, thus has no effect.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -16,7 +16,7 @@ namespace patronus {
 namespace {
 
 // Copies of a machine have the same settings, so the configured address may not tell them apart.
-std::string place_of_caller(const PeerIdentity& caller, const std::string& ip) {
+std::string address_of_caller(const PeerIdentity& caller, const std::string& ip) {
   return caller.api_address + (ip.empty() ? "" : " on " + ip);
 }
 
@@ -111,7 +111,7 @@ void PeerLinks::refuse_duplicate(ConnId conn, const Slot& link, Instant now) {
   const std::string text =
       "node " + caller.id + " is running twice, at " + linked.api_address + " and" +
       (is_copy ? ", from a copy of its data directory," : "") + " at " +
-      place_of_caller(caller, stream.from) +
+      address_of_caller(caller, stream.from) +
       (is_copy
            ? "; stop the copy, or turn it into a separate cluster with patronusctl node fork --data-dir DIR"
            : "; give each node a unique PATRONUS_NODE_ID");
@@ -156,8 +156,8 @@ void PeerLinks::report_caller(ConnId conn) {
   if (callers_named(caller.id).back() == conn) listener_.on_joining_node(caller);
 }
 
-// The listener knows the caller of each id that has connected last. If that one has left, an earlier one
-// counts again.
+// For each node id, the listener knows only the latest caller. If that caller disconnects, report the
+// previous caller again.
 void PeerLinks::report_left(ConnId conn, const NodeId& id) {
   const std::vector<ConnId> others = callers_named(id);
   if (others.empty()) {

@@ -11,7 +11,7 @@ class Channel {
   virtual ~Channel() = default;
 
   virtual void say(std::string&& message) = 0;
-  // Waits for the next message. nullopt if none will come.
+  // Blocks until the next message arrives. nullopt if the channel has ended.
   [[nodiscard]] virtual std::optional<std::string> hear() = 0;
 };
 

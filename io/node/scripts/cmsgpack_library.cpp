@@ -15,7 +15,8 @@ namespace {
 
 constexpr int kPackedDepthMax = 16;  // deeper tables become nil
 
-// The first bytes. Those of a family follow each other, each for twice as many bytes.
+// MessagePack's format bytes. Formats of one family are consecutive, and each has twice the width of the
+// previous format.
 constexpr uint8_t kShortMap = 0x80;
 constexpr uint8_t kShortArray = 0x90;
 constexpr uint8_t kShortString = 0xa0;
@@ -53,7 +54,7 @@ class MessagePacker {
       put(kNil);
     }
     lua_pop(lua_, 1);
-    need_room(lua_, out_.size());
+    check_memory_limit(lua_, out_.size());
   }
   [[nodiscard]] const std::string& bytes() const { return out_; }
 
@@ -61,7 +62,8 @@ class MessagePacker {
   void put(uint64_t value, int bytes = 1) {
     while (bytes-- > 0) out_ += static_cast<char>(value >> (8 * bytes));
   }
-  // The first member of a family in which `magnitude` has room.
+  // Writes `value` in the smallest format that can hold `magnitude`. The family begins with the format
+  // `first`, which is `bytes` wide.
   void put_shortest(uint8_t first, int bytes, uint64_t magnitude, uint64_t value) {
     for (; bytes < 8 && magnitude >> (8 * bytes) != 0; bytes *= 2) ++first;
     put(first);
@@ -191,7 +193,8 @@ int pack_messages(lua_State* lua) {
   return 1;
 }
 
-// Without a limit and an offset, it returns all values. Otherwise the next offset comes first, -1 at the end.
+// If both `limit` and `offset` are 0, returns all values. Otherwise the first result is the next offset, or
+// -1 at the end of the input.
 int unpack_messages(lua_State* lua, lua_Integer limit, lua_Integer offset) {
   const std::string_view bytes = text_argument(lua, 1);
   if (offset < 0 || limit < 0) {

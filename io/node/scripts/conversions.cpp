@@ -108,7 +108,8 @@ class ReplyToLua {
   std::string_view rest_;
 };
 
-// No code of the script runs meanwhile, so a table can be counted first.
+// Converts a Lua value to a RESP reply. No script code runs meanwhile, so a table can't change between
+// counting and writing it.
 class LuaToReply {
  public:
   LuaToReply(lua_State* lua, std::string& out, int protocol, size_t bytes_max)
@@ -141,7 +142,7 @@ class LuaToReply {
         return out_.null();
     }
   }
-  // If it has, the field is pushed.
+  // If the table on top has a field of this type, pushes the field and returns true.
   bool has(const char* field, int type) {
     if (push_field(lua_, field) == type) return true;
     lua_pop(lua_, 1);

@@ -31,7 +31,7 @@ std::optional<std::string_view> text_of_reply(std::string_view reply) {
   return token.text;
 }
 
-// Which scripts exist depends on the caller's rights.
+// The key in loaded_. It includes the caller, since the caller's permissions decide which scripts exist.
 std::string loaded_name(const Job& job, const std::string& digest) {
   return digest + job.application + '/' + job.caller;
 }
@@ -149,7 +149,7 @@ bool Engine::prepare_by_text(Task& task, const std::string& digest, std::string_
     return false;
   }
   if (!compile(task, digest, text)) return false;
-  // Who may only read runs the script all the same.
+  // Ignore a failure to store the script: a read-only caller may still run it.
   if (found != kExists) keep(task, digest, text);
   return true;
 }

@@ -1,5 +1,6 @@
-// Runs the jobs that a leader sends (core/node/scripts/messages.h). It uses no socket or file, and no
-// clock unless a script calls os.clock().
+// Runs the Lua jobs that a leader sends (core/node/scripts/messages.h). A job is a batch of units from one
+// caller, and a unit is one EVAL or SCRIPT LOAD, or a MULTI transaction that contains such commands. The
+// engine uses no socket or file, and no clock unless a script calls os.clock().
 #pragma once
 
 #include <cstdint>
@@ -36,7 +37,7 @@ class Engine {
     std::string id;
     std::unique_ptr<Interpreter> interpreter;
   };
-  // A unit that is under way.
+  // The unit that is running, and its reply so far.
   struct Task {
     const Job& job;
     const JobUnit& unit;
@@ -57,7 +58,7 @@ class Engine {
   [[nodiscard]] bool compile(Task& task, const std::string& digest, std::string_view text);
   [[nodiscard]] bool prepare_by_text(Task& task, const std::string& digest, std::string_view text);
   [[nodiscard]] bool prepare_by_digest(Task& task, const std::string& digest);
-  // These return the reply of the call that they make.
+  // These ask whether the leader has the script, or make it store the script. They return the RESP reply.
   std::string_view exists(Task& task, const std::string& digest);
   std::string_view keep(Task& task, const std::string& digest, std::string_view text);
   void note_loaded(const Task& task, const std::string& digest);
@@ -66,10 +67,10 @@ class Engine {
   void drop_old_interpreters();
 
   Channel& channel_;
-  std::list<Caller> callers_;     // the latest first
+  std::list<Caller> callers_;     // the most recently used first
   std::set<std::string> loaded_;  // digests that were seen to exist, with their applications and callers
 
-  int64_t defers_from_ms_ = 0;  // a lease time
+  int64_t defers_from_ms_ = 0;  // no call is deferred before this lease time
 };
 
 }  // namespace patronus::scripts

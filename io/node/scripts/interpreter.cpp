@@ -13,7 +13,7 @@
 namespace patronus::scripts {
 namespace {
 
-// A run that leaves so much more behind is followed by a collection, so that garbage doesn't add up.
+// If a run grows the heap by more than this, a full garbage collection follows.
 constexpr size_t kGarbageBytesMax = 4 * limits::kMiB;
 
 void* allocate_for_lua(void* data, void* block, size_t old_size, size_t size) {
@@ -34,7 +34,8 @@ void* allocate_for_lua(void* data, void* block, size_t old_size, size_t size) {
   return moved;
 }
 
-// Turns an error into a table of its text and its place, while the script's stack is still there.
+// Lua's message handler. Turns an error into the table {text, "source:line"} while the script's stack still
+// exists.
 int describe_error(lua_State* lua) {
   if (!running(lua).stop.empty()) return 1;
   std::string text = "ERR ";
@@ -49,10 +50,10 @@ int describe_error(lua_State* lua) {
   push_text(lua, text.substr(0, text.find('\0')));
   lua_rawseti(lua, -2, 1);
   lua_Debug frame{};
-  const auto look_at = [&](int level) {
+  const auto load_frame = [&](int level) {
     return lua_getstack(lua, level, &frame) != 0 && lua_getinfo(lua, "Sl", &frame) != 0;
   };
-  if (look_at(1) && (std::string_view(frame.what) != "C" || look_at(2))) {
+  if (load_frame(1) && (std::string_view(frame.what) != "C" || load_frame(2))) {
     lua_pushfstring(lua, "%s:%d", frame.source, frame.currentline);
     lua_rawseti(lua, -2, 2);
   }
@@ -70,7 +71,7 @@ std::string error_on_top(lua_State* lua, std::string_view digest) {
   return text;
 }
 
-// Removes the text up to a separator, and that too.
+// Removes and returns the text before the first separator. The separator is removed too.
 std::string_view take_until(std::string_view& text, std::string_view separators) {
   const std::string_view taken = text.substr(0, text.find_first_of(separators));
   text.remove_prefix(std::min(text.size(), taken.size() + 1));

@@ -11,15 +11,16 @@
 namespace patronus::scripts {
 namespace {
 
-// Their replies depend only on whether a key exists, on its type and on its end.
+// These commands need only a key's "head": whether it exists, its type and its expiry.
 constexpr std::string_view kHeadCommands[] = {"del",       "unlink",  "exists",     "touch",      "type",
                                               "ttl",       "pttl",    "expire",     "pexpire",    "expireat",
                                               "pexpireat", "persist", "expiretime", "pexpiretime"};
-// They need no copy of their key.
+// These commands overwrite their key, so they need no copy of it.
 constexpr std::string_view kBlindCommands[] = {"set", "setex", "psetex", "mset"};
-// They use keys that their arguments don't name, and only the leader knows where a cursor stands.
+// Only the leader can run these commands: they use keys that their arguments don't name, or a cursor that
+// only the leader knows.
 constexpr std::string_view kLeadersCommands[] = {"scan", "keys", "sort", "sort_ro", "flushdb", "flushall"};
-// What the overlay needs for a change, besides its key and value.
+// The overlay's memory overhead for one change, besides its key and value.
 constexpr size_t kKnownChangeBytes = 512;
 
 bool is_among(std::span<const std::string_view> names, const redis::CommandInfo& command) {
@@ -30,7 +31,7 @@ bool may_change_keys(const redis::CommandInfo& command) {
   return command.has(redis::kWrites) && command.name != "publish" && command.name != "spublish";
 }
 
-// Empty if it has none at a fixed position.
+// Empty if the command has no key at a fixed position.
 std::string_view first_key_of(redis::Words args, const redis::CommandInfo& command) {
   const auto at = static_cast<size_t>(command.keys.first);
   return at > 0 && at < args.size() && args[at].size() <= limits::kWideKeyBytesMax ? args[at] : "";
@@ -81,7 +82,8 @@ KnownKeys::Parents::const_iterator KnownKeys::parent_of(std::string_view key) co
 // Any argument may be a key.
 bool KnownKeys::may_predict(redis::Words args, const redis::CommandInfo& command) {
   if (is_among(kLeadersCommands, command)) return false;
-  // An attempt would cost an exception.
+  // Check the first key here, since running the command on a missing key would throw an exception, which is
+  // slow.
   const std::string_view key = first_key_of(args, command);
   if (!key.empty() && !keys_.has_change(ns_, key)) {
     if (parent_of(key) != parents_.end()) {
@@ -104,7 +106,8 @@ void KnownKeys::tidy(redis::Words args) {
 
 void KnownKeys::want(redis::Words args, const redis::CommandInfo& command, Question& request) const {
   std::string_view key = first_key_of(args, command);
-  // A move from a large collection to a small one, which the script is likely to use again.
+  // For a move from a large collection to a small one, request the destination, which the script is likely to
+  // use again.
   if (command.keys.last == 2 && args.size() > 2 && may_change_keys(command) && !has_whole(key) &&
       has_whole(args[2]))
     key = args[2];

@@ -1,4 +1,6 @@
-// The keys that a process knows during a job, and which further ones are worth asking for.
+// The script process's cache of keys during one job. With it, the process predicts the reply of a
+// redis.call() locally instead of waiting for the leader. The cache covers one namespace, the job's "open
+// space". A key's "head" is its existence, type and expiry, without its value.
 #pragma once
 
 #include <cstddef>
@@ -21,18 +23,19 @@ class KnownKeys {
   // The job must outlive it.
   explicit KnownKeys(const Job& job);
 
-  // Calls run on this. It throws redis::NeedsState for a key that it never had.
+  // Predicted calls run on this overlay. It throws redis::NeedsState for a key that isn't cached.
   [[nodiscard]] redis::Overlay& overlay() { return keys_; }
   // False if the overlay can't run the call, or could give a wrong reply.
   [[nodiscard]] bool may_predict(redis::Words args, const redis::CommandInfo& command);
   // Call it after a prediction. It bounds the memory, and may forget everything for that.
   void tidy(redis::Words args);
 
-  // For a call in the open space that the leader must run: sets what the answer should bring.
+  // For a call in the open space that the leader must run: sets in `request` which keys the leader should
+  // send back.
   void want(redis::Words args, const redis::CommandInfo& command, Question& request) const;
-  // The leader has run the call.
+  // Invalidates the keys that a call on the leader may have changed.
   void forget_changed(redis::Words args, const redis::CommandInfo& command);
-  // The same, in the open space.
+  // Caches the keys that the leader has sent back for a call in the open space.
   void learn(const redis::CommandInfo& command, const Question& request, const Answer& answer);
   void forget_all();
 
@@ -48,14 +51,14 @@ class KnownKeys {
   std::string_view ns_;
   redis::Overlay keys_{nullptr};
   redis::Overlay::Mark tidy_;                         // for drop_replaced()
-  std::map<std::string, Part, std::less<>> partial_;  // how much is true of these keys of the overlay
-  Parents parents_;                                   // a child of these exists only if the overlay has it
-  size_t bytes_ = 0;                                  // that were put into the overlay
-  // The first and last key that the latest SCAN or KEYS has returned. A script mostly goes through them in
-  // order, so the first call on one asks for the following keys too.
+  std::map<std::string, Part, std::less<>> partial_;  // keys that are only partly valid
+  Parents parents_;                                   // all children of these keys are cached
+  size_t bytes_ = 0;                                  // the size of what was put into the overlay
+  // The first and last key that the latest SCAN or KEYS returned. Scripts usually visit such keys in order,
+  // so the first call on one of them prefetches the following keys.
   std::string first_listed_;
   std::string last_listed_;
-  // The last keys that were brought in this way. No key is brought twice.
+  // The last key whose head, and the last key whose value, was prefetched. No key is prefetched twice.
   std::string last_head_;
   std::string last_value_;
 };

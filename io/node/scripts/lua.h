@@ -17,11 +17,11 @@ inline constexpr std::string_view kTooMuchMemory =
 
 inline constexpr const char* kScriptSource = "@user_script";  // the name of a script's chunk
 
-// What all coroutines of an interpreter share.
+// The state that all coroutines of an interpreter share.
 struct Running {
   size_t bytes = 0;
   size_t bytes_max = SIZE_MAX;
-  std::string_view stop;  // the error of a run that must end, whatever the script catches
+  std::string_view stop;  // if set, the script is being aborted with this error, which it can't catch
   Transcript* calls = nullptr;
   const UnreadCalls* unread = nullptr;  // of the script
   bool is_read_only = false;
@@ -45,7 +45,7 @@ inline void push_text(lua_State* lua, std::string_view text) {
   lua_pushlstring(lua, text.empty() ? "" : text.data(), text.size());
 }
 
-// With the script's line in front.
+// Raises an error with this text, prefixed with the script's current line.
 [[noreturn]] inline void raise_text(lua_State* lua, std::string_view text) {
   luaL_where(lua, 1);
   push_text(lua, text);
@@ -59,13 +59,15 @@ inline void push_text(lua_State* lua, std::string_view text) {
   raise_top(lua);
 }
 
-// For whatever catches errors, and whatever has an effect.
+// Raises an error again if the script is being aborted. Call it after catching a Lua error, and before
+// anything that has an effect.
 inline void pass_stop_on(lua_State* lua) {
   if (!running(lua).stop.empty()) stop_run(lua, {});
 }
 
-// For bytes that are collected outside of Lua, and become a string.
-inline void need_room(lua_State* lua, size_t bytes) {
+// Aborts the script unless `bytes` more fit its memory limit. Use it for buffers outside Lua that will become
+// a Lua string.
+inline void check_memory_limit(lua_State* lua, size_t bytes) {
   const Running& run = running(lua);
   if (run.bytes + bytes > run.bytes_max) stop_run(lua, kTooMuchMemory);
 }
@@ -83,7 +85,7 @@ inline std::string_view text_argument(lua_State* lua, int at) {
   return {text, size};
 }
 
-// Without its fraction. What doesn't fit becomes the lowest number, as in Redis on x86.
+// Truncates to an integer. A number out of range becomes INT64_MIN, as in Redis on x86.
 inline int64_t whole_number(double number) {
   return number >= -0x1p63 && number < 0x1p63 ? static_cast<int64_t>(number) : INT64_MIN;
 }
@@ -95,7 +97,7 @@ inline int push_field(lua_State* lua, const char* name) {
   return lua_type(lua, -1);
 }
 
-// Each sets the global variable of its name.
+// Each function creates the global table of that name: `redis`, `cmsgpack` or `struct`.
 void open_redis(lua_State* lua);
 void open_cmsgpack(lua_State* lua);
 void open_struct(lua_State* lua);

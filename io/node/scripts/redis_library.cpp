@@ -16,7 +16,7 @@
 namespace patronus::scripts {
 namespace {
 
-// Commands of a connection or a server, between blanks. Redis refuses them in scripts too.
+// Connection and server commands, separated by spaces. Redis refuses them in scripts too.
 constexpr std::string_view kNotForScripts =
     " acl auth bgrewriteaof bgsave client cluster config debug discard exec failover fcall fcall_ro function "
     "hello monitor multi psubscribe psync punsubscribe quit replicaof reset role save script shutdown "
@@ -31,8 +31,9 @@ constexpr int kHighestLevel = 3;  // of the log, and of the flags of replication
   raise_top(lua);
 }
 
-// Returns an error, or nothing. The words stay on the stack.
-std::string_view read_words(lua_State* lua, std::vector<std::string_view>& args) {
+// Reads the command's arguments from Lua's stack, where they stay. Returns an error message, or an empty
+// string.
+std::string_view read_call_arguments(lua_State* lua, std::vector<std::string_view>& args) {
   const int count = lua_gettop(lua);
   if (count == 0) return "ERR Please specify at least one argument for this redis lib call";
   args.reserve(static_cast<size_t>(count));
@@ -49,7 +50,7 @@ std::string_view read_words(lua_State* lua, std::vector<std::string_view>& args)
   return {};
 }
 
-// Empty if the script may run the command.
+// Why the script may not run the command; empty if it may.
 std::string_view refusal(redis::Words args, const redis::CommandInfo* command, const Running& run) {
   if (command == nullptr || command->is_internal()) {
     const bool is_known = args[0].size() < kNotForScripts.size() && !args[0].contains(' ') &&
@@ -63,12 +64,13 @@ std::string_view refusal(redis::Words args, const redis::CommandInfo* command, c
   return {};
 }
 
-// Pushes the reply. False if that is an error. A script that `expects_errors` always waits for the reply.
+// Runs a command and pushes its reply. Returns false if the reply is an error. With `expects_errors`, as in
+// redis.pcall(), the call is never deferred.
 bool run_command(lua_State* lua, bool expects_errors) {
   pass_stop_on(lua);
   Running& run = running(lua);
   std::vector<std::string_view> args;
-  std::string_view error = read_words(lua, args);
+  std::string_view error = read_call_arguments(lua, args);
   const redis::CommandInfo* command = error.empty() ? redis::find_command(args) : nullptr;
   if (command != nullptr && command->since > run.calls->version()) command = nullptr;
   if (error.empty()) error = refusal(args, command, run);
@@ -76,7 +78,8 @@ bool run_command(lua_State* lua, bool expects_errors) {
     push_error(lua, error);
     return false;
   }
-  // Each step of a scan is a round trip to the leader. A COUNT of the script comes later, and replaces this.
+  // Raise SCAN's default COUNT, since each step is a round trip to the leader. The script's own COUNT comes
+  // later in the arguments, and overrides it.
   if (command->name == "scan") args.insert(args.begin() + 2, {"count", kScannedByDefault});
   const bool is_unread = !expects_errors && command->has(redis::kWrites) && run.unread->has_present_call(lua);
   std::string_view reply;
@@ -108,7 +111,7 @@ int redis_sha1hex(lua_State* lua) {
   return 1;
 }
 
-// Pushes an error otherwise.
+// True if the only argument is a string. Otherwise pushes an error.
 bool has_one_string(lua_State* lua) {
   if (lua_gettop(lua) == 1 && lua_type(lua, 1) == LUA_TSTRING) return true;
   push_error(lua, "ERR wrong number or type of arguments");

@@ -16,7 +16,7 @@ int luaopen_cjson(lua_State* lua);
 namespace patronus::scripts {
 namespace {
 
-// For a function that stands in for one of Lua's, which is its upvalue.
+// In a wrapper of a Lua function: calls the original function, which is the wrapper's upvalue.
 int run_original(lua_State* lua) { return lua_tocfunction(lua, lua_upvalueindex(1))(lua); }
 
 int refuse_change(lua_State* lua) { raise_text(lua, "Attempt to modify a readonly table"); }
@@ -33,8 +33,8 @@ bool is_view(lua_State* lua, int at) {
   return refuses;
 }
 
-// Replaces the table on top with an empty one that shows it. getmetatable() of that returns the value at
-// `shown`.
+// Replaces the table on top with a read-only proxy for it (a "view"). getmetatable() of the proxy returns the
+// value at stack index `decoy`.
 void make_view(lua_State* lua, int decoy) {
   lua_newtable(lua);
   lua_createtable(lua, 0, 3);
@@ -70,7 +70,7 @@ int catch_as_text(lua_State* lua) {
   return results;
 }
 
-// Lua's own overflows when it counts such a range.
+// Lua's own unpack() has an integer overflow for a huge range, so check the range first.
 int unpack_in_range(lua_State* lua) {
   luaL_checktype(lua, 1, LUA_TTABLE);
   const int64_t first = luaL_optint(lua, 2, 1);
@@ -79,7 +79,7 @@ int unpack_in_range(lua_State* lua) {
   return run_original(lua);
 }
 
-// The library's own writes beyond its buffer for the lowest number of digits.
+// The library's bit.tohex() overflows its buffer for the most negative digit count, so clamp the count first.
 int hex_in_range(lua_State* lua) {
   if (lua_isnumber(lua, 2) != 0) {
     const double digits = lua_tonumber(lua, 2);
@@ -101,7 +101,7 @@ int load_string(lua_State* lua) {
   return return_loaded(lua, text, luaL_optstring(lua, 2, text.data()));
 }
 
-// All pieces are read first, so that no code runs while Lua parses.
+// load(). All chunks are read first, so that no script code runs while Lua parses.
 int load_pieces(lua_State* lua) {
   luaL_checktype(lua, 1, LUA_TFUNCTION);
   const char* name = luaL_optstring(lua, 2, "=(load)");
@@ -113,7 +113,7 @@ int load_pieces(lua_State* lua) {
       raise_text(lua, "reader function must return a string");
     goes_on = !text_at(lua, -1).empty();
     text += text_at(lua, -1);
-    need_room(lua, text.size());
+    check_memory_limit(lua, text.size());
   }
   return return_loaded(lua, text, name);
 }
@@ -137,7 +137,8 @@ int seed_random(lua_State* lua) {
   return 0;
 }
 
-// os.clock(). The nodes repeat a script's calls and not the script, so its result needn't be deterministic.
+// os.clock(). Nodes replicate a script's calls and not the script itself, so the result needn't be
+// deterministic.
 int read_cpu_time(lua_State* lua) {
   lua_pushnumber(lua, static_cast<double>(std::clock()) / CLOCKS_PER_SEC);
   return 1;
@@ -146,7 +147,7 @@ int read_cpu_time(lua_State* lua) {
 struct StandIn {
   const char* library;
   const char* name;
-  lua_CFunction function;  // null: scripts don't have it
+  lua_CFunction function;  // null: the function is removed
 };
 // With newproxy(), a script could leave code behind that the garbage collector runs.
 constexpr StandIn kStandIns[] = {{"_G", "dofile", nullptr},
@@ -234,7 +235,7 @@ bool load_source(lua_State* lua, std::string_view text, const char* name) {
     push_text(lua, "bytecode can't be loaded");
     return false;
   }
-  // Lua's parser doesn't keep the name from the garbage collector.
+  // Keep the name on the stack: Lua's parser doesn't protect it from the garbage collector.
   lua_pushstring(lua, name);
   const bool is_loaded = luaL_loadbuffer(lua, text.data(), text.size(), name) == 0;
   lua_remove(lua, -2);

@@ -1,4 +1,4 @@
-// The global variables of scripts: what they have, and that they can't change them.
+// The restricted, read-only global environment in which scripts run.
 #pragma once
 
 #include <string_view>
@@ -7,10 +7,10 @@
 
 namespace patronus::scripts {
 
-// Fills the interpreter's global table, and pushes an empty one through which scripts read it. `version` is
-// the cluster's.
+// Fills the interpreter's global table, and pushes a read-only proxy through which scripts access it.
 void open_sandbox(lua_State* lua);
-// Pushes a function, or an error and returns false. Bytecode is refused, since Lua doesn't check it.
+// Compiles the text and pushes the function. On failure it pushes the error and returns false. Bytecode is
+// refused, since Lua doesn't verify it.
 [[nodiscard]] bool load_source(lua_State* lua, std::string_view text, const char* name);
 
 }  // namespace patronus::scripts

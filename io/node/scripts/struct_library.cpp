@@ -25,7 +25,7 @@ class StructFormat {
  public:
   explicit StructFormat(lua_State* lua) : lua_(lua), rest_(luaL_checkstring(lua, 1)) {}
 
-  // The field that follows after so many bytes; nullopt at the end.
+  // The next field, padded for a position of `offset` bytes; nullopt at the end of the format.
   std::optional<StructField> next(size_t offset) {
     while (!rest_.empty()) {
       const char option = rest_.front();
@@ -38,8 +38,8 @@ class StructFormat {
     }
     return std::nullopt;
   }
-  // Where the byte of this significance is in a number.
-  [[nodiscard]] size_t place(size_t byte, size_t size) const {
+  // The position of a byte within a number of `size` bytes. Byte 0 is the least significant.
+  [[nodiscard]] size_t byte_position(size_t byte, size_t size) const {
     return is_big_endian_ ? size - 1 - byte : byte;
   }
 
@@ -138,9 +138,9 @@ int pack_struct(lua_State* lua) {
       const size_t start = out.size();
       out.resize(start + field->size);
       for (size_t i = 0; i < field->size; ++i, bits >>= 8)
-        out[start + format.place(i, field->size)] = static_cast<char>(bits);
+        out[start + format.byte_position(i, field->size)] = static_cast<char>(bits);
     }
-    need_room(lua, out.size());
+    check_memory_limit(lua, out.size());
   }
   push_text(lua, out);
   return 1;
@@ -177,7 +177,7 @@ int unpack_struct(lua_State* lua) {
     } else if (field->kind != 'x') {
       uint64_t bits = 0;
       for (size_t i = field->size; i-- > 0;)
-        bits = bits << 8 | static_cast<uint8_t>(data[at + format.place(i, field->size)]);
+        bits = bits << 8 | static_cast<uint8_t>(data[at + format.byte_position(i, field->size)]);
       lua_pushnumber(lua, number_of(bits, *field));
     }
     at += field->size;

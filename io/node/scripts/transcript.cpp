@@ -36,12 +36,12 @@ std::string_view Transcript::call(redis::Words args, const redis::CommandInfo* c
   note(args);
   if ((command == nullptr || known_.may_predict(args, *command)) && run_here(args)) {
     known_.tidy(args);
-    tell_if_due();
+    flush_if_due();
   } else if (command != nullptr && is_unread && defers_ && unread_.size() < kUnreadCallsMax) {
-    unread_.push_back(untold_calls_ - 1);
+    unread_.push_back(unsent_calls_ - 1);
     unsettled_.emplace_back();
     known_.forget_changed(args, *command);
-    tell_if_due();
+    flush_if_due();
     return "+OK\r\n";
   } else if (command != nullptr) {
     run_at_leader(args, *command);
@@ -62,7 +62,7 @@ std::string_view Transcript::ask(std::initializer_list<std::string_view> args) {
 void Transcript::predict(std::initializer_list<std::string_view> args, std::string_view reply) {
   note({args.begin(), args.size()});
   chain(reply);
-  tell_if_due();
+  flush_if_due();
 }
 
 void Transcript::use_protocol(int protocol) {
@@ -79,20 +79,20 @@ void Transcript::use_database(int64_t number) {
 Done Transcript::finish(std::string&& reply) {
   if (!unread_.empty()) ask_leader();
   if (reply.size() > limits::kRedisRequestBytesMax) throw Stop{kTooLarge};
-  return {std::move(untold_), hash_, std::move(reply)};
+  return {std::move(unsent_), hash_, std::move(reply)};
 }
 
 void Transcript::note(redis::Words args) {
-  // Many words may be one large string of Lua, so they are measured before they are copied.
+  // Check the size before copying: many arguments may refer to the same large Lua string.
   const size_t left = limits::kRedisRequestBytesMax - bytes_;
   size_t size = 0;
   for (const std::string_view word : args) size += word.size();
   if (size > left) throw Stop{kTooLarge};
-  const size_t start = untold_.size();
-  redis::pack(untold_, args);
-  if (untold_.size() - start > left) throw Stop{kTooLarge};
-  bytes_ += untold_.size() - start;
-  ++untold_calls_;
+  const size_t start = unsent_.size();
+  redis::pack(unsent_, args);
+  if (unsent_.size() - start > left) throw Stop{kTooLarge};
+  bytes_ += unsent_.size() - start;
+  ++unsent_calls_;
 }
 
 bool Transcript::run_here(redis::Words args) {
@@ -119,19 +119,19 @@ void Transcript::run_at_leader(redis::Words args, const redis::CommandInfo& comm
   reply_ = std::move(answer.reply);
 }
 
-void Transcript::tell_if_due() {
-  if (untold_.size() >= limits::kScriptUntoldBytes || call_.work() - told_work_ >= TurnBudget::of_turn())
+void Transcript::flush_if_due() {
+  if (unsent_.size() >= limits::kScriptUntoldBytes || call_.work() - sent_work_ >= TurnBudget::of_turn())
     ask_leader();
 }
 
 void Transcript::ask_leader() { reply_ = ask_leader({}).reply; }
 
 Answer Transcript::ask_leader(const Question& request) {
-  told_work_ = call_.work();
-  untold_calls_ = 0;
+  sent_work_ = call_.work();
+  unsent_calls_ = 0;
   const size_t unread = unread_.size();
   channel_.say(serialized(FromProcess{
-      Question{std::exchange(untold_, {}), request.wanted, request.key, std::exchange(unread_, {})}}));
+      Question{std::exchange(unsent_, {}), request.wanted, request.key, std::exchange(unread_, {})}}));
   const std::optional<std::string> bytes = channel_.hear();
   std::optional<ToProcess> message = bytes ? deserialized<ToProcess>(*bytes) : std::nullopt;
   Answer* answer = message ? std::get_if<Answer>(&message->body) : nullptr;

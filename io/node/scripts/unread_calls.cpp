@@ -21,7 +21,7 @@ constexpr uint32_t kTailCallOpcode = 29;
 constexpr uint32_t kIteratorOpcode = 33;
 constexpr uint32_t kNoResults = 1;  // a call's operand C
 
-// By line: whether all its calls discard their results.
+// Maps a line number to whether all calls on that line discard their results.
 using CallLines = std::map<uint32_t, bool>;
 
 void skip_string(Reader& in) { (void)in.raw(in.u64()); }
@@ -48,7 +48,7 @@ void read_function(Reader& in, CallLines& lines) {
   }
   for (uint32_t locals = in.u32(); locals > 0 && in.ok(); --locals) {
     skip_string(in);
-    (void)in.raw(8);  // where it is valid
+    (void)in.raw(8);  // the variable's scope
   }
   for (uint32_t upvalues = in.u32(); upvalues > 0 && in.ok(); --upvalues) skip_string(in);
 }

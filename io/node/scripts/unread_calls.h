@@ -12,8 +12,8 @@ namespace patronus::scripts {
 class UnreadCalls {
  public:
   UnreadCalls() = default;
-  // Of the compiled script on top of the stack. It finds none in another format than that of Lua 5.1 on a
-  // little-endian machine with 64 bits.
+  // Analyses the compiled script on top of the stack. It finds no lines unless the bytecode is that of
+  // Lua 5.1 on a 64-bit little-endian machine.
   explicit UnreadCalls(lua_State* lua);
 
   // True if the script itself has called the C function that is running, and discards its results.

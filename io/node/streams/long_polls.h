@@ -1,5 +1,6 @@
-// Requests that wait for news on a subject, one for each subject. Unlike a Pause, a waiting one costs nothing
-// when entries are applied or other requests continue, so there may be thousands.
+// Parked long-poll requests, at most one for each subject (a string that names what is polled). Unlike an
+// api::Pause, a parked request costs nothing when entries are applied or other requests resume, so there may
+// be thousands.
 #pragma once
 
 #include <cstddef>
@@ -30,7 +31,7 @@ class LongPolls {
     due_.erase({poll.mapped().due, subject});
     return poll.mapped().request;
   }
-  // The same for the request that has been due longest.
+  // Removes and returns the request that has been due longest; nullopt if none is due.
   [[nodiscard]] std::optional<uint64_t> take_due(Instant now) {
     if (due_.empty() || due_.begin()->first > now) return std::nullopt;
     return take(std::string(due_.begin()->second));

@@ -21,10 +21,10 @@ struct WatchList {
   std::vector<Watch> all;
   Index seen;             // the client has been sent all changes up to this revision
   bool is_named = false;  // events say to which watches they belong
-  size_t taken = 0;       // by UnseenChanges, of a revision that is too large for one turn
+  size_t taken = 0;       // changes already read of a revision that is too large for one turn
 };
 
-// The revision up to which changes are compacted, if the client lacks some of them.
+// If changes that the client hasn't seen were compacted, returns the compaction revision.
 [[nodiscard]] std::optional<Index> compacted_for(const WatchList& watched, const ChangeLog& log);
 
 // The changes after WatchList::seen in all namespaces that are watched. Valid until the next entry.
@@ -36,10 +36,10 @@ class UnseenChanges {
   };
 
   UnseenChanges(const WatchList& watched, const ChangeLog& log, Index applied);
-  // Returns the next revision, and replaces `changes` by its own. nullopt if none is left. If `taken` isn't 0
-  // afterwards, they are only a part, and the next turn goes on from there.
+  // Returns the next revision and sets `changes` to its changes; nullopt if no revision is left. If `taken`
+  // isn't 0 afterwards, the revision has more changes: pass the same `taken` in the next turn.
   [[nodiscard]] std::optional<Index> next(std::vector<Change>& changes, size_t& taken);
-  // The revision that the client has seen once none is left.
+  // The revision that the client is at after next() has returned nullopt.
   [[nodiscard]] Index last() const { return last_; }
 
  private:
@@ -65,8 +65,8 @@ class WatchFormat {
   // `watched.seen`.
   [[nodiscard]] virtual std::string next(WatchList& watched, const ChangeLog& log, Index applied,
                                          size_t bytes_max) = 0;
-  // Says that all changes up to watched.seen were sent. It also shows that the stream is alive.
-  // `is_last`: the node drains.
+  // A progress notification: all changes up to `watched.seen` were sent. It also serves as a keep-alive.
+  // `is_last` is true if the node is draining.
   [[nodiscard]] virtual std::string progress(const WatchList& watched, bool is_last) = 0;
   // Ends the stream of a client that has fallen behind the log: it must list its keys again.
   [[nodiscard]] virtual std::string compacted(Index revision) const = 0;

@@ -28,7 +28,7 @@ std::string failure(const std::string& what, const curl::Reply& response) {
                                : contract::from_json<contract::Problem>(response.body).detail);
 }
 
-// Succeeds if the node has users.
+// Also succeeds if the node already has users.
 Result<> create_first_user(const Address& node, auth::Crypto& crypto, const std::string& password) {
   const curl::Reply status = send_request(node, contract::kGetStatus.path);
   const std::optional<ClusterId> cluster =
@@ -69,7 +69,7 @@ Result<Credentials> set_up_administrator(const Address& node, const std::string&
   if (credentials.token.empty()) {
     const contract::NewToken request{.name = std::string(kTokenUser), .role = "admin"};
     const curl::Reply created = send_request(node, contract::kCreateToken.path, bearer, to_json(request));
-    // 403: the user is no administrator any more.
+    // 403: the user is no longer an administrator.
     if (created.status != 201 && created.status != 403)
       return Error::failed(failure("create a token", created));
     if (created.status == 201)

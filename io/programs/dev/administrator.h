@@ -11,7 +11,8 @@ namespace patronus::dev {
 inline constexpr const char* kAdminEmail = "admin@example.org";
 inline constexpr const char* kTokenUser = "dev";  // the token's name, which is the user name for Redis
 
-// Both were checked against the node. With data of an earlier start, the user may have changed them.
+// The credentials that the node accepts. With the data of an earlier start, the user may have changed or
+// revoked them.
 struct Credentials {
   std::string password;  // empty if it was changed
   std::string token;     // empty if it was revoked, and the password to create another one was changed too
@@ -22,7 +23,8 @@ struct Credentials {
 Result<Credentials> set_up_administrator(const Address& node, const std::string& cluster_secret,
                                          const std::string& stored_token);
 
-// An earlier start with --no-password may have left its token, which lets nobody in, but would be listed.
+// Deletes the token that an earlier start with --no-password may have left. It grants no access, but would
+// appear in the list of tokens.
 void revoke_no_password_token(const Address& node, const std::string& token);
 
 }  // namespace patronus::dev

@@ -41,7 +41,8 @@ struct DefaultPort {
 constexpr DefaultPort kDefaultPorts[] = {
     {"LISTEN_PLAIN", 8080}, {"REDIS_ADDR", 6379}, {"ETCD_ADDR", 2379}, {"PEER_ADDR", 17443}};
 
-// Has the id of the parent, so that a node that only inherits or copies the environment ignores it.
+// This variable holds the parent's process id, so that a node that merely inherits or copies the environment
+// ignores it.
 constexpr const char* kNoPasswordParent = "_PATRONUS_NO_PASSWORD_PARENT";
 
 int report(const std::string& text, int exit_code = kExitError) {
@@ -105,7 +106,7 @@ class Signals {
     ::pthread_sigmask(SIG_BLOCK, &waited_for_, nullptr);
   }
 
-  // Waits for any of them, at most for `time` if that is given. True if the process shall stop.
+  // Waits for one of the signals, at most for `time` unless that is null. True if the process must stop.
   [[nodiscard]] bool wait(const timespec* time) const {
     const int number = ::sigtimedwait(&waited_for_, nullptr, time);
     return number > 0 && number != SIGCHLD;

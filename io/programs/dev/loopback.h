@@ -13,8 +13,8 @@
 
 namespace patronus::dev {
 
-// Finds free ports of 127.0.0.1. Other development nodes pass over these ports for as long as the object
-// exists, so that two nodes that start together don't choose the same port.
+// Finds free ports on 127.0.0.1. Other development nodes skip these ports while the object exists, so that
+// two nodes that start together don't choose the same port.
 class PortClaims {
  public:
   // `first`, or the next port that is free; nullopt if a hundred in a row are in use.
@@ -26,7 +26,8 @@ class PortClaims {
 
 [[nodiscard]] bool is_free(const Address& address);
 
-// A GET, or with a body a POST, unless there is a `method`. `authorization` is the header's value.
+// Sends a GET, or a POST if there is a `json` body; `method` overrides that. `authorization` is the value of
+// the Authorization header.
 [[nodiscard]] curl::Reply send_request(const Address& node, std::string_view path,
                                        const std::string& authorization = {},
                                        std::optional<std::string_view> json = {},

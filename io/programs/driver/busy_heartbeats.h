@@ -15,7 +15,8 @@ class BusyHeartbeats {
  public:
   explicit BusyHeartbeats(PeerLinks& links) : links_(links) {}
 
-  // Call it once the messages of a turn are sent. `is_gated`: they wait for a write to the disk instead.
+  // Call it after the messages of a turn are sent. `is_gated` means that they are held until a disk write
+  // completes.
   void end_turn(const Raft& raft, Instant now, bool is_gated) {
     if (is_gated && raft.is_leader()) return check(now);
     const Timeouts& timeouts = raft.timeouts();

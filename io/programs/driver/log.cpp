@@ -1,4 +1,5 @@
-// The driver's part in the log on disk: writes batches, reads entries back, and knows how much room is left.
+// The driver's handling of the write-ahead log: writes batches, reads entries back, and tracks the free
+// space.
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -75,7 +76,7 @@ void Driver::log_written(Duration took) {
   PATRONUS_ASSERT(writing_.has_value(), "a write that is done was under way");
   const PersistId through = writing_->through;
   segments_.written(writing_->place.segment, writing_->new_segment, writing_->last_entry);
-  // Not earlier, since an extent is read as a whole.
+  // Record the extents only after the write, since an extent is read as a whole.
   for (const Persist& persist : writing_->batch) {
     for (const Entry& entry : persist.entries) extents_.add(entry, writing_->place);
   }
@@ -110,7 +111,8 @@ std::optional<size_t> Driver::log_space() const {
   // A long write must be finished before the state can be saved.
   const bool lacks_files = has_lost_files_ && !MUTANT(kWriteToDeletedFiles);
   if (lacks_files && node_.store().long_writes().empty()) return 0;
-  // While a checkpoint waits for room, memory ends the log's growth too.
+  // While a checkpoint waits for disk space, the log must also stop growing once its entries use too much
+  // memory.
   const bool is_stalled = lacks_files || (checkpoint_waits_ && node_.is_backlogged());
   const size_t most = is_stalled ? node_.context().boot.log_reserve.margin - 1 : SIZE_MAX;
   if (!log_is_full_) return is_stalled ? std::optional(most) : std::nullopt;

@@ -1,4 +1,4 @@
-// The driver's part in the node's budget of memory: the pools outside the core.
+// Reports the memory pools outside the core to the node's memory budget, and applies the budget to clients.
 #include <algorithm>
 
 #include "core/base/limits.h"
@@ -7,7 +7,7 @@
 namespace patronus {
 namespace {
 
-// The core hears of no smaller change.
+// Smaller changes aren't reported to the core.
 constexpr size_t kReportedMemoryStep = limits::kMiB;
 
 bool differs_much(size_t a, size_t b) { return std::max(a, b) - std::min(a, b) >= kReportedMemoryStep; }

@@ -1,4 +1,4 @@
-// Keeps all parts of the node at the settings and secrets that count.
+// Applies the current settings and cluster secrets to all parts of the node.
 #include <string>
 #include <utility>
 #include <vector>

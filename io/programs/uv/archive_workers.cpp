@@ -27,9 +27,9 @@ namespace {
 
 constexpr auto kCancelPoll = std::chrono::milliseconds(100);
 constexpr auto kProgressInterval = std::chrono::milliseconds(250);
-// Bases and replays leave the processors to the node.
+// Bulk jobs, such as base snapshots and replays, run at a lower CPU priority than the node.
 constexpr int kBulkNiceness = 10;
-// What the archive's files leave free on the disk, for the log and the checkpoints.
+// The disk space that the archive's temporary files leave free for the log and the checkpoints.
 constexpr uint64_t kArchiveDiskReserve = 256 * limits::kMiB;
 
 std::string base_copy_path(const std::string& directory) { return directory + "/snapshot.base"; }
@@ -41,7 +41,7 @@ Result<> read_exactly(const File& file, uint64_t offset, size_t count, std::stri
                                : Error::failed("can't read " + file.path() + ": unexpected end of file");
 }
 
-// The file has no name any more, so its space is freed with the source, also after a crash.
+// Opens and unlinks the file, so that its space is freed with the BaseSource, even after a crash.
 Result<archive::BaseSource> source_of(const std::string& path, const SnapshotMade& made) {
   if (!made.snapshot) return Error::failed(made.failure);
   Result<File> opened = File::open(path, O_RDWR);
@@ -130,7 +130,7 @@ class ArchiveWorkers::NodeMachine final : public archive::Machine {
   archive::ReadAhead& objects_;
   File snapshot_;
   uint64_t written_ = 0;
-  uint64_t claim_ = 0;  // of memory
+  uint64_t claim_ = 0;  // bytes of memory that this job has reserved
   std::chrono::steady_clock::time_point next_progress_;
 };
 
@@ -170,7 +170,8 @@ class ArchiveWorkers::Lane {
   }
 
   archive::JobResult execute(const archive::Job& job) {
-    // The archiver repeats these itself. They are the only ones of their lane, and someone waits for them.
+    // Log jobs aren't retried here, since the archiver retries them. They have their own lane, and keep the
+    // normal priority because they are urgent.
     const bool is_of_log = std::holds_alternative<archive::Scan>(job.task) ||
                            std::holds_alternative<archive::Append>(job.task) ||
                            std::holds_alternative<archive::SetMarker>(job.task);
@@ -208,13 +209,13 @@ class ArchiveWorkers::Lane {
 ArchiveWorkers::ArchiveWorkers(std::string directory, CheckpointWriter& checkpoints,
                                std::function<void()> notify)
     : directory_(std::move(directory)), checkpoints_(checkpoints), notify_(std::move(notify)) {
-  // What a former process has left.
+  // Remove the temporary files of an earlier process.
   for (const std::string& path :
        {base_copy_path(directory_), base_copy_path(directory_) + ".new", replay_path(directory_)})
     (void)remove_file(path);
 }
 
-// All lanes begin to stop before the first one is waited for.
+// Cancel all lanes before waiting for the first thread.
 ArchiveWorkers::~ArchiveWorkers() {
   for (const auto& [number, lane] : lanes_) lane->cancel();
 }

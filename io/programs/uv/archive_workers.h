@@ -1,4 +1,5 @@
-// Runs the jobs of a node's archives, on a thread for each lane. A thread keeps its connection to the target.
+// Runs the jobs of a node's backup archives. A lane is a queue of jobs with its own thread, which keeps its
+// connection to the backup target open.
 #pragma once
 
 #include <cstdint>
@@ -26,10 +27,10 @@ class ArchiveWorkers {
   ArchiveWorkers& operator=(const ArchiveWorkers&) = delete;
 
   void submit(archive::Job&& job);
-  // The lane's present jobs end soon. Their results may still come.
+  // Drops the lane's queued jobs and stops its running job, whose result may still arrive.
   void cancel(uint32_t lane);
   [[nodiscard]] std::optional<archive::JobResult> take_result();
-  // All replays together may claim so much memory. Returns what they have claimed.
+  // Sets the memory limit of all replays together. Returns how many bytes they have reserved.
   uint64_t offer_memory(uint64_t bytes_max);
 
  private:
@@ -37,7 +38,8 @@ class ArchiveWorkers {
   class NodeMachine;
 
   void publish(archive::JobResult&& result);
-  // Changes a job's claim. False, and nothing changes, if there is too little memory.
+  // Changes a job's memory reservation `claim` to `bytes`. Returns false and changes nothing if that would
+  // exceed the limit.
   [[nodiscard]] bool claim_memory(uint64_t& claim, uint64_t bytes);
 
   const std::string directory_;

@@ -1,4 +1,5 @@
-// The part of the bundled application that has sockets or timers of its own. patronusd.cpp registers it.
+// The part of the bundled application (the SD-WAN) that needs its own sockets or timers. patronusd.cpp
+// registers it.
 #pragma once
 
 #include <uv.h>
@@ -13,14 +14,14 @@ namespace patronus::uv {
 
 class BundledWorker {
  public:
-  // All of it outlives the worker.
+  // What the server provides to the worker. All of it outlives the worker.
   struct Host {
     uv_loop_t* loop;
     Driver& driver;
     std::function<Now()> clock;     // the driver's
     std::function<void()> on_work;  // call it when the driver has new work and must be flushed
   };
-  // Both are empty if there is none.
+  // The worker's name and factory. Both are empty if there is no worker.
   struct Kind {
     std::string name;  // Boot::worker
     std::function<std::unique_ptr<BundledWorker>(Host, const LiveSettings&)> make;

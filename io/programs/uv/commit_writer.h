@@ -16,10 +16,11 @@ namespace patronus::uv {
 
 class CommitWriter {
  public:
-  // The loop must run until a write is complete, which its destructor does.
+  // The loop must run until the last write is complete. Loop's destructor ensures that.
   CommitWriter(uv_loop_t* loop, std::string directory, Incarnation incarnation);
 
-  // Writes at once after a pause, and then at most every limits::kCommitNoteInterval.
+  // Records that the entry is committed. Writes at once if the writer was idle, and otherwise at most once
+  // per limits::kCommitNoteInterval.
   void note(const EntryId& entry);
 
  private:

@@ -7,17 +7,17 @@
 namespace patronus::limits {
 
 // Names of peers.
-inline constexpr size_t kKnownNamesMax = 64;  // whose addresses are remembered
+inline constexpr size_t kKnownNamesMax = 64;  // DNS names whose addresses are remembered
 inline constexpr size_t kNoteFileBytesMax = 128 * kKiB;
-inline constexpr Duration kKnownNameTimeout = 100ms;  // then the remembered addresses are used
-inline constexpr size_t kNameRecordsMax = 256;        // that are read from one response
+inline constexpr Duration kKnownNameTimeout = 100ms;  // after this time, the remembered addresses are used
+inline constexpr size_t kNameRecordsMax = 256;        // addresses that are read from one DNS response
 
 // Listeners.
 inline constexpr size_t kAcceptsPerTurn = 64;  // per event loop turn, so that new connections can't block it
 
 // Requests of a node to other servers.
 inline constexpr size_t kWebThreads = 4;
-inline constexpr size_t kWebRequestsMax = 128;  // that wait for a thread
+inline constexpr size_t kWebRequestsMax = 128;  // requests that wait for a thread
 inline constexpr size_t kWebAnswerBytesMax = 256 * kKiB;
 
 // TLS.

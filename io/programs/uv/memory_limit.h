@@ -14,7 +14,8 @@ namespace patronus::uv {
 // tests.
 [[nodiscard]] std::optional<uint64_t> control_group_memory(const std::string& root = "");
 
-// The setting, unless it is 0. Otherwise the control group's limit, or the machine's memory if that is less.
+// The memory limit in bytes: `setting`, unless it is 0. Otherwise the control group's limit, or the machine's
+// memory if that is less.
 [[nodiscard]] uint64_t memory_limit(uint64_t setting);
 
 // The resident memory of a process that no file backs; 0 if it is unknown.

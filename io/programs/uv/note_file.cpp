@@ -35,8 +35,8 @@ struct NoteFile::Writing : std::enable_shared_from_this<Writing> {
 
   std::string directory;
   Kind kind;
-  std::optional<std::string> next;  // waits for the write that is under way
-  std::shared_ptr<Writing> alive;   // while there is one
+  std::optional<std::string> next;  // the content to write after the write in flight
+  std::shared_ptr<Writing> alive;   // keeps this object alive during a write
   uv_work_t request{};
   std::string text;
   Result<> written;

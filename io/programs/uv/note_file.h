@@ -14,11 +14,11 @@ class NoteFile {
  public:
   struct Kind {
     std::string_view name;
-    std::string_view topic;        // of the log's warning if a write fails
+    std::string_view topic;        // the log topic of the warning if a write fails
     std::string_view consequence;  // the end of that warning
   };
 
-  // The loop must run until a write is complete, which its destructor does.
+  // The loop must run until the last write is complete. Loop's destructor ensures that.
   NoteFile(uv_loop_t* loop, std::string directory, const Kind& kind);
 
   // Empty if it can't be read.

@@ -37,7 +37,8 @@ class ParentChannel final : public scripts::Channel {
  public:
   explicit ParentChannel(ScriptLink& link) : link_(link) {}
 
-  // The node sends nothing meanwhile.
+  // Blocks until the whole message is in the ring. That can't deadlock, since the node sends nothing
+  // meanwhile.
   void say(std::string&& message) override {
     has_asked_ = message.starts_with(static_cast<char>(scripts::Question::kTag));
     for (link_.post(message); link_.has_output(); link_.flush()) wait();
@@ -60,7 +61,8 @@ class ParentChannel final : public scripts::Channel {
   bool has_asked_ = false;
 };
 
-// False if no node has started this process, or if that has died already.
+// Makes this process die with its parent. False if it wasn't started by a node, or if that node has already
+// died.
 bool bind_to_parent() {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ucred peer{};
@@ -68,7 +70,7 @@ bool bind_to_parent() {
   return ::getsockopt(STDIN_FILENO, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.pid == ::getppid();
 }
 
-// Beyond what is mapped already, which is terabytes with a sanitizer.
+// Sets the limit relative to what is already mapped, which is terabytes with a sanitizer.
 void limit_address_space() {
   rlim_t pages = 0;
   rlimit limit{};
@@ -78,8 +80,8 @@ void limit_address_space() {
   ::setrlimit(RLIMIT_AS, &limit);
 }
 
-// Ends the process if that fails. Leaves the link, memory and the exit. Allocators also read the clock, and
-// exceptions take a lock.
+// Installs a seccomp filter, and exits if that fails. The filter allows only the calls for the link, for
+// memory and for exiting, plus the clock (for allocators) and futexes (for exceptions).
 void forbid_system_calls() {
 #if defined(__x86_64__) || defined(__aarch64__)
 #ifdef __x86_64__

@@ -24,11 +24,12 @@ constexpr size_t kCacheLineBytes = 64;
 // About the time that a virtual machine needs to wake an idle processor. A call takes far less.
 constexpr auto kSpinTime = std::chrono::microseconds(50);
 
-enum class Sleep : uint8_t { kAwake, kUntilInput, kUntilInputOrRoom };
+enum class Sleep : uint8_t { kAwake, kUntilInput, kUntilInputOrSpace };
 
 }  // namespace
 
-// Only its end writes it, except that the other one ends the sleep.
+// One end's half of the shared memory. Only that end writes it, except that the other end resets `sleep` to
+// wake it.
 struct ScriptLink::Side {
   alignas(kCacheLineBytes) std::atomic<uint64_t> written;
   std::atomic<uint64_t> read;
@@ -98,7 +99,7 @@ void ScriptLink::publish() {
   if (other_.sleep != Sleep::kAwake) ring();
 }
 
-// If the socket is full, the other end has enough to wake it.
+// Wakes the other end. If the socket is full, the other end already has wake-ups pending.
 void ScriptLink::ring() {
   other_.sleep = Sleep::kAwake;
   while (::send(socket_, "!", 1, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 && errno == EINTR) {
@@ -127,7 +128,7 @@ std::optional<std::string> ScriptLink::take() {
   if (size_) read_up_to(*size_);
   if (read_ == before) return std::nullopt;
   own_.read = read_;
-  if (other_.sleep == Sleep::kUntilInputOrRoom) ring();
+  if (other_.sleep == Sleep::kUntilInputOrSpace) ring();
   if (size_ != input_.size()) return std::nullopt;
   size_.reset();
   return std::exchange(input_, {});
@@ -137,7 +138,7 @@ bool ScriptLink::has_news() const {
   return other_.written != read_ || (has_output() && written_ - other_.read != kRingBytes);
 }
 
-// On the same processor, the other end can only go on when this one sleeps.
+// Don't spin if the other end is on the same CPU: it can run only when this end sleeps.
 bool ScriptLink::spin() {
   if (other_.processor == ::sched_getcpu()) return has_news();
   const auto until = std::chrono::steady_clock::now() + kSpinTime;
@@ -147,7 +148,7 @@ bool ScriptLink::spin() {
 }
 
 bool ScriptLink::doze() {
-  own_.sleep = has_output() ? Sleep::kUntilInputOrRoom : Sleep::kUntilInput;
+  own_.sleep = has_output() ? Sleep::kUntilInputOrSpace : Sleep::kUntilInput;
   if (!has_news()) return true;
   own_.sleep = Sleep::kAwake;
   return false;

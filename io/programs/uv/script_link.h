@@ -19,7 +19,8 @@ class ScriptLink {
  public:
   enum class End : uint8_t { kNode, kProcess };
 
-  // Returns a descriptor of memory for both ends, whose size nobody can change; -1 and errno otherwise.
+  // Creates the shared memory for both ends, with a sealed size. Returns its descriptor, or -1 with errno
+  // set.
   [[nodiscard]] static int make_memory();
   // Null, with errno, if the memory can't be mapped. The caller keeps both descriptors, and may close that of
   // the memory.
@@ -28,30 +29,30 @@ class ScriptLink {
   ScriptLink(const ScriptLink&) = delete;
   ScriptLink& operator=(const ScriptLink&) = delete;
 
-  // What doesn't fit now is kept for flush().
+  // Sends a message. The part that doesn't fit into the ring is kept for flush().
   void post(std::string_view message);
   void flush();
   [[nodiscard]] bool has_output() const { return !output_.empty(); }
   // The next message, if all of it has come.
   [[nodiscard]] std::optional<std::string> take();
-  // The other end has given an impossible position or size.
+  // True if the other end has written an invalid position or size.
   [[nodiscard]] bool is_broken() const { return is_broken_; }
 
   // True if take() or flush() can go on.
   [[nodiscard]] bool has_news() const;
-  // Waits a moment without sleeping, as long as the other end is awake on another processor. Returns
-  // has_news().
+  // Busy-waits briefly, while the other end is awake on another CPU. Returns has_news().
   [[nodiscard]] bool spin();
-  // Asks to be woken through the socket. False if there is news already.
+  // Asks the other end for a wake-up through the socket. Returns false instead if has_news() is already true.
   [[nodiscard]] bool doze();
-  // Reads the socket, which waits if that is its mode. False if the other end has gone.
+  // Reads the wake-ups from the socket, and blocks if the socket is blocking. False if the other end has
+  // closed it.
   [[nodiscard]] bool wake_up();
 
  private:
   struct Side;
 
   ScriptLink(End end, int socket, Side* sides);
-  // These move as much as they can. write() returns the rest.
+  // These copy as many bytes as possible to or from a ring. write() returns the bytes that didn't fit.
   [[nodiscard]] std::string_view write(std::string_view bytes);
   void read_up_to(size_t size);
   void publish();
@@ -64,9 +65,9 @@ class ScriptLink {
   uint64_t written_ = 0;
   uint64_t read_ = 0;
   std::string output_;
-  size_t flushed_ = 0;  // of the output
+  size_t flushed_ = 0;  // bytes of output_ that are already in the ring
   std::string input_;
-  std::optional<size_t> size_;  // of the message in the input; nullopt while its header is there
+  std::optional<size_t> size_;  // the size of the incoming message; nullopt until its header is complete
   bool is_broken_ = false;
 };
 

@@ -25,14 +25,14 @@
 namespace patronus::uv {
 namespace {
 
-// A script that has got an answer mostly asks again at once. To wait for that is cheaper than a turn of the
-// loop.
-constexpr timespec kNextQuestionWait{0, 100'000};
+// A script that got a response usually sends its next request at once. Waiting for it briefly is cheaper than
+// a turn of the event loop.
+constexpr timespec kNextRequestWait{0, 100'000};
 constexpr uint64_t kScriptTurnNs = 1'000'000;
 constexpr uint64_t kReapEveryMs = 5;
 
-// None of the node's settings. The allocator needs no thread, which the filter of system calls wouldn't
-// cover.
+// The child gets none of the node's settings. Its allocator must not start a thread, since the seccomp filter
+// wouldn't cover that thread.
 std::vector<std::string> script_environment() {
   std::vector<std::string> all{"MALLOC_CONF=background_thread:false,narenas:1,dirty_decay_ms:1000"};
   for (const char* name : {"LD_LIBRARY_PATH", "ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"}) {
@@ -52,7 +52,8 @@ int spawn_script_child(int socket, int memory, pid_t& pid) {
   std::string name = "patronus-lua";
   std::string argument(kScriptChildArgument);
   const std::array<char*, 3> arguments{name.data(), argument.data(), nullptr};
-  // These reach all processes of a terminal or a service, while the node still needs this one.
+  // Block the signals that are sent to a whole terminal or service, since the node still needs the child
+  // while it stops.
   sigset_t blocked;
   sigemptyset(&blocked);
   for (const int number : {SIGHUP, SIGINT, SIGTERM, SIGUSR1, SIGUSR2}) sigaddset(&blocked, number);
@@ -72,7 +73,7 @@ int spawn_script_child(int socket, int memory, pid_t& pid) {
   return error;
 }
 
-// It leaves the process to be reaped.
+// Describes how the process ended, without reaping it.
 std::string how_script_child_ended(pid_t pid) {
   siginfo_t info{};
   if (::waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid == 0)
@@ -148,7 +149,7 @@ void ScriptProcesses::start(uint64_t process, Child& child) {
   child.poll->on([this, process] { on_ready(process); });
 }
 
-// The socket is always writable, so news that has come already gets the loop's next turn.
+// If a message is already waiting, also poll for writability, which fires in the loop's next turn.
 void ScriptProcesses::watch(Child& child) {
   const int events = child.link->doze() ? UV_READABLE : UV_READABLE | UV_WRITABLE;
   // libuv stops the handle when the socket has an error.
@@ -172,19 +173,19 @@ void ScriptProcesses::on_ready(uint64_t process) {
     }
     if (!children_.contains(process)) return;
     if (child.link->is_broken()) return lose(process, "sent a malformed message");
-  } while (uv_hrtime() < until && await_news(child));
+  } while (uv_hrtime() < until && await_message(child));
   child.is_served = false;
-  // Its last messages tell which script it was running.
+  // Read the remaining messages of a dead process first: they show which script it was running.
   if (has_gone && !child.link->has_news()) return lose(process, how_script_child_ended(child.pid));
   watch(child);
 }
 
-bool ScriptProcesses::await_news(Child& child) {
+bool ScriptProcesses::await_message(Child& child) {
   ScriptLink& link = *child.link;
   if (child.asks ? link.spin() : link.has_news()) return true;
   if (!child.is_answered) return false;
   pollfd readable{child.socket, POLLIN, 0};
-  return !link.doze() || (::ppoll(&readable, 1, &kNextQuestionWait, nullptr) > 0 && link.wake_up());
+  return !link.doze() || (::ppoll(&readable, 1, &kNextRequestWait, nullptr) > 0 && link.wake_up());
 }
 
 void ScriptProcesses::lose(uint64_t process, std::string why) {

@@ -19,7 +19,8 @@ namespace patronus::uv {
 
 class ScriptProcesses {
  public:
-  // Called from the loop, never from within tell() or end(). They may call both.
+  // Listeners are called from the loop, never from within tell() or end(), and may call both. `said` gets a
+  // message from a process, and `ended` gets the reason why a process has ended.
   using Listener = std::function<void(uint64_t process, std::string&& text)>;
 
   ScriptProcesses(uv_loop_t* loop, Listener said, Listener ended);
@@ -28,7 +29,8 @@ class ScriptProcesses {
   ScriptProcesses(const ScriptProcesses&) = delete;
   ScriptProcesses& operator=(const ScriptProcesses&) = delete;
 
-  // As Ports::tell_scripts() and end_scripts().
+  // tell() sends a message to the process with this number, and starts the process if necessary. end() kills
+  // it.
   void tell(uint64_t process, std::string_view message);
   void end(uint64_t process);
   [[nodiscard]] uint64_t memory_bytes() const;
@@ -38,19 +40,19 @@ class ScriptProcesses {
     pid_t pid = 0;
     int socket = -1;
     std::unique_ptr<Handle<uv_poll_t>> poll;
-    int polled = 0;  // events
+    int polled = 0;  // the events that `poll` waits for
     std::unique_ptr<ScriptLink> link;
-    bool is_answered = false;  // its next message is probably on the way
-    bool asks = false;         // it has done so in this job, so the node stays close
-    bool is_served = false;    // by on_ready()
+    bool is_answered = false;  // it just got a response, so its next message is imminent
+    bool asks = false;         // it has made a request in this job, so the node busy-waits for the next
+    bool is_served = false;    // on_ready() is running for this child
     std::string failure;       // why it didn't start
   };
 
   void start(uint64_t process, Child& child);
-  // Has the loop call on_ready() once the link has news.
+  // Makes the loop call on_ready() when the link can be read or flushed.
   static void watch(Child& child);
   void on_ready(uint64_t process);
-  [[nodiscard]] static bool await_news(Child& child);
+  [[nodiscard]] static bool await_message(Child& child);
   void lose(uint64_t process, std::string why);
   // Reaps processes, and reports those that didn't start.
   void tidy();

@@ -14,8 +14,9 @@ namespace patronus::uv {
 // Replaces the content atomically and durably, and keeps the file's owner and mode.
 Result<> rewrite_file(const std::string& path, std::string_view content);
 
-// Adds the new CA, and from AuthorityStep::kDrop on removes the retired one. A file of lists that doesn't
-// exist is left out. At any moment, each list has its CA.
+// Adds the new CA, and from AuthorityStep::kDrop on removes the retired CA. `lists_path` is the file of
+// revocation lists, which is skipped if it doesn't exist. The files are written in an order in which each
+// list's CA is always trusted.
 Result<> follow_authority_change(const std::string& authorities_path, const std::string& lists_path,
                                  const contract::AuthorityChange& change);
 // The same for a client, whose ca.crl is beside its ca.crt. Does nothing if it trusts the cluster by another

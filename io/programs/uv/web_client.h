@@ -17,8 +17,8 @@ class WebClient {
   // `notify` is called on one of the threads when there is an answer.
   WebClient(std::function<void()> notify, size_t threads);
 
-  // Returns false if too many are waiting. Otherwise an answer follows, also for a failure. The time in the
-  // queue counts for the request's patience.
+  // Returns false if too many requests are waiting. Otherwise take_answer() later returns a result, even
+  // after a failure. Time in the queue counts toward the request's timeout.
   [[nodiscard]] bool submit(WebRequest&& request);
   [[nodiscard]] std::optional<WebAnswer> take_answer();
 

@@ -1,5 +1,8 @@
-// One cluster's archive at one target (README.md): lists, stores and loads its objects. A restored, recovered
-// or forked cluster has a new id, so it has an archive of its own.
+// One cluster's backup archive at one target, such as an S3 bucket (README.md): lists, stores and loads its
+// objects. A restored, recovered or forked cluster has a new id, so it has its own archive.
+//
+// A base is a snapshot of the state, stored as parts and a manifest. A segment has consecutive log entries. A
+// restore loads a base and replays the segments after it.
 #pragma once
 
 #include <cstdint>
@@ -20,10 +23,10 @@
 
 namespace patronus::archive {
 
-// The folder of a cluster's archive is <cluster id>/ and this.
+// A cluster's archive is in the folder "<cluster id>/archive".
 inline constexpr std::string_view kArchiveFolder = "archive";
 
-// An entry of the log, with the hash of the state after it if the writer knew that.
+// A position in the log, with the hash of the state after that entry if the writer knew it.
 struct Mark {
   Index index;
   Term term;
@@ -67,16 +70,16 @@ struct Manifest {
 // Errors are one line for the operator, and name the object.
 class Archive {
  public:
-  // To list and to remove needs no keys.
+  // Listing and removing objects needs no keys.
   Archive(backup::Objects& objects, const ClusterId& cluster, KeyRing keys = {});
 
   const ClusterId& cluster() const { return cluster_; }
   const KeyRing& keys() const { return keys_; }
-  // The name at the target of an object of the archive.
+  // Turns a path within the archive into the object's full name at the target.
   [[nodiscard]] std::string full_name(std::string_view path) const;
 
-  // All are in ascending order. Objects with other names are ignored. Of two bases of one state, the
-  // one with the first key's secret counts as the newer.
+  // These lists are in ascending order, and ignore objects with unexpected names. Of two bases with the same
+  // index, the base that is encrypted with the first key counts as newer.
   Result<std::vector<BaseName>> bases();
   // As of the last call of bases().
   const std::vector<Dispute>& disputes() const { return disputes_; }
@@ -84,7 +87,7 @@ class Archive {
   Result<std::vector<SegmentName>> segments(uint64_t folder);
   Result<backup::Listing> list(std::string_view folder);
 
-  // Encrypts it with the key that has this fingerprint, by default with the first.
+  // Encrypts and uploads an object. `secret` is the fingerprint of the key to use; empty means the first key.
   Result<> store(const std::string& path, std::string_view plain, std::string_view secret = {});
   Result<> load(const std::string& path, std::string& plain);
   Result<> remove(const std::string& path) { return objects_.remove(full_name(path)); }
@@ -96,7 +99,8 @@ class Archive {
   const std::string& last_secret() const { return last_secret_; }
   [[nodiscard]] bool has_key(const std::string& secret) const;
 
-  // Says which objects are loaded next, in this order; some may be skipped.
+  // Announces which objects will be loaded next, in order, so that they can be prefetched. The caller may
+  // skip some.
   void expect(std::vector<std::string> paths) const;
   std::function<void(std::vector<std::string> full_names)> on_expect;  // may be empty
 

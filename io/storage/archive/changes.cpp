@@ -30,7 +30,7 @@ std::string command_name(std::string_view typed) {
   return name;
 }
 
-// The first of the wanted namespaces that is a Redis database of the application.
+// The first of `namespaces` that is a Redis database of the application.
 std::optional<std::string> database_among(const std::vector<std::string>& namespaces,
                                           const std::string& application) {
   const auto found = std::ranges::find_if(namespaces, [&](const std::string& ns) {
@@ -41,7 +41,7 @@ std::optional<std::string> database_among(const std::vector<std::string>& namesp
 
 void describe_redis(const RedisOp& op, const std::vector<std::string>& namespaces, const NoteChange& note) {
   const Undo whole{"app", op.application};
-  // Its commands are in earlier entries.
+  // The commands of a staged request are in earlier entries.
   if (op.staged != 0)
     return note(redis_database(op.application, op.units.front().database), "large request", whole);
   for (const redis::Unit& unit : op.units) {
@@ -84,7 +84,7 @@ std::string batch_name(const BatchOp& batch) {
   return puts ? "put" : "";
 }
 
-// Empty for what the cluster does by itself, unless that takes keys away.
+// Empty for the cluster's internal writes, unless they can delete keys (lease expiry or a restore).
 std::string operation_name(const Command& command) {
   const WriteOp& op = command.op;
   if (!command.authority && !std::holds_alternative<LeaseOp>(op) && !std::holds_alternative<RestoreOp>(op))

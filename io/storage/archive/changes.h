@@ -46,8 +46,8 @@ inline constexpr const char* kGapOperation = "missing entries";
 
 Result<ChangePage> list_changes(Archive& archive, const ChangeQuery& query);
 
-// Divides the segment's bytes among the namespaces of a few entries, which are evenly spaced by bytes. Redis
-// commands count for the database of their first one.
+// Estimates how many of the segment's bytes belong to each namespace, from a few entries that are sampled at
+// equal byte distances. A Redis entry counts for the database of its first command.
 [[nodiscard]] std::map<std::string, uint64_t> sample_namespaces(const Segment& segment);
 
 }  // namespace patronus::archive

@@ -11,7 +11,7 @@
 
 namespace patronus::archive {
 
-// The end of the unbroken log after a base.
+// The end of the gapless log after a base snapshot. It is the latest point that can be restored.
 struct Head {
   Index base;  // 0 if there is none; then nothing can be restored
   Index index;
@@ -23,15 +23,15 @@ struct Head {
 struct Coverage {
   std::vector<BaseName> bases;
   Head head;                            // after the newest base
-  std::optional<SegmentName> tip;       // with the latest entry, even if a gap is before it
+  std::optional<SegmentName> tip;       // the segment with the latest entry, even after a gap
   Index by_others;                      // the latest entry in a segment of another node
-  std::vector<SegmentName> recent;      // the first ones after the base and the known head
-  std::optional<Index> disputed_after;  // of a dispute that nobody has resumed
-  bool lacks_parts = false;             // the newest base does; only if the caller has looked
+  std::vector<SegmentName> recent;      // the first segments after both the base and the known head
+  std::optional<Index> disputed_after;  // Dispute::after of a dispute that no operator has resolved
+  bool lacks_parts = false;             // the newest base is incomplete; set only if the caller has checked
 };
 
-// Lists the log from `known` on, if that is a head after the newest base and its segment is still there. So
-// it usually reads three lists.
+// Scans the archive's listings. If `known` is a head after the newest base and its segment still exists, the
+// scan starts there, and usually needs three list requests. `self` is this node's id.
 Result<Coverage> survey(Archive& archive, const Head& known = {}, const NodeId& self = {});
 
 }  // namespace patronus::archive

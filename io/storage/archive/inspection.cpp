@@ -9,7 +9,7 @@
 namespace patronus::archive {
 namespace {
 
-// Runs of consecutive entries. Its size depends on the gaps, and not on the number of segments.
+// A set of log indexes, stored as ranges. Its size depends on the number of gaps, not of segments.
 class EntryRuns {
  public:
   void add(Index first, Index last) {
@@ -21,7 +21,7 @@ class EntryRuns {
     }
     lasts_.emplace(first, last);
   }
-  // The last entry that follows this one without a gap.
+  // The last index that can be reached from `index` without a gap.
   Index reach_of(Index index) const {
     const auto next = lasts_.upper_bound(index.next());
     return next == lasts_.begin() ? index : std::max(index, std::prev(next)->second);
@@ -29,7 +29,7 @@ class EntryRuns {
   bool has_any_after(Index index) const { return !lasts_.empty() && lasts_.rbegin()->second > index; }
 
  private:
-  std::map<Index, Index> lasts_;  // by the first entry
+  std::map<Index, Index> lasts_;  // maps the first index of a range to its last index
 };
 
 }  // namespace
@@ -56,7 +56,7 @@ Result<Inspection> inspect(Archive& archive, size_t part_bytes) {
     const std::vector<SegmentName> segments = TRY(archive.segments(folder));
     for (const SegmentName& segment : segments) runs.add(segment.first, segment.last);
   }
-  // After the log, since retention removes a base before the segments that follow it.
+  // List the bases after the log, since retention removes a base before the segments that follow it.
   const std::vector<BaseName> bases = TRY(archive.bases());
   Inspection found;
   for (size_t i = 0; i < bases.size(); ++i) {

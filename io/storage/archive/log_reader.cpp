@@ -27,8 +27,8 @@ Result<> LogReader::list_next_folder(Index next) {
   return {};
 }
 
-// A directory that is listed while a node writes there may show an object without the one before it. And a
-// listed segment may be gone, since a merged one has replaced it.
+// If an entry seems to be missing, list again once. A listing during a write may show an object but not its
+// predecessor, and a listed segment may have been replaced by a merged segment.
 Result<std::optional<Segment>> LogReader::read(Index next) {
   Result<std::optional<Segment>> found = read_listed(next);
   if (!found.is(ErrorKind::kNotFound) || archive_.was_unreachable()) return found;

@@ -1,4 +1,5 @@
-// Reads the log of an archive in order. It passes over duplicates, and uses one if another is damaged.
+// Reads the log of an archive in order. It skips duplicate segments, but falls back to a duplicate if a
+// segment is damaged.
 #pragma once
 
 #include <cstdint>
@@ -17,9 +18,10 @@ class LogReader {
   // Earlier folders are not listed.
   LogReader(Archive& archive, uint64_t first_folder) : archive_(archive), first_folder_(first_folder) {}
 
-  // A segment that has this entry; nullopt at the end of the log. `next` must not go back.
+  // Returns a segment that contains the entry `next`; nullopt at the end of the log. `next` must never
+  // decrease between calls.
   Result<std::optional<Segment>> read(Index next);
-  // After an error because entries are missing: the first entry after them. Otherwise 0.
+  // If read() failed because of a gap: the first entry after the gap. Otherwise 0.
   Index resumes_at() const { return resumes_at_; }
 
  private:

@@ -13,10 +13,11 @@
 namespace patronus::archive {
 namespace {
 
-// A step works on so many folders, and lists some more: a merged segment is in the folder of its last entry.
+// A step merges kFoldersOfStep folders, and lists kFoldersOfMerged more, since a merged segment is stored in
+// the folder of its last entry.
 constexpr size_t kFoldersOfStep = 24;
 constexpr size_t kFoldersOfMerged = 8;
-// A segment of more than this part of MergeRules::bytes_max is not worth copying.
+// A segment larger than 1/16 of MergeRules::bytes_max is not worth merging.
 constexpr size_t kLargeSegmentShare = 16;
 
 using Names = std::vector<SegmentName>;
@@ -132,7 +133,7 @@ class MergeStep {
     return removed;
   }
 
-  // The merged segment is read again: its writer may have died before it could do that.
+  // Verify the merged segment before removing its originals: its writer may have died before reading it back.
   Result<> remove_originals(const SegmentName& merged, const Names& originals) {
     const Duration left =
         rules_.originals_kept - std::chrono::milliseconds(now_.lease_ms - *merged.merged_ms());
@@ -147,7 +148,8 @@ class MergeStep {
       note_pending(originals.front(), {});
       return remove(merged);
     }
-    // From the end, so that a search for the first segment of a time never finds the middle of the hour.
+    // Remove the newest first, so that a search for the first segment after some time never lands in the
+    // middle of the merged range.
     for (const SegmentName& segment : std::views::reverse(originals)) {
       const uint64_t last = segment.last.value - merged.first.value;
       const bool is_foreign = loaded.ok() && last < loaded->entries.size() &&
@@ -157,7 +159,7 @@ class MergeStep {
     return {};
   }
 
-  // How many of the first segments belong in one; at least 1.
+  // How many of the leading segments fit into one merged segment; at least 1.
   size_t group_size(std::span<const SegmentName> all) const {
     const SegmentName& first = all.front();
     Index reached = first.first;
@@ -176,8 +178,8 @@ class MergeStep {
     return std::max<size_t>(count, 1);
   }
 
-  // Merges the group up to a segment that is damaged or has another secret: whoever has the secret of a time
-  // must be able to restore it. Returns how many segments are dealt with.
+  // Merges the group up to the first segment that is damaged or uses another secret, since each period must
+  // stay restorable with the secret of that period. Returns how many segments the caller can skip.
   Result<size_t> merge_first(std::span<const SegmentName> group) {
     if (group.size() < 2) return size_t{1};
     std::vector<std::string> paths;

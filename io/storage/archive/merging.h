@@ -17,7 +17,8 @@ namespace patronus::archive {
 struct MergeRules {
   Duration span = std::chrono::hours(1);  // segments are merged when the first of them is this old
   Duration originals_kept = std::chrono::hours(1);
-  Duration settled = std::chrono::seconds(30);  // younger segments stay out: earlier ones may be unlisted
+  // Younger segments aren't merged: their predecessors may not be listed yet.
+  Duration settled = std::chrono::seconds(30);
   size_t bytes_max = limits::kArchiveSegmentBytes;
 };
 
@@ -30,11 +31,11 @@ struct Merge {
 
 struct Merged {
   std::optional<uint64_t> next_folder = {};  // where the pass continues; nullopt at its end
-  // The next pass begins at the lowest of these, after the shortest of these times.
+  // The next pass begins at the lowest `pending_folder` of all steps, after the shortest `wait`.
   std::optional<uint64_t> pending_folder = {};
   Duration wait{};
   bool has_removed = false;
-  std::string refusal = {};  // why the target permits no removal. Nothing is merged then
+  std::string refusal = {};  // the target's error if it denies removals; nothing is merged then
 };
 
 Result<Merged> merge(Archive& archive, const Merge& step);

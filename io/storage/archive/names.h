@@ -62,7 +62,8 @@ struct SegmentName {
 // The `writer` of a segment that is merged at this lease time.
 [[nodiscard]] NodeId merger_at(int64_t lease_ms);
 
-// Entries of which the archive may have two versions, since a copy of the cluster has written there too.
+// A range of entries of which the archive may have two versions, because a copy of the cluster has also
+// written to it.
 struct Dispute {
   Index after;
   std::optional<Index> through;  // nullopt until an operator has resumed the archive

@@ -24,7 +24,7 @@ class ReadAhead final : public backup::Objects {
   ReadAhead(const ReadAhead&) = delete;
   ReadAhead& operator=(const ReadAhead&) = delete;
 
-  // These are read next, in this order. Those that were expected before are forgotten.
+  // Starts to prefetch these objects, in order. Replaces the previous list.
   void expect(std::vector<std::string> names);
 
   Result<std::optional<std::string>> read(const std::string& name, size_t bytes_max) override;

@@ -24,13 +24,14 @@ bool has_memory_for(const BaseName& base, const ReplayHooks& hooks) {
   return !hooks.has_memory || hooks.has_memory(base.bytes * limits::kArchiveMemoryFactor);
 }
 
-// Follows the log from a base on. Without a state it checks only the chain of the segments.
+// Replays the log after a base. If it builds no state, it only checks that the segments form an unbroken
+// chain.
 class Follower {
  public:
   Follower(Archive& archive, const ReplayHooks& hooks) : archive_(archive), hooks_(hooks) {}
 
-  // Reads all parts of the base. If the log was followed up to it, the two must agree. Otherwise it begins
-  // there, with a state if `builds_state`.
+  // Reads all parts of the base. If the replay has reached the base's index, both must agree. Otherwise the
+  // replay restarts at the base, and loads its state if `builds_state`.
   Result<> take_base(const BaseName& base, bool builds_state) {
     const Manifest manifest = TRY(archive_.load(base));
     const bool continues = at_.index == base.index;
@@ -195,7 +196,8 @@ Result<Snapshot> write_snapshot(const Store& store, const std::function<Result<>
   return encoder.snapshot();
 }
 
-// Begins at the newest usable base. Returns its position.
+// Starts the follower at the newest usable base, and returns its index in `bases`. `passed_over` gets the
+// error of the first base that was skipped.
 Result<size_t> take_newest_base(Archive& archive, const std::vector<BaseName>& bases,
                                 const ReplayHooks& hooks, Follower& follower, std::string& passed_over) {
   for (size_t i = bases.size(); i-- > 0;) {
@@ -315,7 +317,7 @@ Verification verify(Archive& archive, size_t bases_max, const ReplayHooks& hooks
       follower.forget();
       continue;
     }
-    // A base that was made because of this gap has mended what can be mended.
+    // A gap is no failure if the next base declares it.
     if (next == nullptr || !next->follows_gap || archive.was_unreachable())
       return {.was_unreachable = archive.was_unreachable(),
               .needs_base = next == nullptr && !archive.was_unreachable(),

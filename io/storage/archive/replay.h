@@ -16,20 +16,20 @@ class Store;
 
 namespace patronus::archive {
 
-// Without either, it is the end of the archive.
+// The point to restore: a time or a revision. If neither is set, it is the end of the archive.
 struct Point {
   std::optional<int64_t> at_ms = {};  // by the cluster's clock (time_search.h)
   std::optional<Index> revision = {};
-  bool stops_at_damage = false;  // gives whatever state it can reach, and warns
+  bool stops_at_damage = false;  // on damage, warn and return the state reached so far
 };
 
-// All may be empty.
+// Callbacks for a replay. Each may be empty.
 struct ReplayHooks {
-  // It is called often, with a line for the operator.
+  // Gets frequent progress messages for the operator.
   std::function<void(const std::string&)> progress = {};
-  // Gets a line about something that was passed over.
+  // Gets a warning about damage that the replay has worked around.
   std::function<void(const std::string&)> warn = {};
-  // Whether so much memory is free.
+  // True if the replay may use `bytes` of memory.
   std::function<bool(uint64_t bytes)> has_memory = {};
   // Gets the state of a base before the first entry is applied.
   std::function<void(Store&)> prepare = {};
@@ -50,9 +50,9 @@ struct Replayed {
 // Reads all rows of the base, without building a state.
 Result<> read_base(Archive& archive, const BaseName& base, const ReplayHooks& hooks);
 
-// Passes the state to `write`, if that is set, in pieces of an ordinary snapshot. It never gives an earlier
-// state than the one that was asked for: after damage, the error names the object and the last time that can
-// be restored.
+// Builds the state at `point`. If `write` is set, it gets the state in chunks, in the ordinary snapshot
+// format. Unless `point.stops_at_damage` is set, damage is an error that names the object and the last
+// restorable time.
 Result<Replayed> replay(Archive& archive, const Point& point, const ReplayHooks& hooks,
                         const std::function<Result<>(std::string_view)>& write);
 
@@ -60,7 +60,7 @@ struct Verification {
   bool ok = false;
   bool was_unreachable = false;  // the target has failed, so nothing is known
   bool needs_base = false;       // the newest base, or the log after it, is damaged
-  Index revision = {};           // up to which it was read
+  Index revision = {};           // the last revision that was read
   uint64_t objects = 0;
   std::string detail;       // what was compared, or what is wrong
   bool is_corrupt = false;  // an object is there, and has the wrong content

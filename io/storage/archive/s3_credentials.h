@@ -16,7 +16,7 @@ namespace patronus::backup {
 struct S3Credentials {
   std::string key;
   std::string secret;
-  std::string token;  // of temporary ones
+  std::string token;  // the session token of temporary credentials
 
   void sign(ObjectRequest& request, const std::string& region, const std::string& service) const;
 };
@@ -31,7 +31,7 @@ struct TokenService {
 
 // The keys of step 1. They may be incomplete.
 [[nodiscard]] S3Credentials s3_keys_in_environment();
-// Keys that are given in `access` come before all steps. The error is one line that says where it has looked.
+// Keys in `access` take precedence over all steps. The error is one line that says which sources were tried.
 Result<S3Credentials> find_s3_credentials(const Target& target, const Access& access);
 
 }  // namespace patronus::backup

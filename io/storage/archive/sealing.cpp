@@ -88,7 +88,7 @@ std::optional<std::string> decrypt(std::string_view key, std::string_view nonce,
 }
 
 bool decompress(std::string_view frame, std::string& plain) {
-  // The two values for errors are larger than any limit.
+  // Zstandard's error values are larger than any limit, so this check covers them.
   const uint64_t size = ZSTD_getFrameContentSize(frame.data(), frame.size());
   if (size > limits::kArchivePlainBytesMax) return false;
   plain.resize(size);

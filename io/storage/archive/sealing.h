@@ -27,14 +27,14 @@ using KeyRing = std::vector<Key>;
 
 [[nodiscard]] Key key_of(auth::Crypto& secret);
 
-// `plain` has at most limits::kArchivePlainBytesMax bytes.
+// `name` is the object's full name (its "place"). `plain` has at most limits::kArchivePlainBytesMax bytes.
 [[nodiscard]] std::string seal(const Key& key, std::string_view name, std::string_view plain);
 
-// The fingerprint in the head, which only unseal() checks.
+// The secret's fingerprint from the object's head. It is unverified until unseal() has succeeded.
 [[nodiscard]] std::string secret_of(std::string_view sealed);
 
-// The input may be anything. An error's message is the rest of a sentence about the object, such as "is
-// damaged". Otherwise `plain` has the content.
+// Decrypts `sealed`, which may be untrusted input, into `plain`. An error's message continues a sentence
+// about the object, such as "is corrupt".
 Result<> unseal(const KeyRing& keys, std::string_view name, std::string_view sealed, std::string& plain);
 
 }  // namespace patronus::archive

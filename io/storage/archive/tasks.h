@@ -1,5 +1,6 @@
-// What a node has done at a target. The event loop decides on a task, and another thread runs it; the
-// simulator runs it against a target in memory.
+// The tasks that a node runs on a backup target. The event loop chooses a task, and another thread runs it;
+// the simulator runs it against a target in memory. A Job is a task with its target and keys. A base is a
+// snapshot from which the log is replayed.
 #pragma once
 
 #include <cstdint>
@@ -22,8 +23,8 @@ namespace patronus::archive {
 
 struct Scan {
   Head known;
-  // The target must have this node's copies of the database. A path that another container names may lead to
-  // another disk here.
+  // If set, the scan fails unless the target has this node's database backups. That detects a path that leads
+  // to different disks in two containers.
   bool needs_copies = false;
   std::optional<size_t> part_bytes = {};  // if it is set, the parts of the newest base are counted
 };
@@ -73,21 +74,22 @@ struct Job {
 };
 
 struct Probed {
-  std::string refusal;  // as in Pruned
+  std::string refusal;  // the target's error if it denies removals; otherwise empty
 };
-// The job goes on.
+// An interim result: the job is still running.
 struct Progress {
   std::string text;
 };
 
-// What a job has asked of the target. Removals are left out: providers don't charge for them.
+// The requests that a job has sent to the target. Removals aren't counted, since providers don't charge for
+// them.
 struct Traffic {
   uint64_t writes = 0;
   uint64_t lists = 0;
   uint64_t reads = 0;
   uint64_t written_bytes = 0;
   std::optional<bool> keeps_versions = {};  // known after a write
-  // Of appended entries, before compression. It is an estimate from a sample.
+  // The size of the appended entries before compression, estimated from a sample.
   std::map<std::string, uint64_t> bytes_by_namespace = {};
 };
 
@@ -107,11 +109,12 @@ class Machine {
 
   // A copy of the state in the last checkpoint.
   virtual Result<BaseSource> copy_state() = 0;
-  // Writes the next bytes of a snapshot, and then makes it one of those that the node keeps.
+  // write_snapshot() appends bytes to a new snapshot. keep_snapshot() then adds it to the node's stored
+  // snapshots.
   virtual Result<> write_snapshot(std::string_view bytes) = 0;
   virtual Result<> keep_snapshot(const Snapshot& snapshot) = 0;
   [[nodiscard]] virtual ReplayHooks replay_hooks() = 0;
-  // As Archive::expect().
+  // Announces the objects that will be read next, so that they can be prefetched.
   virtual void expect(std::vector<std::string>) {}  // NOLINT(performance-unnecessary-value-param)
 };
 

@@ -10,16 +10,16 @@
 namespace patronus::archive {
 namespace {
 
-// Wall time and lease time drift apart between two entries.
+// How far wall time and lease time may drift apart between two entries, and between two bases.
 constexpr int64_t kDriftMs = 1'000;
 constexpr int64_t kDriftBetweenBasesMs = 30'000;
 
-// When `later` has happened, if the clock was right at `earlier`.
+// The wall time that `later` should have if the clock was right at `earlier`.
 int64_t expected_wall_ms(const Stamp& earlier, const Stamp& later) {
   return earlier.wall_ms + (later.lease_ms - earlier.lease_ms);
 }
 
-// Gets the stamps in the order of the log.
+// Finds the entry for one time. add() must get the entries' stamps in log order.
 class TimeSearch {
  public:
   TimeSearch(const BaseName& start, int64_t at_ms)
@@ -38,7 +38,7 @@ class TimeSearch {
   }
   // A segment's name has no lease time.
   void add(const SegmentName& name) { add(name.last, {stamp_.lease_ms, name.wall_ms}); }
-  // The clock has jumped over the time, so the next entries may set it back.
+  // True if the clock has only jumped over the time so far, so later entries may set it back.
   bool is_in_doubt() const { return passes_.empty() && !jumps_.empty(); }
 
   Result<Index> result() const {
@@ -69,7 +69,7 @@ class TimeSearch {
   int64_t at_ms_;
   Index index_;
   Stamp stamp_;
-  std::vector<Span> passes_;  // the clock has run through the time
+  std::vector<Span> passes_;  // spans in which the clock passed the time normally
   std::vector<Span> jumps_;
   std::vector<Span> corrections_;
 };

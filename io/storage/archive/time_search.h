@@ -18,9 +18,9 @@
 
 namespace patronus::archive {
 
-// The last entry up to this time that is known; where the log is damaged, later ones may belong to the time
-// too. 0 if the archive begins later. The error is kInvalid if a wrong clock leaves the entry open. It lists
-// the log from that time on, but usually reads only two segments.
+// Returns the index of the last known entry at or before `at_ms`, or 0 if the archive begins later. If the
+// log is damaged, the true entry may be later. Fails with kInvalid if a wrong clock makes the time ambiguous.
+// It lists the log from that time on, but usually reads only two segments.
 Result<Index> entry_at(Archive& archive, const std::vector<BaseName>& bases, int64_t at_ms);
 
 }  // namespace patronus::archive

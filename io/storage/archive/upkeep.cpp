@@ -13,7 +13,7 @@
 namespace patronus::archive {
 namespace {
 
-// The head of a snapshot is shorter.
+// Enough to contain the header of any snapshot.
 constexpr size_t kSnapshotStartBytes = 128 * limits::kKiB;
 
 Result<CheckpointEnd> end_of(const BaseSource& source) {
@@ -52,7 +52,7 @@ Result<> add_old_segments(Archive& archive, const BaseName& kept, std::vector<st
   return {};
 }
 
-// A base under a retired secret can only be counted.
+// If the base's secret is retired, its parts can't be decrypted, so they are only counted.
 Result<bool> is_intact(Archive& archive, const BaseName& base, size_t part_bytes) {
   if (!archive.has_key(base.secret)) return has_all_parts(archive, base, part_bytes);
   const auto read_all = [&]() -> Result<> {

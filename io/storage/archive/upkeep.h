@@ -25,8 +25,8 @@ Result<BaseName> store_base(Archive& archive, const BaseSource& source, bool fol
 
 struct Pruned {
   bool has_removed = false;
-  bool has_more = false;     // is left to remove
-  std::string refusal = {};  // why the target permits no removal; empty if it does
+  bool has_more = false;     // more objects remain to be removed
+  std::string refusal = {};  // the target's error if it denies removals; otherwise empty
 };
 
 // Keeps the newest intact base that is older than `retention` at the time `now`, and everything after it. Its

@@ -10,7 +10,7 @@ constexpr uint32_t kFormat = 1;
 constexpr uint32_t kFormatWithVersion = 3;  // 2 was the first release's
 constexpr uint32_t kFormatWithRuns = 4;
 
-// The bytes before the checksum; none if that is wrong.
+// The bytes before the checksum; empty if the checksum is wrong.
 std::string_view checked_description(std::string_view bytes) {
   if (bytes.size() < 4) return {};
   const std::string_view content = bytes.substr(0, bytes.size() - 4);

@@ -23,10 +23,10 @@ class CheckpointDraft {
   // How far the rows are written.
   struct Progress {
     std::vector<SortedRun> runs;      // the oldest first
-    std::optional<RunWriter> writer;  // of the last one
+    std::optional<RunWriter> writer;  // the writer of the last run
     std::string last_key;
     std::optional<LiveBytes> live;  // of the store with these runs
-    size_t rows = 0;                // in the last step
+    size_t rows = 0;                // rows written in the last step
   };
 
   // A later row replaces an earlier one with the same key.
@@ -37,7 +37,7 @@ class CheckpointDraft {
   // Writes the next rows: all, if waiting_bytes() is at most kRunStepBytes. New runs take their ids from
   // `next_id`. `live` is that of the published runs. Nothing changes here until confirm().
   [[nodiscard]] Progress write_step(RunBlocks& blocks, const LiveBytes& live, uint64_t& next_id) const;
-  // The transaction of that step is committed.
+  // Call it once the transaction of write_step() is committed. Drops the written rows from the buffer.
   void confirm(Progress&& progress);
 
  private:

@@ -54,7 +54,8 @@ std::optional<size_t> RunSet::first_to_fold(bool is_short_of_room) const {
   if (later > needed + waste + limits::kRunWasteBytesMin) return 0;
   if (runs.size() <= (is_short_of_room ? limits::kRunsUnfoldedShortMax : limits::kRunsUnfoldedMax))
     return std::nullopt;
-  // Each run that stays is larger than all later ones together, so few stay, and large ones are rarely moved.
+  // Leave a run unmerged only if it is larger than all later runs together. So few runs remain, and large
+  // runs are rarely rewritten.
   for (size_t first = 0; first < runs.size(); ++first) {
     later -= runs[first].bytes();
     if (runs[first].bytes() <= later) return first;

@@ -1,5 +1,5 @@
-// Folding: merging runs of the checkpoint store into one, so that replaced rows free their space and a reader
-// has few runs to merge.
+// Compaction of the checkpoint store, here called folding: merges sorted runs (checkpoint_runs.h) into one,
+// so that replaced rows free their space and a reader has few runs to merge.
 #pragma once
 
 #include <cstddef>
@@ -49,8 +49,8 @@ class Fold {
   // Folds the runs from `first` on into a run with this id.
   Fold(RunBlocks& blocks, const std::vector<SortedRun>& runs, size_t first, uint64_t id);
 
-  // Call it once in a transaction, with the runs of the store; later ones may have been added. If the
-  // transaction fails, only a copy from before it can go on.
+  // Moves the next rows. Call it once per transaction, with the store's runs, to which newer runs may have
+  // been added. If the transaction fails, continue with a copy of this object from before the call.
   void step(RunBlocks& blocks, std::vector<SortedRun>& runs);
   bool is_done() const { return merge_.is_done(); }
 

@@ -15,7 +15,7 @@ namespace {
 
 constexpr const char* kRunsName = "runs";
 constexpr size_t kBlockSumBytes = 4;
-// Of the stream. With the checksum and LMDB's header of 16 bytes, a block fills whole pages.
+// The payload of a block. With the checksum and LMDB's 16-byte header, a block fills whole pages.
 constexpr size_t kRunBlockBytes = 64 * limits::kKiB - 16 - kBlockSumBytes;
 constexpr size_t kRunRowHeadBytes = 6;
 constexpr size_t kRunIdBytes = 8;
@@ -204,7 +204,7 @@ void RunMerge::enter(RunBlocks& blocks, size_t number) {
     const int order = inputs_[first].key.compare(inputs_[other].key);
     return order != 0 ? order > 0 : (first < other) != MUTANT(kOldestRunWins);
   };
-  // A large run mostly has the next key too.
+  // Fast path: the run that had the last key usually has the next key too.
   const bool is_next = order_.empty() || comes_later(order_.back(), number);
   order_.insert(
       is_next ? order_.end() : std::lower_bound(order_.begin(), order_.end() - 1, number, comes_later),

@@ -30,7 +30,7 @@ inline constexpr int kLaterDescription = MDB_KEYEXIST - 3;
 
 struct SortedRun {
   uint64_t id = 0;
-  uint64_t begin = 0;  // in the stream; what comes before has been folded
+  uint64_t begin = 0;  // byte offset in the stream; earlier rows were merged into another run
   uint64_t end = 0;
 
   uint64_t bytes() const { return end - begin; }
@@ -46,7 +46,8 @@ class RunBlocks {
   int error() const { return error_; }
   void note(int code) { error_ = error_ != 0 ? error_ : code; }
 
-  // Valid until the transaction ends or the block is erased. `checks`: compare its checksum.
+  // Returns a block's payload, valid until the transaction ends or the block is erased. `checks` verifies its
+  // checksum.
   std::string_view get(const SortedRun& run, uint64_t number, bool checks);
   void put(uint64_t run, uint64_t number, std::string_view bytes);
   // Erases the blocks of `run` that `rest`, a later part of it, doesn't need.
@@ -115,10 +116,10 @@ class RunMerge {
   struct Input {
     SortedRun run;
     std::string key;
-    uint32_t value_code = 0;  // as in the stream
+    uint32_t value_code = 0;  // the value's length plus one, or 0 for a deleted row
     uint64_t row_bytes = 0;
     std::optional<uint64_t> checked;  // the number of the last block that was read
-    std::string_view block;           // its bytes, unless they are forgotten
+    std::string_view block;           // that block's bytes; empty after forget_blocks()
   };
 
   std::string_view read(RunBlocks& blocks, Input& input, uint64_t at, size_t size);
@@ -126,8 +127,9 @@ class RunMerge {
   void enter(RunBlocks& blocks, size_t number);
 
   std::vector<Input> inputs_;
-  std::vector<size_t> order_;  // of the inputs that have rows; the last has the lowest key in the newest run
-  std::string joined_;         // bytes that lie in several blocks
+  // The inputs that have rows left, sorted so that the last has the lowest key and the newest run.
+  std::vector<size_t> order_;
+  std::string joined_;  // bytes that lie in several blocks
   std::string passed_;
 };
 

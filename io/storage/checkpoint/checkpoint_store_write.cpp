@@ -49,7 +49,8 @@ int CheckpointStore::find_unpublished(MDB_txn* transaction, RunBlocks& blocks, s
   return 0;
 }
 
-// If it fails in begin(), the next step of the checkpoint goes on with it.
+// Erases the runs that an abandoned checkpoint has left. If this fails in begin(), the checkpoint's next step
+// retries it.
 Result<> CheckpointStore::erase_unpublished() {
   std::vector<uint64_t> ids;
   const auto find = [&](MDB_txn* transaction, RunBlocks& blocks) {

@@ -9,11 +9,11 @@
 
 namespace patronus {
 
-// Rewrites the data directory as that of the first node of the new cluster. Keys, users and tables stay.
-// Whatever depends on the cluster secret goes: sessions, signing keys, API tokens, and the authority for
-// nodes. The new cluster doesn't know the id of the original, so neither accepts the other's nodes. If this
-// is interrupted, the node doesn't start, and the directory must be copied again. The error is one line for
-// the operator.
+// Rewrites the data directory for the first node of a new cluster. Keys, users and tables are kept.
+// Everything that depends on the cluster secret is deleted: sessions, signing keys, API tokens, and the node
+// CA. The new cluster doesn't know the original's id, so neither accepts the other's nodes. If this is
+// interrupted, the node doesn't start, and the directory must be copied again. The error is one line for the
+// operator.
 Result<SnapshotSummary> fork_directory(RestoreOptions options);
 
 // Empties another copy, and lets its node join only the cluster with this id.

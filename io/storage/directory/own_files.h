@@ -23,7 +23,7 @@ class OwnFiles {
   // The segments before this one are about to be removed.
   void cut(uint64_t first_kept) { first_segment_ = std::max(first_segment_, first_kept); }
   void wrote(uint64_t segment) { last_segment_ = segment; }
-  // Empty if the log and the checkpoint store are there.
+  // Reports a missing file. The result is empty if all log segments and the checkpoint store exist.
   [[nodiscard]] FilesLost look() const;
 
  private:
@@ -35,11 +35,12 @@ class OwnFiles {
   uint64_t last_segment_;
 };
 
-// The node's promises, and its entries after those of the state.
+// Encodes the node's Raft hard state and its entries after `applied` as a new write-ahead log.
 [[nodiscard]] std::vector<wal::Write> log_in_memory(const Raft& raft, Index applied, size_t segment_bytes);
 
-// Writes the files from which the node starts again as itself, into a directory without a log and a
-// checkpoint store. The state must have no long write. It can be repeated after an error.
+// Writes the files from which the node can restart with its identity and data, into a directory without a log
+// or checkpoint store. No long write (a write that spans several entries) may be in progress. It can be
+// retried after an error.
 Result<> save_from_memory(const std::string& directory, const Raft& raft, const Store& store);
 
 }  // namespace patronus

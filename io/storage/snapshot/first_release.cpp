@@ -13,7 +13,7 @@
 namespace patronus::first_release {
 namespace {
 
-// Its kinds that have another meaning since.
+// Row kinds of the first release whose numbers have another meaning in later releases.
 constexpr RowKind kItsRestore{14};
 constexpr RowKind kItsStagedPiece{15};
 constexpr RowKind kItsTableSchema{16};
@@ -22,7 +22,7 @@ using Converted = std::optional<std::string>;
 
 RowKind kind_of(std::string_view key) { return key.empty() ? RowKind{} : static_cast<RowKind>(key.front()); }
 
-// The result began with a version byte.
+// In the first release, the result began with a version byte.
 Converted stored_response(std::string_view value) {
   constexpr char kResultVersion = 2;
   Reader in(value);
@@ -38,7 +38,7 @@ Converted stored_response(std::string_view value) {
   return bytes;
 }
 
-// Numbers had eight bytes each, and the end was a wall time.
+// In the first release, each number had eight bytes, and the expiry was a wall time.
 Converted login_session(std::string_view value, const Stamp& now) {
   Reader in(value);
   InputArchive ar(in);
@@ -56,7 +56,8 @@ Converted login_session(std::string_view value, const Stamp& now) {
   return serialized(session);
 }
 
-// Leader and cause were a record with a length of its own. A node's id can't be read as one.
+// In the first release, leader and cause were a nested record with its own length. A later row, which has a
+// plain node id there, never parses as such a record.
 Converted leader_change(std::string_view value) {
   Reader in(value);
   std::string bytes;
@@ -72,7 +73,7 @@ Converted leader_change(std::string_view value) {
   return in.done() && within.done() ? Converted(bytes) : std::nullopt;
 }
 
-// It had no role, which follows from the action.
+// The first release stored no role, so derive it from the action.
 Converted audit_record(std::string_view value) {
   Reader in(value);
   (void)in.i64();

@@ -18,8 +18,8 @@ using Rows = std::vector<std::pair<std::string, std::string>>;  // in ascending 
 // of its databases with a site, a policy or an audit record.
 [[nodiscard]] bool wrote(std::string_view key, std::string_view value);
 
-// Converts them in place, if that release wrote them. `now` is the time of the state. A restore that was
-// under way, and the report of the last one, are dropped.
+// Converts the rows in place if the first release wrote them. `now` is the time of the state. An unfinished
+// restore and the report of the last restore are dropped.
 Result<> convert(Rows& rows, const Stamp& now);
 
 }  // namespace patronus::first_release

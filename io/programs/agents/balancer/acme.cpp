@@ -16,12 +16,12 @@
 namespace patronus::ctl::balancer {
 namespace {
 
-// The account may be new, and every load balancer needs its thumbprint before the authority asks.
+// The account may be new. Wait until every load balancer has its thumbprint before the CA sends a challenge.
 constexpr std::chrono::seconds kThumbprintSpread{3};
 constexpr std::chrono::minutes kLegoTimeout{5};
 // Some providers take many minutes to publish a record.
 constexpr std::chrono::minutes kLegoDnsTimeout{60};
-constexpr std::chrono::seconds kLockAgainAfter{2};  // a refusal, or an order that has ended
+constexpr std::chrono::seconds kLockAgainAfter{2};  // after the lock was refused, or an order has ended
 
 std::string error_for_nodes(const std::string& text) {
   return tls::printable(text).substr(0, limits::kAcmeErrorBytesMax);
@@ -33,29 +33,30 @@ void AcmeOrder::advance(const Enrolment& self, const Nodes& nodes, bool is_due) 
   if (!task_ && !is_due) return;
   if (!task_ && find_program("lego").empty())
     throw Stop{kError, "lego is required to obtain ACME certificates; run apt-get install lego"};
-  if (!result_ && Clock::now() >= next_lock_at_ && !lock(self, nodes)) return forget();
+  if (!result_ && Clock::now() >= next_lock_at_ && !lock(self, nodes)) return reset_order();
   if (!task_) return;
   try {
     if (!result_ && !prepared_.valid()) prepare();
     if (!result_ && !lego_ && Clock::now() >= begun_at_ + kThumbprintSpread &&
         prepared_.wait_for(Duration{}) == std::future_status::ready)
       start_lego();
-    if (!result_ && lego_) look_at_lego();
+    if (!result_ && lego_) poll_lego();
   } catch (const Stop& stop) {
     lego_.reset();
     result_ = contract::AcmeResult{.order = task_->order, .error = error_for_nodes(stop.message)};
     print_warning("ACME order failed: " + result_->error);
   }
-  if (result_) hand_in(self, nodes);
+  if (result_) submit_result(self, nodes);
 }
 
-// Takes or extends the lock. Returns false if the cluster refuses. While it can't answer, an order goes on.
+// Takes or extends the lock. Returns false if the cluster refuses it. If the cluster is unreachable, the
+// order continues.
 bool AcmeOrder::lock(const Enrolment& self, const Nodes& nodes) {
   const Answer<contract::AcmeTask> answer(nodes.ask(signed_by(self, to(contract::kLockAcme))));
   next_lock_at_ = Clock::now() + kLockAgainAfter;
   if (answer.status != 200) return answer.status != 409;
   if (!task_ || task_->order != answer->order) {
-    forget();
+    reset_order();
     task_ = *answer;
     begun_at_ = Clock::now();
   }
@@ -76,7 +77,7 @@ void AcmeOrder::start_lego() {
   lego_.emplace(or_stop(Child::start(run_.command, {.variables = run_.variables})));
 }
 
-void AcmeOrder::look_at_lego() {
+void AcmeOrder::poll_lego() {
   if (!task_ || !lego_) return;
   const std::optional<int> code = lego_->poll();
   if (!code && Clock::now() < begun_at_ + (task_->dns_provider.empty() ? kLegoTimeout : kLegoDnsTimeout))
@@ -97,15 +98,15 @@ void AcmeOrder::look_at_lego() {
   start_lego();
 }
 
-// Authorities limit the number of certificates, so a result is kept until the cluster can take it.
-void AcmeOrder::hand_in(const Enrolment& self, const Nodes& nodes) {
+// CAs rate-limit certificates, so keep the result and retry until the cluster has stored it.
+void AcmeOrder::submit_result(const Enrolment& self, const Nodes& nodes) {
   if (!result_) return;
   const HttpReply reply = nodes.ask(signed_by(self, to(contract::kFinishAcme).with(*result_)));
-  if (reply.status != 0 && reply.status != 429 && reply.status < 500) forget();
+  if (reply.status != 0 && reply.status != 429 && reply.status < 500) reset_order();
   if (!is_success(reply)) throw Stop{kError, "failed to store the ACME result: " + failure_of(reply)};
 }
 
-void AcmeOrder::forget() {
+void AcmeOrder::reset_order() {
   lego_.reset();
   prepared_ = {};
   first_failure_.clear();

@@ -1,5 +1,6 @@
-// Obtains the shared certificate with lego, while this load balancer has the cluster's lock. The nodes decide
-// when, also after a failure. If some names fail, it orders a certificate for the others.
+// Obtains the load balancers' shared certificate with the ACME client lego, while this load balancer holds
+// the cluster's lock. The nodes decide when to order and when to retry. If some names fail, it orders a
+// certificate for the remaining names.
 #pragma once
 
 #include <chrono>
@@ -18,7 +19,8 @@ namespace patronus::ctl::balancer {
 
 class AcmeOrder {
  public:
-  // Does the next step, and doesn't wait for lego. Throws Stop; the next call goes on.
+  // Does the next step without waiting for lego. `is_due` says that the cluster needs a certificate. Throws
+  // Stop on an error; the next call continues.
   void advance(const Enrolment& self, const Nodes& nodes, bool is_due);
 
  private:
@@ -26,16 +28,16 @@ class AcmeOrder {
   bool lock(const Enrolment& self, const Nodes& nodes);
   void prepare();
   void start_lego();
-  void look_at_lego();
-  void hand_in(const Enrolment& self, const Nodes& nodes);
-  void forget();
+  void poll_lego();
+  void submit_result(const Enrolment& self, const Nodes& nodes);
+  void reset_order();
 
   std::optional<contract::AcmeTask> task_;
   Clock::time_point begun_at_;
   Clock::time_point next_lock_at_;
   std::optional<Scratch> scratch_;
   std::shared_future<Result<Lego>> prepared_;  // on a thread, so that the agent goes on reporting
-  std::string first_failure_;                  // why names are left out
+  std::string first_failure_;                  // the error that caused names to be left out
   LegoRun run_;
   std::optional<Child> lego_;
   std::optional<contract::AcmeResult> result_;

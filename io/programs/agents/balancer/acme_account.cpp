@@ -64,7 +64,7 @@ std::string flattened_jws(std::string_view input, std::string_view signature) {
   return text;
 }
 
-// Section 7.3.4.
+// The external account binding of RFC 8555, section 7.3.4.
 std::string account_binding(const contract::AcmeTask& task, const std::string& url, const std::string& jwk) {
   std::string header;
   json::Writer(header)

@@ -35,9 +35,11 @@ using AgentClock = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kAgentTurn{500};
 constexpr std::chrono::seconds kAgentAskTimeout{5};
-// Without a change in the cluster, the files are compared this often: the machine may have changed.
+// The local files are checked this often even if the cluster's configuration is unchanged, since the machine
+// may have changed.
 constexpr std::chrono::seconds kFollowAgainAfter{5};
-// An authority near its end gives certificates that are due at once.
+// The minimum time between renewals of this machine's certificate: a CA that expires soon issues certificates
+// that are due again at once.
 constexpr std::chrono::hours kOwnAgainAfter{24};
 
 // Adds the message of a failure to the problems, so that the other steps are still done.
@@ -49,14 +51,15 @@ void attempt_step(std::vector<std::string>& problems, const std::function<void()
   }
 }
 
-// Without what comes from one node's memory.
+// The configuration without the fields that are specific to the responding node.
 Wanted lasting_configuration(Wanted cluster) {
   cluster.probe_targets.reset();
   cluster.yields = false;
   return cluster;
 }
 
-// A node may miss the reports of some load balancers, so all must agree.
+// True if this load balancer must release the virtual IP address. All nodes must agree, since one node may
+// miss the reports of some load balancers.
 bool must_yield(const std::vector<Wanted>& answers) {
   return !answers.empty() && std::ranges::all_of(answers, &Wanted::yields);
 }
@@ -107,7 +110,7 @@ class Agent {
 
   bool holds_address() const { return interface_with(interfaces_here(), known_.virtual_address) != nullptr; }
 
-  // By the node that hears the most load balancers.
+  // Takes the probe targets from the node that hears from the most load balancers.
   void assign_probes(const std::vector<Wanted>& answers) {
     PeerProbes::Task task{known_.cluster_id};
     for (const Wanted& answer : answers) {
@@ -166,17 +169,17 @@ class Agent {
     own_ports_.observe(self_, known_, *haproxy);
     own_ports_.fill(report.probes.emplace());
     probes_.fill(*report.probes);
-    // A worker keeps its certificates.
-    if (const std::string key = haproxy->worker + " " + known_.host; !shown_ || key != shown_for_) {
-      shown_ = certificate_shown(https_listener(read_text(kHaproxyDefaults).value_or("")), known_.host);
-      shown_for_ = key;
+    // An HAProxy worker never changes its certificates, so fetch the served certificate once per worker.
+    if (const std::string key = haproxy->worker + " " + known_.host; !served_ || key != served_for_) {
+      served_ = certificate_shown(https_listener(read_text(kHaproxyDefaults).value_or("")), known_.host);
+      served_for_ = key;
     }
-    if (shown_) {
-      report.certificate = contract::CertificateView{shown_->fingerprint,
-                                                     shown_->issuer,
-                                                     shown_->names,
-                                                     {shown_->not_before * 1000},
-                                                     {shown_->not_after * 1000}};
+    if (served_) {
+      report.certificate = contract::CertificateView{served_->fingerprint,
+                                                     served_->issuer,
+                                                     served_->names,
+                                                     {served_->not_before * 1000},
+                                                     {served_->not_after * 1000}};
     }
     return report;
   }
@@ -203,8 +206,8 @@ class Agent {
   std::vector<std::string> own_names_;  // of the certificate that this process has last fetched
   AgentClock::time_point own_at_;
 
-  std::optional<tls::ServedInfo> shown_;
-  std::string shown_for_;
+  std::optional<tls::ServedInfo> served_;
+  std::string served_for_;
   std::string error_;
   std::string logged_;
 };

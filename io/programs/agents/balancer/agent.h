@@ -1,4 +1,4 @@
-// The two verbs that the services of an enrolled load balancer run. They throw Stop.
+// The two commands that the systemd services of an enrolled load balancer run. They throw Stop on errors.
 #pragma once
 
 namespace patronus::ctl::balancer {
@@ -7,8 +7,8 @@ namespace patronus::ctl::balancer {
 // load balancer.
 void run_agent();
 
-// patronusctl balancer drain: ends the connections to the virtual address in good order, before keepalived
-// gives that away. The next holder would reset them.
+// patronusctl balancer drain: gracefully closes the connections to the virtual IP address before keepalived
+// releases it. Otherwise the next load balancer would reset them.
 void drain_address();
 
 }  // namespace patronus::ctl::balancer

@@ -1,4 +1,4 @@
-// patronusctl balancer setup, renew, run and drain: the verbs that work on a load balancer's machine.
+// patronusctl balancer setup, renew, run and drain: the commands that run on a load balancer's machine.
 #include "io/programs/patronusctl/client/commands.h"
 
 #include <fstream>

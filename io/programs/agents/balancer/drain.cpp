@@ -1,5 +1,6 @@
-// While the machine still has the address, it takes no new connections there, and HAProxy finishes the
-// present ones. Then the address moves, and the next holder gets the connections that have waited.
+// Drains the virtual IP address. While the machine still has the address, it holds back new connections, and
+// HAProxy finishes the open connections. Then the address moves, and the next load balancer gets the
+// connections that were held.
 #include "io/programs/agents/balancer/agent.h"
 
 #include <sys/types.h>
@@ -27,15 +28,16 @@ namespace patronus::ctl::balancer {
 namespace {
 
 constexpr const char* kHaproxyPidFile = "/run/haproxy.pid";  // as in Debian's service
-// For requests that are under way. New clients wait meanwhile.
-constexpr std::chrono::seconds kDrainPatience{2};
+// How long requests in flight may take. New clients wait meanwhile.
+constexpr std::chrono::seconds kRequestsEndTimeout{2};
 constexpr std::chrono::seconds kMoveTimeout{2};
 constexpr std::chrono::milliseconds kSuccessorProbeTimeout{50};
 constexpr std::chrono::seconds kWorkersEndTimeout{1};
 // A connection that the new worker accepted would be left without an answer when the address moves. So the
 // hold lasts as long as patronus-keepalived.service may take to stop, however slowly HAProxy reloads.
 constexpr std::chrono::seconds kHoldWhileDraining{15};
-// Enough for keepalived to give up the address. A restarted one needs about as long to take it again.
+// Long enough for keepalived to release the address. A restarted keepalived needs about as long to claim it
+// again.
 constexpr std::chrono::seconds kHoldAfterwards{5};
 
 // Replaces an earlier hold atomically. The entry expires, so nothing has to undo this.
@@ -70,8 +72,8 @@ bool is_held_here(const Network& address) {
   return interface_with(interfaces_here(), address.address_text()) != nullptr;
 }
 
-// Waits for the requests of HAProxy's old workers, and then ends these. The clients of WebSockets, of Redis
-// and of idle connections must hear of the end while the address is here.
+// Waits for the requests of HAProxy's old workers, and then stops the workers. WebSocket, Redis and idle
+// connections must be closed while the address is still here, or their clients wouldn't notice.
 void end_workers(const std::vector<pid_t>& workers) {
   const auto is_running = [](pid_t pid) { return ::kill(pid, 0) == 0; };
   const auto is_busy = [&](pid_t pid) {
@@ -79,7 +81,7 @@ void end_workers(const std::vector<pid_t>& workers) {
   };
   // Twice in a row, since a response may still be on its way out, or a new connection in its handshake.
   int idle_checks = 0;
-  (void)happens_within(kDrainPatience, [&] {
+  (void)happens_within(kRequestsEndTimeout, [&] {
     idle_checks = std::ranges::any_of(workers, is_busy) ? 0 : idle_checks + 1;
     return idle_checks == 2;
   });
@@ -115,8 +117,8 @@ void drain_address() {
     throw Stop{kError, "'" + std::string(kHaproxyPidFile) + "' does not match the running HAProxy process"};
   HeldConnections held(*address);
   hold_back_new_connections(*address, kHoldWhileDraining);
-  // After a reload, the old workers close each connection with its next response. systemctl would refuse it
-  // during a shutdown.
+  // Reload HAProxy: its old workers then close each connection after its next response. Use a signal, since
+  // systemctl refuses a reload during a shutdown.
   if (::kill(master.front(), SIGUSR2) != 0 || !is_replaced_soon(*before))
     throw Stop{kError, "HAProxy failed to reload; its connections will be dropped"};
   end_workers(workers);

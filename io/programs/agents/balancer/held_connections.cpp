@@ -28,12 +28,12 @@ constexpr uint32_t kSyn = 0x02;
 constexpr uint32_t kSynAndAck = 0x12;
 struct IpLayout {
   size_t length_at;
-  size_t length_omits;  // so many bytes of the packet
+  size_t length_omits;  // header bytes that the length field doesn't count
   uint32_t protocol_at;
   size_t source_at;  // the destination follows it
   uint32_t header_bytes;
 };
-// A SYN with IP options or extension headers is left to its client to repeat.
+// A SYN with IP options or extension headers isn't forwarded; its client retransmits it.
 constexpr IpLayout kIpv4Layout{2, 0, 9, 12, 20};
 constexpr IpLayout kIpv6Layout{4, 40, 6, 8, 40};
 constexpr uint8_t kIpv4WithoutOptions = 0x45;
@@ -95,7 +95,7 @@ HeldConnections::HeldConnections(const Network& address)
   const sock_fprog filter{only_syns.size(), only_syns.data()};
   if (::setsockopt(capture_.fd(), SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) != 0)
     capture_.close();
-  // The usual size has room for a few hundred packets.
+  // The default buffer holds only a few hundred packets.
   (void)::setsockopt(capture_.fd(), SOL_SOCKET, SO_RCVBUFFORCE, &kCaptureBytes, sizeof(kCaptureBytes));
 }
 

@@ -1,6 +1,6 @@
-// New connections to the virtual address during a planned move. The machine drops their SYN packets, and a
-// client would send the next one only after a second. So this keeps copies, and sends them to the next
-// holder, which responds to the clients directly.
+// New connections to the virtual IP address during a planned failover. The machine drops their SYN packets,
+// and a client would retransmit only after a second. So this captures the packets and forwards them to the
+// next load balancer, which responds to the clients directly.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +21,8 @@ class HeldConnections {
   // Begins to capture. Without the capability CAP_NET_RAW it keeps nothing.
   explicit HeldConnections(const Network& address);
 
-  // Call it once another machine has the address. Returns how many packets it has sent.
+  // Forwards the captured SYN packets, and returns their number. Call it once another machine has the
+  // address.
   size_t pass_on();
 
  private:

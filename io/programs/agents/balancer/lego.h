@@ -14,16 +14,16 @@ struct Lego {
   bool is_version_5 = false;
 };
 
-// How lego does a task in an empty directory.
+// The command, environment and files for one run of lego in an empty directory.
 struct LegoRun {
   std::vector<std::string> command = {};
   std::vector<std::string> variables = {};
   std::string account_key_file = {};
   std::string account_file = {};  // if it exists, lego looks the account up instead of registering it
   std::string ca_file = {};
-  std::string result_files = {};  // followed by .crt and .key
+  std::string result_files = {};  // the path of the results, without the extension .crt or .key
 };
-// An error if a text of the task could mean something else in an argument or a path.
+// Fails if a value in the task is unsafe as a command-line argument or as part of a path.
 Result<LegoRun> lego_run(const contract::AcmeTask& task, const Lego& lego, const std::string& directory);
 
 // lego runs as root, so it gets only variables that `help`, the output of `lego dnshelp -c PROVIDER`, lists,

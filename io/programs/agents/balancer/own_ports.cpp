@@ -17,7 +17,8 @@ namespace {
 // keepalived needs five failed checks, and the successor waits three seconds.
 constexpr std::chrono::seconds kYieldLasts{30};
 
-// The time of a file, so that a restart of the agent doesn't end the pause.
+// Milliseconds since this machine last released the address. It uses a file's modification time, which
+// survives a restart of the agent.
 std::optional<uint64_t> yielded_ms() {
   std::error_code error;
   const auto at = std::filesystem::last_write_time(kYieldedFile, error);
@@ -33,8 +34,8 @@ void OwnPorts::observe(const Enrolment& self, const Wanted& cluster, const Hapro
   for (size_t i = 0; i < frontends_.size(); ++i) {
     if (haproxy.accepts.at(i) == true) frontends_.at(i).accepted_at = Clock::now();
   }
-  if (Clock::now() < next_look_) return;
-  next_look_ = Clock::now() + limits::kBalancerProbeInterval;
+  if (Clock::now() < next_check_) return;
+  next_check_ = Clock::now() + limits::kBalancerProbeInterval;
   const std::array<uint64_t, limits::kBalancerPortsMax> ports{https_listener(text_of(kHaproxyDefaults)).port,
                                                               cluster.redis_port.value_or(0),
                                                               cluster.etcd_port.value_or(0)};

@@ -1,5 +1,5 @@
-// This load balancer's side of the probes: where it listens, whether clients come, and how it gives up the
-// virtual IP address when nobody reaches it.
+// This load balancer's own state for the probes: on which ports it listens, and whether clients connect. It
+// also releases ("yields") the virtual IP address when the other load balancers can't reach this machine.
 #pragma once
 
 #include <array>
@@ -17,9 +17,9 @@ class OwnPorts {
  public:
   // Call it in each turn while HAProxy runs.
   void observe(const Enrolment& self, const Wanted& cluster, const HaproxyState& haproxy);
-  // Sets all but the results of the probes.
+  // Sets all fields of the report except the results of probing other machines.
   void fill(contract::BalancerProbes& report) const;
-  // Call it in each turn. Lowers the VRRP priority from when it is demanded until the address has moved.
+  // Call it in each turn. If the cluster demands it, lowers the VRRP priority until the address has moved.
   // Throws Stop.
   void yield_if(bool is_demanded, bool holds_address);
 
@@ -31,7 +31,7 @@ class OwnPorts {
   };
 
   std::array<Frontend, limits::kBalancerPortsMax> frontends_{};  // as in HaproxyState::accepts
-  Clock::time_point next_look_;
+  Clock::time_point next_check_;
   std::optional<uint64_t> connections_;
   std::optional<Clock::time_point> yields_until_;
 };

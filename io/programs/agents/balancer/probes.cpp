@@ -16,12 +16,14 @@ namespace {
 
 constexpr std::chrono::seconds kProbeTimeout{2};
 constexpr unsigned kForeignResponsesMin = 2;
-// Two holders of one address take turns, since keepalived announces it every minute.
+// If two machines claim one address, responses alternate between them, since keepalived announces the address
+// every minute.
 constexpr std::chrono::seconds kForeignRemembered{75};
 constexpr uint64_t kRoundsRemembered = 20'000;  // about a day
 
-// HAProxy's own errors, such as 503 without a ready node, say nothing about whose it is. The certificate
-// isn't verified: it may be the operator's, and the request has nothing secret.
+// True if the server at the address doesn't belong to this cluster. HAProxy's own errors, such as 503 without
+// a ready node, prove nothing. The certificate isn't verified: it may be the operator's, and the request
+// contains no secret.
 bool is_foreign_server(const Address& address, const std::string& cluster_id) {
   Question request;
   request.path = contract::kGetStatus.path;
@@ -83,7 +85,7 @@ std::vector<contract::ProbeResult> PeerProbes::probe_all(const Task& task) {
   for (const contract::ProbeTarget& target : task.targets) {
     TargetHistory& history = histories_[target.address];
     if (history.round == round_) continue;
-    // After a gap, only the knowledge of which ports were open still holds.
+    // If the target was absent from the last round, keep only which ports were ever open.
     if (history.round + 1 < round_) {
       for (auto& [port, own] : history.ports) own.closed_since.reset();
       history = {.ports = std::move(history.ports), .vrrp_heard = {}};
@@ -94,15 +96,15 @@ std::vector<contract::ProbeResult> PeerProbes::probe_all(const Task& task) {
   std::erase_if(histories_,
                 [&](const auto& entry) { return entry.second.round + kRoundsRemembered < round_; });
   exchange_vrrp(task);
-  std::vector<std::future<contract::ProbeResult>> under_way;
-  under_way.reserve(targets.size());
+  std::vector<std::future<contract::ProbeResult>> in_flight;
+  in_flight.reserve(targets.size());
   for (const contract::ProbeTarget* target : targets) {
-    under_way.push_back(std::async(std::launch::async, probe, std::cref(*target), std::cref(task.cluster_id),
+    in_flight.push_back(std::async(std::launch::async, probe, std::cref(*target), std::cref(task.cluster_id),
                                    std::ref(histories_.at(target->address))));
   }
   std::vector<contract::ProbeResult> results;
   results.reserve(targets.size());
-  for (std::future<contract::ProbeResult>& pending : under_way) results.push_back(pending.get());
+  for (std::future<contract::ProbeResult>& pending : in_flight) results.push_back(pending.get());
   return results;
 }
 

@@ -32,7 +32,7 @@ class PeerProbes {
   PeerProbes(const PeerProbes&) = delete;
   PeerProbes& operator=(const PeerProbes&) = delete;
 
-  // From the next round on.
+  // Sets what to probe, starting with the next round.
   void assign(Task task);
   // Sets `results` and `sends_vrrp`, by the latest round.
   void fill(contract::BalancerProbes& report);
@@ -46,9 +46,9 @@ class PeerProbes {
   struct TargetHistory {
     std::map<uint64_t, PortHistory> ports;
     unsigned foreign_responses = 0;
-    Clock::time_point foreign_at = {};            // the last of them
-    std::optional<Clock::time_point> vrrp_heard;  // or first expected
-    uint64_t round = 0;                           // the last one that had this target
+    Clock::time_point foreign_at = {};            // the time of the last foreign response
+    std::optional<Clock::time_point> vrrp_heard;  // when VRRP was last received, or first expected
+    uint64_t round = 0;                           // the last round that probed this target
   };
 
   void run();
@@ -62,7 +62,7 @@ class PeerProbes {
   std::optional<VrrpProbes> vrrp_;
   uint64_t round_ = 0;
 
-  std::mutex mutex_;  // for what follows
+  std::mutex mutex_;  // guards the members below
   std::condition_variable ended_;
   bool has_ended_ = false;
   Task task_;

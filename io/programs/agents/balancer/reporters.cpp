@@ -21,7 +21,7 @@ static_assert(kReportTimeout + limits::kBalancerReportInterval < limits::kBalanc
 
 }  // namespace
 
-struct Reporters::Line {
+struct Reporters::NodeThread {
   HttpClient client = client_of_nodes(kReportTimeout);
   std::thread thread;
   bool has_ended = false;
@@ -31,7 +31,7 @@ struct Reporters::Line {
 Reporters::Reporters(Enrolment self) : self_(std::move(self)) {}
 
 Reporters::~Reporters() {
-  for (const auto& [address, line] : lines_) end(*line);
+  for (const auto& [address, sender] : threads_) end(*sender);
 }
 
 void Reporters::report(const std::vector<std::string>& addresses, const contract::BalancerReport& report) {
@@ -39,28 +39,29 @@ void Reporters::report(const std::vector<std::string>& addresses, const contract
     const std::scoped_lock lock(mutex_);
     report_ = report;
   }
-  // A node that has been revoked loses its connection too.
+  // Reconnect to all nodes if the CAs or revocation lists have changed, so that a revoked node loses its
+  // connection.
   std::string trusted = read_text(kAuthoritiesFile).value_or("") + read_text(kRevocationsFile).value_or("");
   const bool trusts_others = trusted != trusted_;
   trusted_ = std::move(trusted);
-  std::erase_if(lines_, [&](const auto& entry) {
+  std::erase_if(threads_, [&](const auto& entry) {
     const bool is_gone = trusts_others || std::ranges::find(addresses, entry.first) == addresses.end();
     if (is_gone) end(*entry.second);
     return is_gone;
   });
   for (const std::string& address : addresses) {
-    if (lines_.contains(address)) continue;
-    Line& line = *lines_.emplace(address, std::make_unique<Line>()).first->second;
-    line.thread = std::thread([this, address, &line] { serve(address, line); });
+    if (threads_.contains(address)) continue;
+    NodeThread& sender = *threads_.emplace(address, std::make_unique<NodeThread>()).first->second;
+    sender.thread = std::thread([this, address, &sender] { serve(address, sender); });
   }
 }
 
 Reporters::Heard Reporters::heard() {
   Heard heard;
   const std::scoped_lock lock(mutex_);
-  for (const auto& [address, line] : lines_) {
-    if (!line->latest) continue;
-    const Answer<contract::BalancerConfiguration>& latest = *line->latest;
+  for (const auto& [address, sender] : threads_) {
+    if (!sender->latest) continue;
+    const Answer<contract::BalancerConfiguration>& latest = *sender->latest;
     if (latest.status == 200) {
       heard.addresses.push_back(address);
       heard.answers.push_back(*latest);
@@ -72,27 +73,27 @@ Reporters::Heard Reporters::heard() {
   return heard;
 }
 
-void Reporters::serve(const std::string& address, Line& line) {
+void Reporters::serve(const std::string& address, NodeThread& sender) {
   std::unique_lock lock(mutex_);
-  while (!line.has_ended) {
+  while (!sender.has_ended) {
     const auto next = std::chrono::steady_clock::now() + limits::kBalancerReportInterval;
     const Question request = signed_by(self_, to(contract::kReportBalancer).with(report_));
     lock.unlock();
-    Answer<contract::BalancerConfiguration> answer(line.client.ask("https://" + address, request));
+    Answer<contract::BalancerConfiguration> answer(sender.client.ask("https://" + address, request));
     lock.lock();
-    line.latest = std::move(answer);
-    ended_.wait_until(lock, next, [&] { return line.has_ended; });
+    sender.latest = std::move(answer);
+    ended_.wait_until(lock, next, [&] { return sender.has_ended; });
   }
 }
 
-void Reporters::end(Line& line) {
+void Reporters::end(NodeThread& sender) {
   {
     const std::scoped_lock lock(mutex_);
-    line.has_ended = true;
+    sender.has_ended = true;
   }
-  line.client.end_by(std::chrono::steady_clock::now());
+  sender.client.end_by(std::chrono::steady_clock::now());
   ended_.notify_all();
-  line.thread.join();
+  sender.thread.join();
 }
 
 }  // namespace patronus::ctl::balancer

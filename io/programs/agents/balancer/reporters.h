@@ -23,24 +23,25 @@ class Reporters {
 
   void report(const std::vector<std::string>& addresses, const contract::BalancerReport& report);
 
-  // Of the nodes that have answered their latest report.
+  // The latest responses. `addresses` and `answers` list the nodes that accepted the last report.
   struct Heard {
     std::vector<std::string> addresses;
     std::vector<contract::BalancerConfiguration> answers;
     bool is_removed = false;
-    std::string failure;  // of one of the others
+    std::string failure;  // the error of one node that failed
   };
   [[nodiscard]] Heard heard();
 
  private:
-  struct Line;
-  void serve(const std::string& address, Line& line);
-  void end(Line& line);
+  struct NodeThread;
+  void serve(const std::string& address, NodeThread& sender);
+  void end(NodeThread& sender);
 
   const Enrolment self_;
-  std::map<std::string, std::unique_ptr<Line>> lines_;  // by address; only the owner's thread uses the map
-  std::string trusted_;                                 // what the lines verify the nodes with
-  std::mutex mutex_;                                    // for what follows, and the content of lines
+  std::map<std::string, std::unique_ptr<NodeThread>>
+      threads_;          // by address; only the owner's thread uses the map
+  std::string trusted_;  // the CAs and revocation lists in use
+  std::mutex mutex_;     // guards the members below, and each NodeThread
   std::condition_variable ended_;
   contract::BalancerReport report_;
 };

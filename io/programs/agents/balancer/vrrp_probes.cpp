@@ -33,7 +33,7 @@ VrrpProbes::VrrpProbes(const Network& own)
     socket_.close();
 }
 
-// A probe that can't be sent is missed by its receiver, which reports that.
+// Send errors are ignored: the receiver misses the probe and reports that.
 void VrrpProbes::send(const Network& peer) const {
   const sockaddr_storage address = socket_address(peer, 0);
   (void)::sendto(socket_.fd(), kVrrpProbe.data(), kVrrpProbe.size(), 0,

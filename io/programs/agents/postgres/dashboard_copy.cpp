@@ -23,7 +23,7 @@ void read_list(Cluster& cluster, const std::string& path, const TakePage& take) 
     throw Failure::passing("the cluster returned status 410 for GET " + path);
 }
 
-// `also` sees each item.
+// Replaces the table's rows with the items of the list at `path`. Also calls `also`, if set, with each item.
 void export_list(Cluster& cluster, Schema& schema, const ExportTable& table, const std::string& path,
                  const std::function<void(const picojson::value&)>& also = nullptr) {
   RowList rows;

@@ -11,7 +11,7 @@ namespace patronus::ctl::postgres {
 // Adds the records up to `revision` that the table lacks; with `replaces`, it also deletes all others.
 // Returns whether a new record may concern the other tables.
 [[nodiscard]] bool export_audit(Cluster& cluster, Schema& schema, uint64_t revision, bool replaces);
-// Sites, endpoints, policies, paths and users. They have no history, so they are read as they are.
+// Exports sites, endpoints, policies, paths and users. They have no history, so their current state is read.
 void export_dashboard(Cluster& cluster, Schema& schema);
 
 }  // namespace patronus::ctl::postgres

@@ -26,7 +26,7 @@ std::string on_one_line(std::string_view message) {
 }
 
 PGconn* connect_to_primary(const std::string& url) {
-  // The URL overrides what stands before it.
+  // Settings in the URL override the keywords before "dbname".
   const std::array<const char*, 6> names{"connect_timeout",           "target_session_attrs",
                                          "fallback_application_name", "dbname",
                                          "client_encoding",           nullptr};
@@ -40,7 +40,8 @@ Failure failure_to_connect(const PGconn* connection) {
     return Failure::lasting(
         "PostgreSQL requires a password; set PGPASSWORD, or put it in ~/.pgpass or the URL", kNotAllowed);
   }
-  // Errors of connections have no code. In another language they count as passing.
+  // Connection errors have no SQLSTATE, so match the English message. In another locale, this error counts as
+  // temporary.
   if (message.contains("authentication failed"))
     return Failure::lasting("PostgreSQL rejected the login: " + message, kNotAllowed);
   return Failure::passing("can't connect to PostgreSQL: " + message);

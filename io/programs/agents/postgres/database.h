@@ -14,17 +14,18 @@
 namespace patronus::ctl::postgres {
 
 struct SqlResult {
-  std::vector<std::string> row;  // the first, if there is one; NULL is an empty text
+  std::vector<std::string> row;  // the first row, if any; NULL is an empty string
   uint64_t count = 0;            // of the rows that were changed or returned
 };
 
 class Database {
  public:
-  // Of the URL's hosts it takes the first that accepts writes. `timeout` is for each statement.
+  // Connects to the first of the URL's hosts that accepts writes. `timeout` applies to each statement.
   Database(const std::string& url, Duration timeout);
 
-  // Without parameters, `sql` may be several statements: they are one transaction, and the result is that of
-  // the last. After a Failure the connection must not be used again.
+  // Without parameters, `sql` may have several statements, which run as one transaction; the result is that
+  // of the last. `timeout` applies if it is longer than the connection's. After a Failure the connection must
+  // not be used again.
   SqlResult run(const std::string& sql, const std::vector<std::string>& parameters = {},
                 Duration timeout = {});
 

@@ -108,7 +108,8 @@ void print_round_as_json(const RoundResult& round, const ExportOptions& options)
   print_line(text);
 }
 
-// People see the first round after each start or failure. Programs also see each round that changed a row.
+// Text output shows the first round after each start or failure. JSON output also shows each round that
+// changed a row.
 void print_round(const RoundResult& round, const ExportOptions& options, Printer printer) {
   const bool has_changes = std::ranges::any_of(
       round.changed, [](const auto& table) { return table.second.written + table.second.deleted > 0; });
@@ -130,7 +131,7 @@ void print_round(const RoundResult& round, const ExportOptions& options, Printer
   flush_output();
 }
 
-// Call it before any thread starts, so that only await_stop_signal() takes them.
+// Call it before any thread starts, so that only await_stop_signal() receives the signals.
 sigset_t block_stop_signals() {
   sigset_t signals;
   sigemptyset(&signals);

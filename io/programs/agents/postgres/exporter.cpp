@@ -23,7 +23,7 @@ namespace {
 
 using ExportClock = std::chrono::steady_clock;
 
-// The database may have the only copy of what a lost cluster knew, so a person decides.
+// The database may have the only copy of a lost cluster's data, so the user must confirm with --replace.
 Failure needs_replace(const std::string& cause, const ExportState& state) {
   return Failure::lasting(cause + "; to overwrite its rows, including the audit log, add --replace " +
                               state.cluster_id + ", or use a different --schema to keep them",
@@ -41,7 +41,7 @@ int Exporter::run(const Report& report) {
     } catch (const Failure& failure) {
       metrics_.is_active = false;
       ++metrics_.failures;
-      // Another exporter may reach what this one can't.
+      // Release the lock: a standby exporter may not have this problem.
       lock_.release();
       if (!options_.follows || failure.is_lasting) {
         print_error(failure.message);
@@ -60,7 +60,8 @@ int Exporter::run(const Report& report) {
 
 void Exporter::connect_and_export(const Report& report) {
   const std::string cluster_id = cluster_id_of(cluster_);
-  // A caller without the rights must not create the schema, or take the lock from one who has them.
+  // Check the permissions first, so that an unauthorized caller neither creates the schema nor takes the lock
+  // from a working exporter.
   (void)read_pages(cluster_, to(contract::kListAudit).query("limit", "1").path,
                    [](const auto&) { return false; });
   Schema schema(options_.url, options_.schema, cluster_id, options_.timeout);
@@ -105,7 +106,7 @@ Claim Exporter::await_lock(Schema& schema, const std::string& cluster_id) {
       throw Failure::lasting(held + "; if it has died, wait for its --ttl to expire", kConflict);
     if (is_first) print_error(held + "; waiting to take over");
     last_failure_.clear();
-    // A node that drains answers at once.
+    // Avoid a busy loop: a draining node responds without waiting for the lock.
     if (!is_first) std::this_thread::sleep_until(began + limits::kExportRetry);
   }
 }
@@ -143,9 +144,9 @@ RoundResult Exporter::export_round(Schema& schema, const Claim& claim, bool is_f
     }
     stored.revision = 0;
   }
-  const bool has_news = export_audit(cluster_, schema, marker.revision, stored.revision == 0);
+  const bool has_changes = export_audit(cluster_, schema, marker.revision, stored.revision == 0);
   // After a failover the database may lack the results of probes that the last read brought.
-  if (has_news || is_first || began - dashboard_read_ >= limits::kExportProbeInterval) {
+  if (has_changes || is_first || began - dashboard_read_ >= limits::kExportProbeInterval) {
     export_dashboard(cluster_, schema);
     dashboard_read_ = began;
   }

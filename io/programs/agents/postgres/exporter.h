@@ -38,7 +38,7 @@ struct RoundResult {
   std::string cluster_id;
   uint64_t revision = 0;
   ChangedRows changed;
-  bool is_first = false;  // since this exporter got the lock
+  bool is_first = false;  // the first round since this exporter got the lock
 };
 
 class Exporter {
@@ -48,7 +48,7 @@ class Exporter {
   Exporter(Cluster& cluster, const ExportOptions& options, ExportLock& lock, ExportMetrics& metrics)
       : cluster_(cluster), options_(options), lock_(lock), metrics_(metrics) {}
 
-  // Makes one round, or with `follows` goes on until a failure is lasting. Returns the exit code.
+  // Runs one round, or with `follows`, runs until a permanent failure. Returns the exit code.
   [[nodiscard]] int run(const Report& report);
 
  private:
@@ -66,7 +66,7 @@ class Exporter {
   ExportMetrics& metrics_;
   std::set<std::string> droppable_;  // namespaces whose rows the user has agreed to delete
   Time dashboard_read_;
-  std::string last_failure_;  // that was printed; empty after a success
+  std::string last_failure_;  // the last error that was printed; empty after a success
   Time last_failure_printed_;
 };
 

@@ -10,11 +10,11 @@
 namespace patronus::ctl::postgres {
 
 struct Failure : Stop {
-  // Another attempt may succeed, for example after a failover.
+  // A temporary failure: a retry may succeed, for example after a failover.
   static Failure passing(const std::string& message, int exit_code = kError) {
     return {{exit_code, message}, false};
   }
-  // Only a person can help.
+  // A permanent failure, which the user must fix.
   static Failure lasting(const std::string& message, int exit_code) { return {{exit_code, message}, true}; }
 
   bool is_lasting = false;

@@ -16,7 +16,7 @@
 namespace patronus::ctl::postgres {
 namespace {
 
-// Says how far long work is, and nothing about short work.
+// Prints the progress of a long task at intervals. A short task prints nothing.
 class Progress {
  public:
   explicit Progress(std::string what) : what_(std::move(what)) {}
@@ -36,7 +36,7 @@ class Progress {
   std::chrono::steady_clock::time_point printed_ = std::chrono::steady_clock::now();
 };
 
-// Says it once for each process.
+// Warns only once per process.
 void warn_if_collection(const std::string& ns, const picojson::value& item) {
   static bool has_warned = false;
   if (!item.contains("type") || std::exchange(has_warned, true)) return;
@@ -83,7 +83,8 @@ bool history_reaches(Cluster& cluster, const std::string& ns, uint64_t revision)
                     [](const picojson::array&) { return false; });
 }
 
-// Returns the namespaces that are at the marker afterwards.
+// Applies the changes after the revision `seen`. Returns the namespaces that it has brought up to the
+// marker's revision.
 std::set<std::string> follow_changes(Cluster& cluster, Schema& schema, std::set<std::string> namespaces,
                                      uint64_t seen, const Marker& marker) {
   KeyChanges changes(schema);
@@ -101,7 +102,7 @@ std::set<std::string> follow_changes(Cluster& cluster, Schema& schema, std::set<
                   "; comparing all keys");
       return true;
     });
-    // Then it is the marker's own history that was cut.
+    // If all namespaces have their history, the marker's own history was compacted, so copy everything.
     if (dropped == 0) namespaces.clear();
   }
   changes.flush();

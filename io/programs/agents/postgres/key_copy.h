@@ -11,9 +11,9 @@
 
 namespace patronus::ctl::postgres {
 
-// Applies the changes between the stored revision and the marker. A namespace that is new, or whose history
-// is too short for that, is copied as it was at the marker. Deletes the namespaces that aren't wanted.
-// Returns how many were copied. Throws Failure.
+// Applies the changes between the stored revision and the marker's. A namespace that is new, or whose history
+// is too short, is copied in full at the marker's revision. Deletes the rows of namespaces that aren't in
+// `namespaces`. Returns the number of full copies. Throws Failure.
 size_t export_keys(Cluster& cluster, Schema& schema, const ExportState& stored,
                    const std::set<std::string>& namespaces, const Marker& marker);
 

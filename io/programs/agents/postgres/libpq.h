@@ -1,4 +1,4 @@
-// PostgreSQL's client library. It is loaded at its first use, so that all other verbs work without it.
+// PostgreSQL's client library. It is loaded at its first use, so that all other commands work without it.
 #pragma once
 
 #include <libpq-fe.h>

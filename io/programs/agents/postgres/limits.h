@@ -10,9 +10,9 @@
 
 namespace patronus::limits {
 
-// One watch of the stream is for the marker.
+// The export needs one more watch, for its own marker key.
 inline constexpr size_t kExportNamespacesMax = kWatchesPerStream - 1;
-// Changes of keys are sent to PostgreSQL when they take so much memory.
+// Buffered key changes are sent to PostgreSQL when they reach this size.
 inline constexpr size_t kExportBatchBytes = 2 * kMiB;
 // Results of probes leave no audit record, so the tables are also read at this interval.
 inline constexpr Duration kExportProbeInterval = std::chrono::seconds(10);
@@ -25,7 +25,7 @@ inline constexpr Duration kExportLockWait = std::chrono::seconds(3);
 inline constexpr Duration kExportReleaseTimeout = std::chrono::seconds(3);
 inline constexpr Duration kExportRetry = std::chrono::seconds(1);
 inline constexpr Duration kExportProgressInterval = std::chrono::seconds(2);
-// Until the same failure is printed again.
+// The time before the same error is printed again.
 inline constexpr Duration kExportReminder = std::chrono::minutes(1);
 
 inline constexpr Duration kExportScrapeTimeout = std::chrono::seconds(2);

@@ -73,7 +73,7 @@ Marker ExportLock::write_marker(Cluster& cluster) {
   return {std::string(kExportNamespace), name_, integer_of(json_of(reply), "mod_revision")};
 }
 
-// If it fails, the next one is written some seconds later.
+// Errors are ignored: the next report follows within seconds.
 void ExportLock::write_report(Cluster& cluster, const std::string& location, uint64_t revision,
                               Duration interval) {
   // The lock's name ends with a table's oid, which a restored database changes.
@@ -85,7 +85,7 @@ void ExportLock::write_report(Cluster& cluster, const std::string& location, uin
 
 bool ExportLock::end_lease(const std::string& lease) const {
   if (lease.empty()) return true;
-  // A client of its own, since another thread may call this.
+  // Use a separate client, since another thread may call this.
   Cluster cluster(connection_);
   cluster.end_by(std::chrono::steady_clock::now() + limits::kExportReleaseTimeout);
   const HttpReply reply = cluster.ask(client::end_of_lease(lease));

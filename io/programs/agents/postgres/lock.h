@@ -24,7 +24,8 @@ class ExportLock {
   [[nodiscard]] std::optional<uint64_t> acquire(Cluster& cluster, const std::string& name, Duration wait);
   // Writes the marker of a round. Throws Failure if the lock was lost.
   [[nodiscard]] Marker write_marker(Cluster& cluster);
-  // Tells the cluster how far the export is (io/contract/cluster/export_record.h).
+  // Stores the export's progress in the cluster (io/contract/cluster/export_record.h). `location` names the
+  // schema and database.
   void write_report(Cluster& cluster, const std::string& location, uint64_t revision, Duration interval);
   // If the cluster doesn't answer, the lease stays in use, and the next call tries again.
   void release();

@@ -40,7 +40,7 @@ int listen_at(const Address& address) {
   throw failure(cause);
 }
 
-// Empty if it doesn't arrive in time, or is too long.
+// Empty if the request's header doesn't arrive in time, or is too long.
 std::string read_request_head(int client) {
   const auto deadline = std::chrono::steady_clock::now() + limits::kExportScrapeTimeout;
   std::string head;
@@ -106,7 +106,7 @@ void MetricsListener::serve(const std::stop_token& stop) const {
       continue;
     }
     if (const std::string head = read_request_head(client); !head.empty()) {
-      // It fits into the socket's buffer.
+      // One send() is enough: the response fits into the socket's buffer.
       const std::string response = response_to(head, metrics_);
       (void)::send(client, response.data(), response.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
     }

@@ -15,7 +15,7 @@ namespace patronus::ctl::postgres {
 struct ExportMetrics {
   using Time = std::chrono::steady_clock::time_point;
 
-  // The database has all that the cluster had at this time. Until that is known, the start of the process.
+  // All changes up to this time are in the database. Initially it is the start of the process.
   std::atomic<Time> complete_at = std::chrono::steady_clock::now();
   std::atomic<bool> is_active = false;
   std::atomic<uint64_t> revision = 0;

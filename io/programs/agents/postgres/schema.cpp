@@ -71,7 +71,8 @@ void Schema::create(const std::string& cluster_id) {
   database_.run(script);
 }
 
-// Fails if that is impossible. A user's own column of the same name is never overwritten.
+// Adds the columns that a later release introduced, unless they exist. Throws if only some of them exist, so
+// that a user's own column with such a name is never overwritten.
 void Schema::add_columns(const ExportTable& target, std::span<const Column> columns) {
   const std::string table = qualified(name_, target.name);
   std::string names;
@@ -103,8 +104,8 @@ void Schema::add_columns(const ExportTable& target, std::span<const Column> colu
   database_.run(statement);
 }
 
-// A copy by pg_dump has the same id. The table's oid tells it from the original, so that both can be exported
-// to at once.
+// A copy made by pg_dump has the same id. The table's oid distinguishes it from the original, so that both
+// can be exported to at once.
 ExportState Schema::read_state(std::string_view locking) {
   const SqlResult result = database_.run(
       "SELECT format, id || '-' || tableoid, cluster_id, fencing_token, exporter, revision, "

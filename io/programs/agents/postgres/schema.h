@@ -21,7 +21,7 @@ struct ExportState {
   std::string id;  // the same at every address of the database, and on its replicas
   std::string cluster_id;
   uint64_t fencing_token = 0;
-  std::string exporter;   // the machine with that token
+  std::string exporter;   // the host name of the exporter that holds the token
   uint64_t revision = 0;  // 0: the tables have nothing of this cluster
   std::set<std::string> namespaces;
   std::optional<Duration> age;  // since the last round began, by PostgreSQL's clock
@@ -49,8 +49,8 @@ class Schema {
   std::string place() const { return "schema " + name_ + " of " + database_.place(); }
   [[nodiscard]] ExportState state();
 
-  // Stores the token. From then on no exporter with a lower one can commit. If the schema belongs to the
-  // cluster `replaced`, it passes to that of the claim.
+  // Stores the claim's fencing token, after which no exporter with a lower token can commit. If the schema
+  // belongs to the cluster `replaced`, the claim's cluster takes it over.
   void claim(const Claim& claim, const std::string& replaced);
   // Begins a transaction, and locks the state until its end. Fails if a later claim was stored.
   [[nodiscard]] ExportState begin(const Claim& claim);
@@ -58,12 +58,12 @@ class Schema {
 
   void upsert(const ExportTable& table, const RowList& rows);
   void remove(const ExportTable& table, const RowList& rows);
-  // Makes these the only rows.
+  // Upserts `rows`, and deletes all other rows of the table.
   void replace(const ExportTable& table, const RowList& rows);
   [[nodiscard]] uint64_t latest_audit_revision();
 
-  // For a copy of a namespace over an earlier one: call keep_keys() with the ids of each page, and then
-  // remove_other_keys(). Without keep_keys() that removes the whole namespace.
+  // To copy a namespace over an earlier copy, call keep_keys() with the ids of each page, and then
+  // remove_other_keys(). Without keep_keys(), remove_other_keys() deletes the whole namespace.
   [[nodiscard]] bool has_keys(const std::string& ns);
   void keep_keys(const RowList& ids);
   void remove_other_keys(const std::string& ns);

@@ -37,7 +37,8 @@ void take_event(const client::WatchEvent& event, const std::set<std::string>& na
   if (namespaces.contains(ns)) take(ns, *item, event.name == "delete");
 }
 
-// One stream. It advances `seen`, and ends at the marker unless the node ends it before.
+// Reads one watch stream and advances `seen`. Returns at the marker's revision, or earlier if the node closes
+// the stream.
 HttpReply watch_until(Cluster& cluster, const std::set<std::string>& namespaces, uint64_t& seen,
                       const Marker& marker, const TakeChange& take) {
   client::EventStream stream([&](uint64_t revision, const std::vector<client::WatchEvent>& events) {
@@ -102,7 +103,7 @@ bool read_pages(Cluster& cluster, const std::string& path, const TakePage& take)
     if (reply.status == kCompacted) return false;
     if (reply.status != 200) throw failure_of(reply);
     const picojson::value page = json_of(reply);
-    // Taken for an empty list, it would delete all rows.
+    // Treating a malformed page as an empty list would delete all rows.
     if (!page.get("items").is<picojson::array>())
       throw Failure::passing("the response to GET " + path + " is not a list");
     if (!take(array_of(page, "items")) || !page.get("cursor").is<std::string>()) return true;

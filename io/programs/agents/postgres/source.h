@@ -14,7 +14,7 @@
 
 namespace patronus::ctl::postgres {
 
-// The meaning of an error response.
+// Converts an error response to a temporary or permanent Failure.
 [[nodiscard]] Failure failure_of(const HttpReply& reply);
 // An integer field of a response.
 [[nodiscard]] uint64_t integer_of(const picojson::value& object, const std::string& field);
@@ -27,7 +27,8 @@ namespace patronus::ctl::postgres {
 using TakePage = std::function<bool(const picojson::array& items)>;
 [[nodiscard]] bool read_pages(Cluster& cluster, const std::string& path, const TakePage& take);
 
-// A key that was written to fix the revision of a round. A watch that has sent it has sent all before it.
+// A key that the exporter writes to define the revision of a round. Once a watch has delivered this key, it
+// has delivered all earlier changes.
 struct Marker {
   std::string ns;
   std::string key;
@@ -36,8 +37,8 @@ struct Marker {
 
 // `item` is the data of a watch's event.
 using TakeChange = std::function<void(const std::string& ns, const picojson::value& item, bool is_deleted)>;
-// Calls `take` with each change after the revision `seen` up to that of the marker, in order. Returns the
-// revision up to which it got: an earlier one than the marker's if a history doesn't reach back to it.
+// Calls `take` with each change after the revision `seen` up to the marker's, in order. Returns the revision
+// that it has reached, which is below the marker's if the needed history was compacted.
 [[nodiscard]] uint64_t read_changes(Cluster& cluster, const std::set<std::string>& namespaces, uint64_t seen,
                                     const Marker& marker, const TakeChange& take);
 

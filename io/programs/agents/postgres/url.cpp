@@ -26,7 +26,7 @@ bool has_stray_at_sign(std::string_view rest) {
   return rest.substr(0, rest.find('?')).contains('@');
 }
 
-// A colon between the scheme and an '@' may begin one.
+// A colon between the scheme and an '@' may start a password.
 bool may_have_password(const std::string& url) {
   const size_t colon = url.find(':', url.find(':') + 1);
   return url.find('@', colon) != std::string::npos || ascii_lower(url).contains("password");
@@ -40,7 +40,7 @@ std::string without_input(std::string_view message) {
   return std::string(message.substr(0, quote)) + (quote == std::string_view::npos ? "" : "…");
 }
 
-// libpq checks them only when it connects. Without "@HOST", it takes the password for a port.
+// libpq checks ports only when it connects. In a URL without "@HOST", it would take the password for a port.
 bool has_valid_ports(const PQconninfoOption* option) {
   for (; option->keyword != nullptr; ++option) {
     if (std::string_view(option->keyword) == "port" && option->val != nullptr)
@@ -49,7 +49,7 @@ bool has_valid_ports(const PQconninfoOption* option) {
   return true;
 }
 
-std::optional<std::string> syntax_fault(const std::string& url) {
+std::optional<std::string> url_syntax_error(const std::string& url) {
   const Libpq& pq = libpq();
   char* error = nullptr;
   if (PQconninfoOption* options = pq.parse_options(url.c_str(), &error)) {
@@ -75,7 +75,7 @@ std::optional<std::string> url_fault(const std::string& url) {
     return "the URL must start with postgres:// or postgresql://, as in " + std::string(kUrlExample);
   if (is_url && has_stray_at_sign(std::string_view(url).substr(scheme_end + 3)))
     return "the URL contains an unexpected @; " + std::string(kEncodingAdvice);
-  if (const std::optional<std::string> fault = syntax_fault(url)) return "invalid URL: " + *fault;
+  if (const std::optional<std::string> fault = url_syntax_error(url)) return "invalid URL: " + *fault;
   return std::nullopt;
 }
 

@@ -11,7 +11,8 @@
 namespace patronus::uv {
 namespace {
 
-// A line has the name, the address that was reached or this word, and the addresses of the last answer.
+// A saved line has the name, the address that was reached (or kNotReached), and the addresses of the last DNS
+// response.
 constexpr std::string_view kNotReached = "-";
 
 }  // namespace
@@ -31,7 +32,8 @@ AddressBook::AddressBook(uv_loop_t* loop, std::string_view saved, std::function<
 
 AddressBook::Entry& AddressBook::entry_of(const Address& name) {
   if (entries_.size() >= limits::kKnownNamesMax && !entries_.contains(name.text())) {
-    // Those that are being looked up stay, so that no name has two look-ups.
+    // Evict the least recently used entry, but never an entry with a lookup in flight, so that no name has
+    // two lookups.
     const auto rank = [](const auto& item) {
       return std::pair(item.second.look_up && item.second.look_up->is_asking(), item.second.used);
     };
@@ -43,9 +45,9 @@ AddressBook::Entry& AddressBook::entry_of(const Address& name) {
   if (entry.look_up) return entry;
   entry.look_up = std::make_unique<NameLookUp>(
       loop_, [this, &entry](NameAnswer&& answer) { take_answer(entry, std::move(answer)); });
-  entry.patience = std::make_unique<Handle<uv_timer_t>>();
-  uv_timer_init(loop_, entry.patience->get());
-  entry.patience->on([&entry] { tell(entry); });
+  entry.timeout = std::make_unique<Handle<uv_timer_t>>();
+  uv_timer_init(loop_, entry.timeout->get());
+  entry.timeout->on([&entry] { notify_waiting(entry); });
   return entry;
 }
 
@@ -55,7 +57,7 @@ void AddressBook::find(const Address& name, Found found) {
   entry.waiting.push_back(std::move(found));
   if (entry.answered.empty() || entry.waiting.size() > 1) return;
   uv_timer_start(
-      entry.patience->get(), [](uv_timer_t* timer) { Handle<uv_timer_t>::call(timer); },
+      entry.timeout->get(), [](uv_timer_t* timer) { Handle<uv_timer_t>::call(timer); },
       static_cast<uint64_t>(in_ms(limits::kKnownNameTimeout)), 0);
 }
 
@@ -69,12 +71,12 @@ void AddressBook::take_answer(Entry& entry, NameAnswer&& answer) {
     save_if_changed();
   }
   entry.failure = std::move(answer.failure);
-  tell(entry);
+  notify_waiting(entry);
 }
 
-// The entry may be gone afterwards.
-void AddressBook::tell(Entry& entry) {
-  uv_timer_stop(entry.patience->get());
+// Calls the waiting callbacks, which may evict the entry.
+void AddressBook::notify_waiting(Entry& entry) {
+  uv_timer_stop(entry.timeout->get());
   NameAnswer answer{entry.answered, entry.failure};
   if (!entry.reached.empty() && std::ranges::find(answer.addresses, entry.reached) == answer.addresses.end())
     answer.addresses.push_back(entry.reached);

@@ -1,5 +1,5 @@
-// The addresses of other nodes' names. They are remembered, also across restarts, so that machines that reach
-// each other stay a cluster whatever DNS does.
+// Resolves and caches the DNS names of other nodes. The cache survives restarts, so that nodes that can reach
+// each other remain a cluster when DNS fails.
 #pragma once
 
 #include <uv.h>
@@ -22,14 +22,15 @@ class AddressBook {
  public:
   using Found = std::function<void(const NameAnswer&)>;
 
-  // `saved` is the last text that `save` was given, in an earlier run. What isn't understood is ignored.
+  // `saved` is the last text that an earlier run passed to `save`. Invalid lines are ignored.
   AddressBook(uv_loop_t* loop, std::string_view saved, std::function<void(std::string text)> save);
 
-  // Looks the name up, unless that is under way, and calls `found` once, from the loop: with the answer, or
-  // after kKnownNameTimeout with the last one. An answer that has a failure has the remembered addresses.
-  // The look-up goes on in any case, for the next call.
+  // Starts a lookup unless one is in flight, and calls `found` once, from the loop. If the lookup fails, or
+  // takes longer than kKnownNameTimeout while addresses are cached, `found` gets the cached addresses. The
+  // lookup continues in any case, and updates the cache.
   void find(const Address& name, Found found);
-  // The node was reached there. That address is kept until it is reached at another, whatever answers say.
+  // Records that the node was reached at `address`. The address is kept, whatever DNS says, until the node is
+  // reached at another address.
   void reached(const Address& name, const std::string& address);
 
  private:
@@ -37,16 +38,16 @@ class AddressBook {
     std::vector<std::string> answered;  // the last answer that had addresses
     std::string reached;
     std::string failure = "no DNS response yet";  // of the last look-up
-    uint64_t used = 0;                            // in uses_
+    uint64_t used = 0;                            // the value of uses_ at the last use, for LRU eviction
     std::vector<Found> waiting;
     // Both are null until the name is asked for.
     std::unique_ptr<NameLookUp> look_up;
-    std::unique_ptr<Handle<uv_timer_t>> patience;
+    std::unique_ptr<Handle<uv_timer_t>> timeout;
   };
 
   Entry& entry_of(const Address& name);
   void take_answer(Entry& entry, NameAnswer&& answer);
-  static void tell(Entry& entry);
+  static void notify_waiting(Entry& entry);
   void save_if_changed();
 
   uv_loop_t* loop_;

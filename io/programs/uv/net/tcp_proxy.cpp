@@ -8,8 +8,9 @@
 
 namespace patronus::uv {
 
-// The header is optional, so that a trusted address can be a client itself. That of an untrusted address is
-// dropped: a load balancer that nobody has named in PATRONUS_TRUSTED_PROXIES works, and is the client.
+// The header is optional, so that a trusted address can itself be a client. A header from an untrusted
+// address is stripped and ignored: a load balancer that isn't in PATRONUS_TRUSTED_PROXIES still works, but
+// counts as the client.
 void TcpStreams::read_first_bytes(Stream* stream, std::string_view bytes) {
   using Status = auth::ProxyHeader::Status;
   std::string& kept = stream->beginning->bytes;

@@ -17,7 +17,8 @@
 namespace patronus::uv {
 namespace {
 
-// For the same key, so that one file changes, and the deny list still knows the node.
+// Reissues this node's certificate for its existing key, so that only one file changes, and the deny list
+// still matches the node.
 Result<> reissue_own(const TlsPaths& paths, Driver& driver, int64_t now_s) {
   const std::string& path = paths.certificate.path;
   const auto chain = TRY(tls::parse_certificates(pem_in(path)).prefixed(path + " "));
@@ -75,7 +76,8 @@ bool Server::uses_tls_files() const {
                                       tls::lists_of(trusted, pem_in(config_.revocations->path)));
 }
 
-// It blocks the event loop for a few small writes, three times in years.
+// This blocks the event loop for a few small writes, but only at the three steps of a CA replacement, which
+// is rare.
 void Server::follow_authority() {
   const Node& node = driver_->node();
   // A node that replays its log must not take steps that are long past.

@@ -22,27 +22,28 @@ constexpr size_t kRebuiltNoteBytesMax = 1'024;
 constexpr auto kRebuildShown = std::chrono::hours(1);
 constexpr auto kSaveRetry = std::chrono::seconds(5);
 
-struct FileNews {
+struct FileStatus {
   std::vector<std::string> missing;
   std::string rebuilt;
 };
 
-// For CertificateReloader, so that the event loop doesn't wait for other disks.
+// Checks for missing files. CertificateReloader runs it on a worker thread, so that the event loop doesn't
+// wait for a disk.
 struct FilesWatch {
-  std::vector<std::string> needed;  // by the next start
+  std::vector<std::string> needed;  // files that the next start needs
   std::string note;
 
-  [[nodiscard]] std::optional<FileNews> look(int64_t, tls::AskedBy) const {
-    FileNews news;
+  [[nodiscard]] std::optional<FileStatus> look(int64_t, tls::AskedBy) const {
+    FileStatus status;
     std::error_code error;
     for (const std::string& path : needed) {
-      if (!fs::exists(path, error) && !error) news.missing.push_back(path);
+      if (!fs::exists(path, error) && !error) status.missing.push_back(path);
     }
     const fs::file_time_type written = fs::last_write_time(note, error);
-    if (error || fs::file_time_type::clock::now() - written > kRebuildShown) return news;
+    if (error || fs::file_time_type::clock::now() - written > kRebuildShown) return status;
     if (const auto text = read_if_there(note, kRebuiltNoteBytesMax); text.ok())
-      news.rebuilt = text->value_or("");
-    return news;
+      status.rebuilt = text->value_or("");
+    return status;
   }
 };
 
@@ -60,7 +61,7 @@ std::vector<std::string> needed_files(const Config& config) {
   return paths;
 }
 
-void insist(const std::function<std::string()>& attempt) {
+void retry_until_done(const std::function<std::string()>& attempt) {
   for (std::string failure = attempt(); !failure.empty(); failure = attempt()) {
     log_line(LogLevel::kError, "rebuild",
              failure + "; retrying. Don't stop this process: its memory may hold the only copy of the data");
@@ -73,14 +74,14 @@ void insist(const std::function<std::string()>& attempt) {
 
 void Server::watch_files() {
   reloader_->add(FilesWatch{needed_files(config_), directory_.path + "/" + kRebuiltNote},
-                 [this](const FileNews& news) {
-                   for (const std::string& path : news.missing) {
+                 [this](const FileStatus& status) {
+                   for (const std::string& path : status.missing) {
                      if (!std::ranges::contains(missing_files_, path))
                        log_line(LogLevel::kError, "configuration",
                                 path + " is missing; restore it before the node restarts");
                    }
-                   missing_files_ = news.missing;
-                   rebuilt_files_ = news.rebuilt;
+                   missing_files_ = status.missing;
+                   rebuilt_files_ = status.rebuilt;
                  });
 }
 
@@ -124,8 +125,9 @@ Result<> Server::settle_directory() {
   const std::string& path = directory_.path;
   if (quarantines_->saves_state) {
     const auto save = [&] { return save_from_memory(path, node.raft(), node.store()).message(); };
-    insist(
-        [&] { return patronus::quarantine(path, quarantines_->cluster, [&] { insist(save); }).message(); });
+    retry_until_done([&] {
+      return patronus::quarantine(path, quarantines_->cluster, [&] { retry_until_done(save); }).message();
+    });
     log_line(LogLevel::kWarn, "rebuild", "saved the data from memory to " + path);
   } else {
     const Result<std::string> aside = patronus::quarantine(path, quarantines_->cluster);

@@ -8,7 +8,7 @@
 
 namespace patronus::uv {
 
-// Certificates name the advertised host.
+// Use the advertised host, since that is the name in the certificates.
 Address for_clients(const Config& config, Address listener) {
   if (const auto api = parse_address(config.advertised_api); api && !listener.is_loopback())
     listener.host = api->host;
@@ -79,7 +79,7 @@ void Server::switch_listeners() {
   switch_listener(ListenPort::kEtcd, etcd_listener_, "etcd_listener");
 }
 
-// A setting of the cluster must not stop all nodes, so a port that is in use is only tried again.
+// A cluster-wide setting must not stop all nodes, so a port that is in use causes a retry and not an exit.
 void Server::switch_listener(ListenPort listen_port, SwitchedListener& listener, const std::string& setting) {
   if (!listener.is_switched || listener.wanted_port == listener.open_port) return;
   needs_flush_ = true;

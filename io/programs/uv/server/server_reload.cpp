@@ -14,7 +14,8 @@
 namespace patronus::uv {
 namespace {
 
-// For CertificateReloader, so that the event loop doesn't wait for the files.
+// Reads the settings again. CertificateReloader runs it on a worker thread, so that the event loop doesn't
+// wait for the files.
 struct SettingsWatch {
   SettingSources sources;
 

@@ -10,8 +10,9 @@
 
 namespace patronus::uv {
 
-// Most clusters send none, so the threads start with the first. Notifications have their own, one for each
-// request that can be under way. So a dead target delays neither another target nor a login.
+// The threads start with the first request, since most clusters send none. Notifications have separate
+// threads, one for each notification that can be in flight. So a dead target delays neither another target
+// nor a login.
 bool Server::fetch(WebRequest&& request) {
   if (!web_done_) {
     web_done_ = std::make_unique<Handle<uv_async_t>>();
