@@ -70,6 +70,7 @@ class RowFeed {
     const bool copies = !MUTANT(kNoCopyOnWrite);
     if (const auto [due, is_due] = pending_.search(key); is_due && copies) {
       keep({std::string(key), table.row(key)});
+      PATRONUS_INVARIANT(backlog_.copying >= bytes_of(key), "the backlog counts each pending key");
       backlog_.copying -= bytes_of(key);
       // Moved without an allocation, since a restore may touch every row in one entry.
       dirty_.insert(place, pending_.erase(due));
@@ -100,6 +101,7 @@ class RowFeed {
       std::vector<Row>& last = early_.back();
       out.push_back(std::move(last.back()));
       last.pop_back();
+      PATRONUS_INVARIANT(backlog_.copying >= bytes_of(out.back()), "the backlog counts each row taken early");
       backlog_.copying -= bytes_of(out.back());
       budget.charge(out.back());
       if (last.empty()) early_.pop_back();

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "core/base/archive.h"
+#include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
 #include "core/base/mutant.h"
@@ -174,6 +175,8 @@ class RowTable {
     count(row_key, false);
     change_it();
     count(row_key, true);
+    PATRONUS_INVARIANT(!rows_.empty() || (hash_ == 0 && bytes_ == 0),
+                       "an empty table has no hash and no bytes");
   }
   // Adds the row to hash and size, or subtracts it.
   void count(const std::string& key, bool adds) {

@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/assert.h"
 #include "core/base/mutant.h"
 #include "core/state/audit/audit.h"
 #include "core/state/kv/leases/lease_ends.h"
@@ -69,6 +70,9 @@ WriteResult Store::execute_redis(const RedisOp& op, Transaction& keys) {
 }
 
 void Store::begin_long_write(const Command& command, BegunJob&& begun) {
+  PATRONUS_INVARIANT(long_writes_.size() < limits::kLongWritesMax, "the number of long writes is limited");
+  PATRONUS_INVARIANT(long_writes_.empty() || long_writes_.back().revision < applied(),
+                     "long writes are ordered by their revisions");
   if (long_writes_.empty()) busy_since_ms_ = kv().lease_ms();
   long_writes_.push_back(
       {applied(), command, std::move(begun.namespaces), LongWrite::Job(std::move(begun.job))});

@@ -1,6 +1,7 @@
 // What each kind of write does to accounts. All checks come before the first change.
 #include <algorithm>
 
+#include "core/base/assert.h"
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
@@ -61,6 +62,7 @@ WriteResult Accounts::execute(const DeleteUserOp& op, Index, const Stamp&) {
   if (is_last_admin(*found)) return refused(Outcome::kLastAdmin);
   (void)end_sessions_of(op.id, {});
   unlink(*found);
+  PATRONUS_INVARIANT(sessions_.count_of_user(op.id) == 0, "no session outlives its user");
   users_.erase(op.id);
   return done(op.id);
 }

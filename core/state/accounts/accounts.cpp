@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/assert.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 
@@ -85,9 +86,13 @@ void Accounts::put(User user) {
   for (const PersonalToken& token : user.access.tokens) by_personal_token_[token.id] = user.id;
   const std::string id = user.id;
   users_.put(id, std::move(user));
+  PATRONUS_INVARIANT(admins_ <= users_.size(), "each administrator is counted once");
 }
 
 void Accounts::unlink(const User& user) {
+  PATRONUS_INVARIANT(by_email_.contains(user.email), "each user is in the index of emails");
+  PATRONUS_INVARIANT(!is_active_admin(user) || admins_ > 0, "each enabled administrator is counted");
+  PATRONUS_INVARIANT(bytes_ >= kAccountOverheadBytes, "the bytes of each user are counted");
   bytes_ -= bytes_of(user);
   if (is_active_admin(user)) --admins_;
   if (!MUTANT(kKeepOldAddress)) by_email_.erase(user.email);

@@ -108,6 +108,7 @@ void SessionTable::put(const Session& session) {
   }
   by_end_.insert({lease_end(session), &*at});
   count(*at, true);
+  PATRONUS_INVARIANT(by_end_.size() == sessions_.size(), "each session is in the index of expiries once");
 }
 
 bool SessionTable::erase(std::string_view id) {
@@ -117,10 +118,13 @@ bool SessionTable::erase(std::string_view id) {
   const Session old = at->session();
   by_end_.erase({lease_end(old), &*at});
   const auto own = by_user_.find(old.user_id);
+  PATRONUS_INVARIANT(own != by_user_.end(), "each session is in the index of users");
   std::erase(own->second, &*at);
   if (own->second.empty()) by_user_.erase(own);
   count(*at, false);
   sessions_.erase(at);
+  PATRONUS_INVARIANT(by_end_.size() == sessions_.size(), "a removed session leaves the index of expiries");
+  PATRONUS_INVARIANT(by_user_.size() <= sessions_.size(), "only users with sessions are in the index");
   return true;
 }
 
@@ -145,6 +149,7 @@ void SessionTable::touch(std::string_view id) {
 void SessionTable::count(const Packed& session, bool adds) {
   const uint64_t hash = hash64(session.id(), hash64(session.row()));
   const size_t bytes = cost_of(session.id().size(), session.row().size());
+  PATRONUS_INVARIANT(adds || bytes_ >= bytes, "the bytes of each session are counted");
   hash_ = adds ? hash_ + hash : hash_ - hash;
   bytes_ = adds ? bytes_ + bytes : bytes_ - bytes;
 }

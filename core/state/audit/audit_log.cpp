@@ -24,6 +24,8 @@ void AuditLog::add(AuditRecord record) {
     std::deque<Index>& most = record.role == UserRole::kMember
                                   ? kinds_.back()
                                   : *std::max_element(kinds_.begin(), kinds_.end() - 1, is_smaller);
+    PATRONUS_INVARIANT(!most.empty() && records_.contains(most.front()),
+                       "the lists by role have only stored records");
     const AuditRecord* oldest = records_.find(most.front());
     if (latest_of_keys(oldest->user, oldest->object) == oldest)
       of_keys_.erase({oldest->user, oldest->object});
@@ -33,6 +35,9 @@ void AuditLog::add(AuditRecord record) {
   kinds_[static_cast<size_t>(record.role) - 1].push_back(index);
   if (record.action == kKeysWritten) of_keys_[{record.user, record.object}] = index;
   records_.put(index, std::move(record));
+  PATRONUS_INVARIANT(
+      kinds_[0].size() + kinds_[1].size() + kinds_[2].size() + kinds_[3].size() == records_.size(),
+      "each record is in the list of one role");
 }
 
 bool AuditLog::load(Index index, AuditRecord record, const Loading& how) {

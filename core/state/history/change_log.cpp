@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/assert.h"
 #include "core/base/limits.h"
 
 namespace patronus {
@@ -37,6 +38,7 @@ void ChangeLog::add(std::string_view ns, KeyChange change, const Registry& regis
                     std::optional<uint64_t> before_hash) {
   note_recent(ns, change.revision);
   kept_.add(ns, change);
+  PATRONUS_INVARIANT(!is_divided_ || shared_.empty(), "the log of version 1 stays empty after the upgrade");
   if (is_divided_) {
     histories_.add(ns, std::move(change), before_hash, registry.settings(ns).history_bytes, compacted_);
   } else {

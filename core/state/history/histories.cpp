@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/base/assert.h"
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
@@ -111,6 +112,9 @@ void Histories::share(All::iterator history, bool enters) {
   const std::pair size(own.chunks.empty() ? 0 : own.bytes - own.chunks.back().bytes, ns);
   const std::pair age(own.changes.empty() ? own.compacted : own.changes.front().revision, ns);
   const size_t bytes = kHistoryOverheadBytes + own.bytes;
+  PATRONUS_INVARIANT(enters || shared_bytes_ >= bytes, "the shared budget counts each of its histories");
+  PATRONUS_INVARIANT(by_size_.contains(size) != enters && by_age_.contains(age) != enters,
+                     "both indexes have exactly the histories that are in the shared budget");
   shared_bytes_ = enters ? shared_bytes_ + bytes : shared_bytes_ - bytes;
   if (enters) {
     by_size_.insert(size);
@@ -132,6 +136,10 @@ void Histories::set_head(All::iterator history, Index compacted, Index keep_from
 
 void Histories::drop_chunk(All::iterator history) {
   auto& [ns, own] = *history;
+  PATRONUS_INVARIANT(!own.chunks.empty() && own.chunks.front().count <= own.changes.size(),
+                     "a history has the changes of its chunks");
+  PATRONUS_INVARIANT(own.chunks.front().bytes <= own.bytes && own.bytes <= bytes_,
+                     "the bytes of each chunk are counted");
   const Chunk chunk = own.chunks.front();
   changes_.touch(chunk_key(ns, chunk.number), *this);
   share(history, false);
@@ -152,6 +160,8 @@ void Histories::drop_chunk(All::iterator history) {
 
 void Histories::remove(All::iterator history) {
   while (!history->second.chunks.empty()) drop_chunk(history);
+  PATRONUS_INVARIANT(history->second.changes.empty() && history->second.bytes == 0,
+                     "each change belongs to a chunk");
   changes_.touch(head_key(history->first), *this);
   share(history, false);
   hash_ -= head_hash(history->first, history->second);
@@ -164,6 +174,8 @@ void Histories::trim(All::iterator history, Compacted& floor) {
   while (own.bytes > own.budget.value_or(UINT64_MAX) || own.changes.size() > limits::kHistoryChangesMax)
     drop_chunk(history);
   while (shared_bytes_ > (MUTANT(kTrimSharedHistoryEarly) ? shared_budget() / 4 * 3 : shared_budget())) {
+    PATRONUS_INVARIANT(!by_size_.empty() && by_size_.size() == by_age_.size(),
+                       "shared bytes belong to an indexed history");
     const auto& [size, largest] = *by_size_.rbegin();
     const bool is_unfair = size > shared_budget() / limits::kHistoryFairShare;
     const auto loser = all_.find(is_unfair ? largest : by_age_.begin()->second);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "core/base/assert.h"
 #include "core/base/limits.h"
 
 namespace patronus {
@@ -63,6 +64,8 @@ std::optional<ChangeList> KeptChanges::after(std::string_view ns, Index seen) co
 }
 
 KeptChanges::All::iterator KeptChanges::discard(All::iterator at) {
+  PATRONUS_INVARIANT(at != all_.end() && bytes_ >= at->second.bytes,
+                     "the bytes are those of the kept deletions");
   bytes_ -= at->second.bytes;
   garbage_.push_back(std::move(at->second.changes));
   return all_.erase(at);

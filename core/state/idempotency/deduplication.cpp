@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
@@ -38,6 +39,8 @@ Deduplication::Verdict Deduplication::note(const Origin& origin, protocol::Versi
     hash_ +=
         fact('f', origin.incarnation, origin.resolved_below) - fact('f', origin.incarnation, window.floor);
     forget(origin.incarnation, window, origin.resolved_below - window.floor);
+    PATRONUS_INVARIANT(window.applied.empty() || window.applied.back(),
+                       "a window ends with an applied write");
     window.floor = origin.resolved_below;
   }
   if (origin.sequence - window.floor >= window_of(version)) return Verdict::kRefused;
@@ -47,6 +50,7 @@ Deduplication::Verdict Deduplication::note(const Origin& origin, protocol::Versi
 
 void Deduplication::add(Incarnation origin, Window& window, uint64_t offset) {
   while (window.applied.size() <= offset) window.applied.push_back(false);
+  PATRONUS_INVARIANT(!window.applied[offset], "a write is recorded once");
   window.applied[offset] = true;
   hash_ += fact('a', origin, window.floor + offset);
 }

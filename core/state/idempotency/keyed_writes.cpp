@@ -63,6 +63,7 @@ std::optional<WriteResult> KeyedWrites::make_room(const std::string& user, const
   for (; old_ < by_age_.size(); ++old_) {
     const Aged& aged = by_age_[old_];
     if (now.lease_ms - aged.lease_ms < limits_.kept_min_ms) break;
+    PATRONUS_INVARIANT(aged.user->recent_bytes >= aged.bytes, "a recent response is counted for its user");
     aged.user->recent_bytes -= aged.bytes;
     recent_bytes_ -= aged.bytes;
   }
@@ -125,10 +126,13 @@ void KeyedWrites::insert(const IdempotencyKey& key, std::string result, Index ke
   recent_bytes_ += bytes;
   bytes_ += bytes;
   hash_ += hash64(encoded(by_age_.back()).head);
+  PATRONUS_INVARIANT(by_age_.size() == responses_.size(), "each response is in the list by age once");
 }
 
 void KeyedWrites::remove_oldest() {
   const Aged& aged = by_age_.front();
+  PATRONUS_INVARIANT(bytes_ >= aged.bytes && aged.user->count > 0,
+                     "each response is counted, also for its user");
   touch(aged.kept_at);
   hash_ -= hash64(encoded(aged).head);
   bytes_ -= aged.bytes;
@@ -141,6 +145,8 @@ void KeyedWrites::remove_oldest() {
   if (--aged.user->count == 0) users_.erase(users_.find(user_in(aged.response->first)));
   responses_.erase(aged.response);
   by_age_.pop_front();
+  PATRONUS_INVARIANT(old_ <= by_age_.size() && recent_bytes_ <= bytes_,
+                     "old and recent responses are parts of all responses");
 }
 
 void KeyedWrites::expire(const Stamp& now) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/base/ceiling.h"
 
 namespace patronus {
@@ -103,6 +104,7 @@ void StagedRequests::drop(std::string_view application, uint64_t request) {
   for (auto at = pieces_.rows().lower_bound(prefix);
        at != pieces_.rows().end() && at->first.starts_with(prefix);)
     pieces_.erase(std::string((at++)->first));
+  PATRONUS_INVARIANT(requests_.size() > 0 || pieces_.size() == 0, "no piece outlives its request");
   ++dropped_;
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/assert.h"
 #include "core/base/mutant.h"
 #include "core/state/kv/collections/field_ends.h"
 #include "core/state/kv/collections/stream_rows.h"
@@ -136,6 +137,8 @@ void NextKeys::close_collection(const Keys& present) {
   const auto filled = unfilled_.extract(filling_);
   if (filled.empty()) return;
   const auto& [ns, item] = filled.mapped();
+  PATRONUS_INVARIANT(may_have_no_elements(item.view().type) || empty_collections_ > 0,
+                     "each collection that awaits elements is counted");
   if (!may_have_no_elements(item.view().type)) --empty_collections_;
   follow_key(ns, item.key(), present);
 }

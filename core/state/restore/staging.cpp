@@ -62,6 +62,8 @@ Outcome Staging::stage(const StageRowsOp& op, const Stamp& stamp, protocol::Vers
   if (last()->stage != RestoreStage::kStaging) return Outcome::kRestoreOver;
   if (op.sequence < last()->next_piece) return op.sequence == 0 ? Outcome::kRefused : Outcome::kOk;
   if (op.sequence > last()->next_piece) return Outcome::kOutOfOrder;
+  PATRONUS_INVARIANT(sum_.rows == last()->rows && sum_.hash == last()->hash,
+                     "the sum agrees with the stored progress");
   StagedSum sum = sum_;
   if (!sum.add(op.rows.view(), version) || sum.rows > last()->begun.rows) return Outcome::kRefused;
   if (sum.cost > staging_limit(quota, version)) return Outcome::kQuotaExceeded;
@@ -116,6 +118,10 @@ void Staging::drop_some() {
   const size_t count =
       std::min(pieces_.size(), CEILING(kPiecesDropped, limits::kStagedPiecesDroppedPerApplyMax));
   if (count == 0) return;
+  PATRONUS_INVARIANT(last() && pieces().begin()->first == last()->first_piece,
+                     "the stored pieces begin at first_piece");
+  PATRONUS_INVARIANT(pieces_.size() == last()->next_piece - last()->first_piece,
+                     "the stored pieces have no gaps");
   for (size_t i = 0; i < count; ++i) pieces_.erase(pieces().begin()->first);
   last_.edit({}, [&](std::optional<Restoration>& last) { last->first_piece += count; });
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/archive.h"
+#include "core/base/assert.h"
 #include "core/base/mutant.h"
 #include "core/state/rights/registry.h"
 
@@ -50,6 +51,7 @@ void Registry::derive_settings(std::string_view ns) {
 }
 
 void Registry::derive_application(std::string_view name) {
+  PATRONUS_INVARIANT(application(name) != nullptr, "the owner of a namespace is a stored application");
   const Application& owner = *application(name);
   const auto pool = std::make_shared<Pool>(Pool{std::string(name), owner.quota_bytes, owner.eviction, {}});
   const bool has_budget = owner.quota_bytes || owner.eviction != Eviction::kNone;

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/base/protocol.h"
@@ -117,6 +118,7 @@ class EntityTable : public RowTable<kKind, std::map<std::string, Entity<Fields>,
     });
   }
   void erase(const std::string& id) {
+    PATRONUS_INVARIANT(find(id) != nullptr, "a removed row exists");
     ids_.erase(find(id)->fields.name);
     Base::erase(id);
   }

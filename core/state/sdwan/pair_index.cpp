@@ -51,12 +51,14 @@ void PairIndex::add_pair(const SiteLink& link, const std::string& policy, bool i
   use.policies.insert(policy);
   if (is_enabled) ++use.enabled;
   ++pair_count_;
+  PATRONUS_INVARIANT(use.enabled <= use.policies.size(), "each policy of a link is counted once");
 }
 
 void PairIndex::remove_pair(const SiteLink& link, const std::string& policy, bool is_enabled) {
   const auto at = links_.find(link);
   PATRONUS_ASSERT(at != links_.end() && at->second.policies.contains(policy), "each pair is in the index");
   at->second.policies.erase(policy);
+  PATRONUS_INVARIANT(pair_count_ > 0 && (!is_enabled || at->second.enabled > 0), "each pair is counted");
   if (is_enabled) --at->second.enabled;
   --pair_count_;
   if (!at->second.policies.empty()) return;

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/state/sdwan/tables.h"
 
 namespace patronus {
@@ -96,6 +97,7 @@ Decision decide(const Tables& tables, const PolicyPair& pair, const Selection& b
   const PathVerdict* used = verdict_of(tables, pair, *before.path);
   if (used == nullptr) return {PathObstacle{SwitchReason::kChanged}};
   if (const std::optional<PathObstacle> obstacle = obstacle_of(fields, *used)) return {obstacle};
+  PATRONUS_INVARIANT(best != nullptr, "there is a best path if the selected path is usable");
   if (pair.policy->mod_revision == at && best != used) return {PathObstacle{SwitchReason::kChanged}};
   if (!is_clearly_better(tables, fields.prefer, *best, *used)) return {};
   if (pair.source->mod_revision == at || pair.destination->mod_revision == at)

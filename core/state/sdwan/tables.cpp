@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/base/limits.h"
 
 namespace patronus {
@@ -60,6 +61,7 @@ void Tables::carry_out(ImportPlan<SiteContent>& plan, Index at, const Stamp& sta
     const bool keeps_paths = std::ranges::equal(before.endpoints, content.endpoints, {},
                                                 &SiteEndpoint::address, &SiteEndpoint::address);
     for (SiteLink& link : index_.links_of(id)) (keeps_paths ? changed : touched).insert(std::move(link));
+    PATRONUS_INVARIANT(endpoint_count_ >= before.endpoints.size(), "each site's endpoints are counted");
     endpoint_count_ = endpoint_count_ - before.endpoints.size() + content.endpoints.size();
     sites_.put(id, std::move(content), at, stamp.wall_ms);
     drop_endpoint_states(id, before.endpoints);
@@ -75,6 +77,7 @@ WriteResult Tables::execute(const DeleteSiteOp& op, Index at, const Stamp&) {
   const SiteContent before = site(op.id)->fields;
   Links touched;
   retag(op.id, before.details.tags, {}, touched);
+  PATRONUS_INVARIANT(endpoint_count_ >= before.endpoints.size(), "each site's endpoints are counted");
   endpoint_count_ -= before.endpoints.size();
   sites_.erase(op.id);
   drop_endpoint_states(op.id, before.endpoints);

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/assert.h"
 #include "core/base/limits.h"
 #include "core/state/sdwan/tables.h"
 
@@ -164,6 +165,7 @@ void Tables::rebuild_paths(const SiteLink& link) {
   const bool stays = is_probed(link);
   std::vector<PathKey> desired;
   if (index_.links().contains(link)) {
+    PATRONUS_INVARIANT(site(source) != nullptr && site(destination) != nullptr, "both sites of a link exist");
     const std::vector<SiteEndpoint>& destinations = site(destination)->fields.endpoints;
     for (const SiteEndpoint& from : site(source)->fields.endpoints) {
       for (const SiteEndpoint& to : destinations)
@@ -230,6 +232,9 @@ void Tables::select_path(const std::string& key, Index at, const Stamp& stamp) {
     if (before == nullptr || before->path != next->path || before->second_choice != next->second_choice)
       journal_.note({found->source->id, found->destination->id}, at);
   }
+  PATRONUS_INVARIANT(
+      before == nullptr || before->due_lease_ms == 0 || holds_.contains({before->due_lease_ms, key}),
+      "each running hold time is in the index");
   if (before != nullptr) holds_.erase({before->due_lease_ms, key});
   if (next) {
     put_selection(key, std::move(*next));

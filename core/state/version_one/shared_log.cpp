@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/ceiling.h"
 #include "core/base/hash.h"
@@ -63,6 +64,7 @@ void SharedLog::add(std::string_view ns, KeyChange change, Compacted& compacted)
 void SharedLog::remove_oldest() {
   changes_.touch(row_key_of(log_.front().position), *this);
   hash_ -= log_.front().hash;
+  PATRONUS_INVARIANT(bytes_ >= cost(log_.front()), "the bytes of each change are counted");
   bytes_ -= cost(log_.front());
   dropped_bytes_ += cost(log_.front());
   log_.pop_front();
@@ -72,6 +74,9 @@ void SharedLog::compact(Index to, Compacted& compacted) {
   compacted.raise(to);
   while (!log_.empty() && log_.front().position.revision <= to) {
     const auto own = by_namespace_.find(log_.front().ns);
+    PATRONUS_INVARIANT(
+        own != by_namespace_.end() && own->second.front().revision == log_.front().position.revision,
+        "the lists by namespace have the same changes as the log");
     own->second.pop_front();
     if (own->second.empty()) by_namespace_.erase(own);
     remove_oldest();
