@@ -54,7 +54,7 @@ std::shared_ptr<Ledger> Activity::ledger_of(const Caller& program) {
   ledger.token = program.user;
   if (application == program.user) ledger.label = "token:" + token.name;
   const auto own = [&](std::string ns) {
-    if (std::ranges::find(ledger.spaces, ns) != ledger.spaces.end()) return;
+    if (std::ranges::contains(ledger.spaces, ns)) return;
     ledger.ignore_evictions(gateway_.store().kv().evicted(ns));
     ledger.spaces.push_back(std::move(ns));
   };

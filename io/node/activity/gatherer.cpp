@@ -62,8 +62,7 @@ void Gatherer::begin(Round& round, Now now) {
   round.result.in_period = host_.in_period(now.mono);
   round.result.reports.emplace_back(host_.self(), host_.report(round.query, host_.self(), now));
   const std::vector<NodeId> others = host_.others();
-  std::erase_if(late_,
-                [&](const auto& entry) { return std::ranges::find(others, entry.first) == others.end(); });
+  std::erase_if(late_, [&](const auto& entry) { return !std::ranges::contains(others, entry.first); });
   // Start at a random ticket, so that a late report for this node's previous process matches no round.
   if (last_ticket_ == 0) last_ticket_ = host_.random_word() >> 1;
   round.ticket = ++last_ticket_;

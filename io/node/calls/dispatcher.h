@@ -204,6 +204,9 @@ class Dispatcher final : private Gateway::Codec {
   void serve_postponed(Now now);
   // Removes the request with this id; nullopt if there is none.
   std::optional<Waiting> take_waiting(uint64_t id);
+  // Passes the result to the continuation of the request with this id, if the request still waits.
+  template <typename T>
+  void resume(uint64_t id, T&& result, Now now);
   // True if the client has disconnected.
   bool is_gone(ConnId conn) const;
   // Continues requests whose pause may be over.

@@ -51,8 +51,8 @@ Work work_of_response(const http::Response& response) {
 
 }  // namespace
 
-std::string Dispatcher::new_request_id(const std::string* given) {
-  if (given != nullptr && is_token(*given)) return *given;
+std::string Dispatcher::new_request_id(const std::string* client_id) {
+  if (client_id != nullptr && is_token(*client_id)) return *client_id;
   const std::string number = to_hex(next_request_++);
   std::string id;
   Appender(id, node_.self.size() + 1 + number.size()).add(node_.self).add("-").add(number);
@@ -227,7 +227,7 @@ bool Dispatcher::admit(Waiting& waiting, api::Call& call, Now now) {
 // Each waiting request is kept in memory, and without a leader it may wait long. So there is a limit for all
 // of them together.
 void Dispatcher::wait_to_catch_up(Waiting&& waiting, api::Call&& call, ClientRead&& read, Now now,
-                                  std::optional<Duration> patience) {
+                                  std::optional<Duration> timeout) {
   if (replay_bytes_ + call.body().size() > limits::kHttpReplayBytesMax) {
     return answer(
         waiting, api::Problem::unavailable("busy", "too many requests are waiting for this node to catch up"),
@@ -240,7 +240,7 @@ void Dispatcher::wait_to_catch_up(Waiting&& waiting, api::Call&& call, ClientRea
   call.unknown.reset();
   waiting.replay = std::make_unique<api::Call>(std::move(call));
   await_core(id, std::move(waiting), &read);
-  gateway_.submit({this, id}, std::move(read), now, patience);
+  gateway_.submit({this, id}, std::move(read), now, timeout);
 }
 
 // With ?redirect=1 a follower doesn't forward a request, but tells where the leader is.

@@ -338,38 +338,31 @@ void Dispatcher::finish(RequestId request, const Answer& core_answer, Now now) {
   take_step(RequestId{next_request_++}, std::move(*waiting), std::move(step), now);
 }
 
-void Dispatcher::password_done(auth::PasswordDone&& done, Now now) {
-  std::optional<Waiting> waiting = take_waiting(done.id);
+template <typename T>
+void Dispatcher::resume(uint64_t id, T&& result, Now now) {
+  std::optional<Waiting> waiting = take_waiting(id);
   if (!waiting) return;
-  const auto& then = std::get<std::function<api::Step(auth::PasswordDone&&, Now)>>(waiting->then);
-  api::Step step = then(std::move(done), now);
+  api::Step step = std::get<std::function<api::Step(T&&, Now)>>(waiting->then)(std::forward<T>(result), now);
   take_step(RequestId{next_request_++}, std::move(*waiting), std::move(step), now);
+}
+
+void Dispatcher::password_done(auth::PasswordDone&& done, Now now) {
+  const uint64_t id = done.id;
+  resume(id, std::move(done), now);
 }
 
 void Dispatcher::snapshot_answered(SnapshotAnswer&& answered, Now now) {
   gateway_.meter().add(limits::kSocketWork + work_of_bytes(answered.bytes.size()));
   if (subjects_.job().snapshot_answered(answered, now)) return;
-  std::optional<Waiting> waiting = take_waiting(answered.ticket);
-  if (!waiting) return;
-  const auto& then = std::get<std::function<api::Step(SnapshotAnswer&&, Now)>>(waiting->then);
-  api::Step step = then(std::move(answered), now);
-  take_step(RequestId{next_request_++}, std::move(*waiting), std::move(step), now);
+  const uint64_t ticket = answered.ticket;
+  resume(ticket, std::move(answered), now);
 }
 
 void Dispatcher::history_answered(const history::Answer& answered, Now now) {
-  std::optional<Waiting> waiting = take_waiting(answered.query.ticket);
-  if (!waiting) return;
-  api::Step step =
-      std::get<std::function<api::Step(const history::Answer&, Now)>>(waiting->then)(answered, now);
-  take_step(RequestId{next_request_++}, std::move(*waiting), std::move(step), now);
+  resume(answered.query.ticket, answered, now);
 }
 
-void Dispatcher::fetched(const WebAnswer& answered, Now now) {
-  std::optional<Waiting> waiting = take_waiting(answered.ticket);
-  if (!waiting) return;
-  api::Step step = std::get<std::function<api::Step(const WebAnswer&, Now)>>(waiting->then)(answered, now);
-  take_step(RequestId{next_request_++}, std::move(*waiting), std::move(step), now);
-}
+void Dispatcher::fetched(const WebAnswer& answered, Now now) { resume(answered.ticket, answered, now); }
 
 void Dispatcher::pursue_job(Now now) {
   api::Job& job = subjects_.job();

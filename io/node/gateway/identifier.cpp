@@ -166,7 +166,7 @@ Identification Identifier::identify(const shown::Certificate& certificate, Now n
                                     bool stale_will_do) const {
   if (!stale_will_do && !node_.vouches(now)) return too_old(now);
   const ApiToken* token = node_.store().api_token(certificate.token);
-  if (token != nullptr && std::ranges::find(token->keys, certificate.key) != token->keys.end())
+  if (token != nullptr && std::ranges::contains(token->keys, certificate.key))
     return identify_program(std::string(certificate.token), now, stale_will_do);
   if (!stale_will_do) return NotYet{};
   return unknown("the certificate is not associated with an API token", now);

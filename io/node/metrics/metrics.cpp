@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <functional>
 #include <limits>
+#include <utility>
 #include <vector>
 
 namespace patronus {
@@ -26,16 +27,19 @@ MetricFamily& family(Families& all, const char* name, const char* help, MetricTy
 // For values that are unknown, where any number would be wrong.
 constexpr double kUnknown = std::numeric_limits<double>::quiet_NaN();
 
-void gauge(Families& all, const char* name, const char* help, double value) {
-  ClientMetric metric;
-  metric.gauge.value = value;
-  family(all, name, help, MetricType::Gauge).metric.push_back(metric);
+// The serializer reads the value that matches the family's type.
+void add_sample(MetricFamily& to, std::vector<ClientMetric::Label> labels, auto value) {
+  ClientMetric& metric = to.metric.emplace_back();
+  metric.label = std::move(labels);
+  metric.gauge.value = metric.counter.value = static_cast<double>(value);
 }
 
-void counter(Families& all, const char* name, const char* help, double value) {
-  ClientMetric metric;
-  metric.counter.value = value;
-  family(all, name, help, MetricType::Counter).metric.push_back(metric);
+void gauge(Families& all, const char* name, const char* help, auto value) {
+  add_sample(family(all, name, help, MetricType::Gauge), {}, value);
+}
+
+void counter(Families& all, const char* name, const char* help, auto value) {
+  add_sample(family(all, name, help, MetricType::Counter), {}, value);
 }
 
 ClientMetric histogram(const DurationHistogram& from) {
@@ -54,27 +58,25 @@ ClientMetric histogram(const DurationHistogram& from) {
 
 // Dashboards and alerts depend on these names, so they must not change.
 void cluster_families(Families& all, const Status& status) {
-  gauge(all, "cluster_nodes_total", "Number of nodes in the cluster configuration",
-        static_cast<double>(status.nodes.size()));
+  gauge(all, "cluster_nodes_total", "Number of nodes in the cluster configuration", status.nodes.size());
   gauge(all, "cluster_nodes_healthy", "Number of nodes heard from within the contact timeout",
-        static_cast<double>(status.nodes_healthy));
+        status.nodes_healthy);
   gauge(all, "cluster_is_leader", "1 if this node is the leader", status.role == "leader" ? 1 : 0);
-  gauge(all, "cluster_current_term", "Raft term", static_cast<double>(status.term.value));
-  gauge(all, "cluster_state_size_bytes", "Size of the replicated state",
-        static_cast<double>(status.state_bytes));
+  gauge(all, "cluster_current_term", "Raft term", status.term.value);
+  gauge(all, "cluster_state_size_bytes", "Size of the replicated state", status.state_bytes);
   gauge(all, "patronus_state_quota_bytes", "Size of the replicated state at which writes are rejected",
-        static_cast<double>(status.state_quota_bytes));
+        status.state_quota_bytes);
   counter(all, "cluster_elections_total", "Elections won since the cluster was created",
-          static_cast<double>(status.elections_total));
+          status.elections_total);
   counter(all, "cluster_heartbeats_sent_total", "Heartbeats this node sent as leader",
-          static_cast<double>(status.counters.heartbeats_sent));
+          status.counters.heartbeats_sent);
   counter(all, "cluster_heartbeats_received_total", "Heartbeats this node received as follower",
-          static_cast<double>(status.counters.heartbeats_received));
+          status.counters.heartbeats_received);
   counter(all, "cluster_state_replications_total", "Batches of entries replicated to or by this node",
-          static_cast<double>(status.counters.replications));
+          status.counters.replications);
   counter(all, "cluster_failovers_total",
           "Leadership changes from one node to another since the cluster was created",
-          static_cast<double>(status.failovers_total));
+          status.failovers_total);
 }
 
 // Whether the cluster serves, as far as this node knows.
@@ -83,19 +85,18 @@ void service_families(Families& all, const Status& status) {
         status.writes == WriteService::kServed ? 1 : 0);
   gauge(all, "patronus_failure_tolerance",
         "Number of voter failures the cluster can tolerate while still accepting writes",
-        static_cast<double>(status.failure_tolerance));
+        status.failure_tolerance);
   if (status.zone_tolerance)
     gauge(all, "patronus_zone_tolerance",
           "Number of zone failures the cluster can tolerate while still accepting writes",
-          static_cast<double>(*status.zone_tolerance));
-  gauge(all, "patronus_replicas", "Number of read replicas admitted to the cluster",
-        static_cast<double>(status.replicas.size()));
+          *status.zone_tolerance);
+  gauge(all, "patronus_replicas", "Number of read replicas admitted to the cluster", status.replicas.size());
   gauge(all, "patronus_is_replica", "1 if this node is a read replica", status.role == "replica" ? 1 : 0);
   const auto own = std::ranges::find(status.nodes, status.id, &NodeView::id);
   gauge(all, "patronus_node_weight", "This node's load balancing weight, from 0 to 100",
         own == status.nodes.end() ? kFullWeight : own->weight);
   gauge(all, "patronus_settings_version", "Number of cluster settings changes applied by this node",
-        static_cast<double>(status.settings_version));
+        status.settings_version);
 }
 
 // Whether the nodes' states are equal, and by which version they work.
@@ -108,14 +109,12 @@ void state_families(Families& all, const Status& status) {
         "1 if this node's state differs from another node's and no state has a majority",
         is_amiss && state->tolerated ? 1 : 0);
   gauge(all, "patronus_state_compared_index",
-        "Last index at which this node's state was compared with a majority's",
-        static_cast<double>(status.compared.value));
+        "Last index at which this node's state was compared with a majority's", status.compared.value);
   gauge(all, "patronus_state_divergences", "Number of state divergences recorded in the past year",
-        static_cast<double>(status.divergences));
-  counter(all, "patronus_work_total", "Work performed by the node, in units of about 25 ns",
-          static_cast<double>(status.work));
+        status.divergences);
+  counter(all, "patronus_work_total", "Work performed by the node, in units of about 25 ns", status.work);
   counter(all, "patronus_malformed_entries_total", "Malformed log entries, which all nodes ignore",
-          static_cast<double>(status.malformed_entries));
+          status.malformed_entries);
   gauge(all, "patronus_cluster_version", "Version at which the cluster is operating", status.cluster_version);
 }
 
@@ -125,59 +124,44 @@ void node_families(Families& all, const Status& status, const Metrics& metrics, 
   MetricFamily& components = family(
       all, "patronus_component_ok",
       "1 if this component of the node is healthy; see /health/ready?verbose for details", MetricType::Gauge);
-  for (const ComponentView& component : status.components) {
-    ClientMetric metric;
-    metric.label.push_back({"component", component.name});
-    metric.gauge.value = component.ok ? 1 : 0;
-    components.metric.push_back(metric);
-  }
-  gauge(all, "patronus_commit_index", "Highest index known to be committed",
-        static_cast<double>(status.commit.value));
-  gauge(all, "patronus_applied_index", "Highest index applied to the state",
-        static_cast<double>(status.applied.value));
-  gauge(all, "patronus_log_bytes", "Size of the retained log", static_cast<double>(status.log_bytes));
-  gauge(all, "patronus_log_first_index", "Index of the first retained log entry",
-        static_cast<double>(status.log_first.value));
+  for (const ComponentView& component : status.components)
+    add_sample(components, {{"component", component.name}}, component.ok ? 1 : 0);
+  gauge(all, "patronus_commit_index", "Highest index known to be committed", status.commit.value);
+  gauge(all, "patronus_applied_index", "Highest index applied to the state", status.applied.value);
+  gauge(all, "patronus_log_bytes", "Size of the retained log", status.log_bytes);
+  gauge(all, "patronus_log_first_index", "Index of the first retained log entry", status.log_first.value);
   gauge(all, "patronus_checkpoint_applied_index", "Highest index included in the on-disk checkpoint",
-        static_cast<double>(status.checkpoint_applied.value));
-  gauge(all, "patronus_sessions_active", "Number of active sessions", static_cast<double>(status.sessions));
-  gauge(all, "patronus_state_keys", "Keys in the replicated state", static_cast<double>(status.state_keys));
+        status.checkpoint_applied.value);
+  gauge(all, "patronus_sessions_active", "Number of active sessions", status.sessions);
+  gauge(all, "patronus_state_keys", "Keys in the replicated state", status.state_keys);
   gauge(all, "patronus_idempotency_responses", "Stored responses to writes with an Idempotency-Key",
-        static_cast<double>(status.responses));
+        status.responses);
   gauge(all, "patronus_idempotency_bytes", "Memory used by stored responses, out of 128 MiB",
-        static_cast<double>(status.responses_bytes));
-  gauge(all, "patronus_http_connections", "Open HTTP connections",
-        static_cast<double>(metrics.http_connections));
+        status.responses_bytes);
+  gauge(all, "patronus_http_connections", "Open HTTP connections", metrics.http_connections);
   counter(all, "patronus_http_disconnected_total", "Connections closed to free resources for other clients",
-          static_cast<double>(metrics.http_disconnected));
+          metrics.http_disconnected);
   gauge(all, "patronus_protocol_version", "Protocol version that all members are known to support",
         status.protocol);
   gauge(all, "patronus_disk_full", "1 if there is not enough disk space for the next log segment",
         status.room < LogSpace::kUnknown ? 1 : 0);
   counter(all, "patronus_elections_started_total", "Elections this node started",
-          static_cast<double>(status.counters.elections_started));
-  counter(all, "patronus_wal_written_bytes_total", "Bytes written to the log on disk",
-          static_cast<double>(metrics.wal_bytes));
+          status.counters.elections_started);
+  counter(all, "patronus_wal_written_bytes_total", "Bytes written to the log on disk", metrics.wal_bytes);
   counter(all, "patronus_checkpoint_damage_total",
-          "Number of times corruption was detected while copying the checkpoint",
-          static_cast<double>(metrics.checkpoint_damage));
+          "Number of times corruption was detected while copying the checkpoint", metrics.checkpoint_damage);
   counter(all, "patronus_snapshot_sent_bytes_total", "Snapshot bytes sent to other nodes",
-          static_cast<double>(metrics.snapshot_bytes_sent));
+          metrics.snapshot_bytes_sent);
   MetricFamily& lag = family(all, "patronus_peer_lag_entries",
                              "Replication lag of a peer, in log entries; NaN if unknown", MetricType::Gauge);
   for (const NodeView& node : status.nodes) {
     if (node.id == status.id) continue;
-    ClientMetric metric;
-    metric.label.push_back({"peer", node.id});
-    metric.gauge.value = !node.last_contact_ms ? kUnknown : static_cast<double>(node.lag_entries);
-    lag.metric.push_back(metric);
+    add_sample(lag, {{"peer", node.id}},
+               !node.last_contact_ms ? kUnknown : static_cast<double>(node.lag_entries));
   }
-  ClientMetric build;
-  build.label = {{"version", version}, {"node", status.id}};
-  build.gauge.value = 1;
-  family(all, "patronus_build_info", "Build information, with the version and node as labels",
-         MetricType::Gauge)
-      .metric.push_back(build);
+  add_sample(family(all, "patronus_build_info", "Build information, with the version and node as labels",
+                    MetricType::Gauge),
+             {{"version", version}, {"node", status.id}}, 1);
 }
 
 void request_families(Families& all, const Metrics& metrics) {
@@ -199,17 +183,13 @@ void request_families(Families& all, const Metrics& metrics) {
 }
 
 void redis_families(Families& all, const Metrics& metrics) {
-  gauge(all, "patronus_redis_connections", "Open Redis client connections",
-        static_cast<double>(metrics.redis_connections));
+  gauge(all, "patronus_redis_connections", "Open Redis client connections", metrics.redis_connections);
   if (metrics.redis_commands.empty()) return;
   MetricFamily& commands =
       family(all, "patronus_redis_commands_total", "Redis commands processed", MetricType::Counter);
-  for (const auto& [key, count] : metrics.redis_commands) {
-    ClientMetric metric;
-    metric.label = {{"command", std::string(key.first)}, {"result", key.second ? "error" : "ok"}};
-    metric.counter.value = static_cast<double>(count);
-    commands.metric.push_back(std::move(metric));
-  }
+  for (const auto& [key, count] : metrics.redis_commands)
+    add_sample(commands, {{"command", std::string(key.first)}, {"result", key.second ? "error" : "ok"}},
+               count);
 }
 
 void namespace_families(Families& all, const std::vector<NamespaceFigures>& namespaces) {
@@ -218,10 +198,7 @@ void namespace_families(Families& all, const std::vector<NamespaceFigures>& name
     MetricFamily added{name, help, type, {}};
     for (const NamespaceFigures& one : namespaces) {
       const std::optional<uint64_t> value = std::invoke(value_of, one);
-      if (!value) continue;
-      ClientMetric& metric = added.metric.emplace_back();
-      metric.label = {{"name", one.name}};
-      metric.gauge.value = metric.counter.value = static_cast<double>(*value);
+      if (value) add_sample(added, {{"name", one.name}}, *value);
     }
     if (!added.metric.empty()) all.push_back(std::move(added));
   };
@@ -260,11 +237,8 @@ void memory_families(Families& all, const MemoryBudget& memory) {
         memory.limit() == MemoryBudget::kUnlimited ? kUnknown : static_cast<double>(memory.limit()));
   MetricFamily& pools = family(all, "patronus_memory_pool_bytes",
                                "Memory used by each of the node's memory pools", MetricType::Gauge);
-  for (const MemoryPool pool : kAllMemoryPools) {
-    ClientMetric& metric = pools.metric.emplace_back();
-    metric.label = {{"pool", std::string(memory_pool_name(pool))}};
-    metric.gauge.value = static_cast<double>(memory.of(pool));
-  }
+  for (const MemoryPool pool : kAllMemoryPools)
+    add_sample(pools, {{"pool", std::string(memory_pool_name(pool))}}, memory.of(pool));
 }
 
 void backup_families(Families& all, const BackupFigures& backup) {
@@ -286,22 +260,13 @@ void tls_families(Families& all, const Metrics& metrics, const ProcessFigures& p
         all, "patronus_balancer_cert_not_after_timestamp_seconds",
         "Unix time at which HAProxy's certificate expires, as reported with the most recent client write",
         MetricType::Gauge);
-    for (const auto& [address, certificate] : metrics.balancer_certificates) {
-      ClientMetric metric;
-      metric.label.push_back({"balancer", address});
-      metric.gauge.value = static_cast<double>(certificate.end);
-      balancers.metric.push_back(metric);
-    }
+    for (const auto& [address, certificate] : metrics.balancer_certificates)
+      add_sample(balancers, {{"balancer", address}}, certificate.end);
   }
   if (process.certificates_end.empty()) return;
   MetricFamily& ends = family(all, "patronus_cert_not_after_timestamp_seconds",
                               "Unix time at which a certificate in use expires", MetricType::Gauge);
-  for (const auto& [name, end] : process.certificates_end) {
-    ClientMetric metric;
-    metric.label = {{"cert", name}};
-    metric.gauge.value = end;
-    ends.metric.push_back(metric);
-  }
+  for (const auto& [name, end] : process.certificates_end) add_sample(ends, {{"cert", name}}, end);
   if (process.revocations_end) {
     gauge(all, "patronus_crl_next_update_timestamp_seconds",
           "Unix time at which the current certificate revocation list expires", *process.revocations_end);
@@ -314,7 +279,7 @@ void database_families(Families& all, const Status& status, const ProcessFigures
   if (!process.database) return;
   gauge(all, "patronus_database_applied_index",
         "Highest index applied to the dashboard database; 0 while the database is being populated",
-        static_cast<double>(status.database_applied.value_or(Index{}).value));
+        status.database_applied.value_or(Index{}).value);
   gauge(all, "patronus_database_bytes", "Size of the dashboard database, excluding its WAL",
         process.database->bytes);
   counter(all, "patronus_database_transactions_total", "Transactions executed in the dashboard database",
@@ -334,8 +299,7 @@ bool waits_by_design(std::string_view path) {
   constexpr std::array<std::string_view, 11> kWords{"watch",    "/ws",     "lock",     "/login",
                                                     "password", "/users",  "snapshot", "restor",
                                                     "/admin/",  "/backup", "/import"};
-  return std::ranges::any_of(
-      kWords, [&](std::string_view word) { return path.find(word) != std::string_view::npos; });
+  return std::ranges::any_of(kWords, [&](std::string_view word) { return path.contains(word); });
 }
 
 void DurationHistogram::observe(Duration duration) {
@@ -357,8 +321,7 @@ std::string render_metrics(const Status& status, const Metrics& metrics, const P
   node_families(all, status, metrics, version);
   request_families(all, metrics);
   redis_families(all, metrics);
-  gauge(all, "patronus_etcd_connections", "Open etcd gRPC client connections",
-        static_cast<double>(metrics.etcd_connections));
+  gauge(all, "patronus_etcd_connections", "Open etcd gRPC client connections", metrics.etcd_connections);
   namespace_families(all, namespaces);
   process_families(all, process);
   memory_families(all, status.memory);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "core/base/text.h"
 #include "io/node/operations/operations.h"
 #include "io/protocols/auth/application_login.h"
 #include "io/protocols/auth/tokens/api_token_text.h"
@@ -192,15 +193,14 @@ std::optional<Problem> namespace_problem(const Gateway& gateway, const Caller& c
 }
 
 bool is_application_host(const LiveSettings& settings, const Registry& registry, std::string_view host) {
-  return std::ranges::count(settings.application_hosts, host) > 0 || !registry.application_at(host).empty();
+  return std::ranges::contains(settings.application_hosts, host) || !registry.application_at(host).empty();
 }
 
 std::string application_host(const LiveSettings& settings, const Registry& registry,
                              const http::Request& request) {
   const std::vector<std::string_view> given = request.all("x-forwarded-host");
   if (given.size() != 1) return {};
-  std::string host(given.front());
-  std::transform(host.begin(), host.end(), host.begin(), http::to_lower);
+  std::string host = ascii_lower(given.front());
   if (host.ends_with(":443")) host.resize(host.size() - 4);
   return is_application_host(settings, registry, host) ? host : std::string();
 }

@@ -222,7 +222,7 @@ class Document {
   void write_reference(const Schema& schema) {
     const Object& object = *schema.object;
     if (object.name.empty()) return write_object(object, schema.is_nullable);
-    if (std::find(named_.begin(), named_.end(), &object) == named_.end()) named_.push_back(&object);
+    if (!std::ranges::contains(named_, &object)) named_.push_back(&object);
     const std::string reference = "#/components/schemas/" + std::string(object.name);
     if (!schema.is_nullable) {
       out_.field("$ref", reference);

@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/conditions.h"
 #include "io/protocols/http/syntax.h"
@@ -180,8 +181,7 @@ std::optional<Problem> parameter_fault(const Operation& operation, const http::R
   for (auto at = request.query.begin(); at != request.query.end(); ++at) {
     const auto& known = operation.query;
     if (std::none_of(known.begin(), known.end(), is_called(at->name))) {
-      std::string list;
-      for (const Parameter& one : known) list += (list.empty() ? "" : ", ") + std::string(one.name);
+      const std::string list = join(known, ", ", &Parameter::name);
       return Problem::bad_request(
           "unknown_parameter",
           "unknown parameter '" + at->name + "'; " +

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/base/limits.h"
 #include "io/node/peers/limits.h"
 
@@ -99,8 +100,7 @@ void PeerName::complain(std::string what, Instant now) {
 }
 
 void PeerName::tell_addresses() {
-  std::string all;
-  for (const auto& [address, last] : addresses_) all += (all.empty() ? "" : ", ") + address;
+  const std::string all = join(addresses_, ", ", [](const auto& entry) { return entry.first; });
   notices_.push_back({NoticeKind::kName, name_.host + " resolves to " + all});
 }
 

@@ -230,16 +230,13 @@ void Session::meet_namesake(const PeerIdentity& peer) {
 
 // One of the two may continue the other's lost cluster as a new one; then the other must learn that.
 void Session::refuse_cluster(PeerIdentity&& peer) {
-  const auto has = [](const std::vector<ClusterId>& clusters, const ClusterId& one) {
-    return std::find(clusters.begin(), clusters.end(), one) != clusters.end();
-  };
   const std::string theirs = peer.cluster_id.hex();
   const std::string own = self_.cluster_id.hex();
-  if (has(self_.former, peer.cluster_id)) {
+  if (std::ranges::contains(self_.former, peer.cluster_id)) {
     if (side_ == Side::kAcceptor) queue_hello();
     fail("belongs to cluster " + theirs + ", which was abandoned and replaced by cluster " + own +
          "; it can rejoin with an empty data directory");
-  } else if (has(peer.former, self_.cluster_id)) {
+  } else if (std::ranges::contains(peer.former, self_.cluster_id)) {
     fail("reports that cluster " + own + " was abandoned and replaced by cluster " + theirs);
     successor_ = std::move(peer);
   } else {

@@ -5,6 +5,7 @@
 #include <array>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 
 namespace patronus::scripts {
 
@@ -13,11 +14,7 @@ std::string digest_of(std::string_view text) {
   std::array<unsigned char, kDigestLength / 2> hash{};
   const int done = EVP_Digest(text.data(), text.size(), hash.data(), nullptr, kSha1, nullptr);
   PATRONUS_ASSERT(done == 1, "OpenSSL has SHA-1");
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string digest;
-  digest.reserve(kDigestLength);
-  for (const size_t byte : hash) digest.append({kDigits[byte / 16], kDigits[byte % 16]});
-  return digest;
+  return hex_encoded({reinterpret_cast<const char*>(hash.data()), hash.size()});
 }
 
 }  // namespace patronus::scripts

@@ -23,10 +23,6 @@ constexpr std::string_view kLeadersCommands[] = {"scan", "keys", "sort", "sort_r
 // The overlay's memory overhead for one change, besides its key and value.
 constexpr size_t kKnownChangeBytes = 512;
 
-bool is_among(std::span<const std::string_view> names, const redis::CommandInfo& command) {
-  return std::ranges::find(names, command.name) != names.end();
-}
-
 bool may_change_keys(const redis::CommandInfo& command) {
   return command.has(redis::kWrites) && command.name != "publish" && command.name != "spublish";
 }
@@ -81,20 +77,21 @@ KnownKeys::Parents::const_iterator KnownKeys::parent_of(std::string_view key) co
 
 // Any argument may be a key.
 bool KnownKeys::may_predict(redis::Words args, const redis::CommandInfo& command) {
-  if (is_among(kLeadersCommands, command)) return false;
+  if (std::ranges::contains(kLeadersCommands, command.name)) return false;
   // Check the first key here, since running the command on a missing key would throw an exception, which is
   // slow.
   const std::string_view key = first_key_of(args, command);
   if (!key.empty() && !keys_.has_change(ns_, key)) {
     if (parent_of(key) != parents_.end()) {
       keys_.put(ns_, key, {});
-    } else if (ns_.empty() || !is_among(kBlindCommands, command)) {
+    } else if (ns_.empty() || !std::ranges::contains(kBlindCommands, command.name)) {
       return false;
     }
   }
   return partial_.empty() || std::ranges::all_of(args.subspan(1), [&](std::string_view word) {
            const auto at = partial_.find(word);
-           return at == partial_.end() || (at->second == Part::kHead && is_among(kHeadCommands, command));
+           return at == partial_.end() ||
+                  (at->second == Part::kHead && std::ranges::contains(kHeadCommands, command.name));
          });
 }
 
@@ -112,7 +109,7 @@ void KnownKeys::want(redis::Words args, const redis::CommandInfo& command, Quest
       has_whole(args[2]))
     key = args[2];
   if (key.empty() || (has_whole(key) && !may_change_keys(command))) return;
-  const bool needs_head = is_among(kHeadCommands, command);
+  const bool needs_head = std::ranges::contains(kHeadCommands, command.name);
   const bool is_next =
       key >= first_listed_ && key <= last_listed_ && key > last_value_ && (!needs_head || key > last_head_);
   request.wanted = !is_next ? Wanted::kKey : needs_head ? Wanted::kHeads : Wanted::kValues;

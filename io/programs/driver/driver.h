@@ -194,7 +194,7 @@ class Driver final : private PeerLinks::Listener,
   // LinkLost after it.
   void on_link_up(const PeerIdentity& peer) override {
     // Not for a peer that flush() is about to redial: the node wants a hello from after its request.
-    if (std::find(to_redial_.begin(), to_redial_.end(), peer.id) == to_redial_.end()) step(LinkUp{peer});
+    if (!std::ranges::contains(to_redial_, peer.id)) step(LinkUp{peer});
   }
   void on_link_lost(const NodeId& peer, LinkEnd how) override {
     report_search();

@@ -19,12 +19,10 @@ struct CommitWriter::Job {
 };
 
 CommitWriter::CommitWriter(uv_loop_t* loop, std::string directory, Incarnation incarnation)
-    : loop_(loop), job_(std::make_shared<Job>()) {
+    : loop_(loop), job_(std::make_shared<Job>()), pause_(loop, [this] { write(); }) {
   job_->directory = std::move(directory);
   job_->incarnation = incarnation;
   job_->request.data = job_.get();
-  uv_timer_init(loop_, pause_.get());
-  pause_.on([this] { write(); });
 }
 
 void CommitWriter::note(const EntryId& entry) {
@@ -35,9 +33,7 @@ void CommitWriter::note(const EntryId& entry) {
 void CommitWriter::write() {
   pauses_ = next_.has_value();
   if (!next_) return;
-  uv_timer_start(
-      pause_.get(), [](uv_timer_t* handle) { Handle<uv_timer_t>::call(handle); },
-      static_cast<uint64_t>(in_ms(limits::kCommitNoteInterval)), 0);
+  pause_.start(static_cast<uint64_t>(in_ms(limits::kCommitNoteInterval)));
   if (job_->running) return;
   job_->running = job_;
   job_->entry = *next_;

@@ -31,7 +31,7 @@ class CommitWriter {
   uv_loop_t* loop_;
   std::shared_ptr<Job> job_;
   std::optional<EntryId> next_;
-  Handle<uv_timer_t> pause_;
+  Timer pause_;
   bool pauses_ = false;
 };
 

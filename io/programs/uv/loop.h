@@ -3,9 +3,11 @@
 
 #include <uv.h>
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 namespace patronus::uv {
 
@@ -48,6 +50,24 @@ class Handle {
     std::function<void()> callback;
   };
   Owned* handle_;
+};
+
+// A timer that calls back on the loop.
+class Timer {
+ public:
+  Timer(uv_loop_t* loop, std::function<void()> callback) {
+    uv_timer_init(loop, handle_.get());
+    handle_.on(std::move(callback));
+  }
+
+  void start(uint64_t after_ms, uint64_t repeat_ms = 0) {
+    uv_timer_start(handle_.get(), Handle<uv_timer_t>::call, after_ms, repeat_ms);
+  }
+  void stop() { uv_timer_stop(handle_.get()); }
+  bool is_active() { return uv_is_active(reinterpret_cast<uv_handle_t*>(handle_.get())) != 0; }
+
+ private:
+  Handle<uv_timer_t> handle_;
 };
 
 // libuv's text for an error code.

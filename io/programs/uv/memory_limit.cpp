@@ -59,18 +59,15 @@ uint64_t anonymous_memory(pid_t process) {
 
 uint64_t free_memory() {
   // A line such as "MemAvailable:   23456 kB".
-  const auto kibibytes = [](const char* path, std::string_view name) -> std::optional<uint64_t> {
-    const std::string lines = read_text_file(path, limits::kMiB).value_or("");
-    const size_t at = lines.find(name);
-    uint64_t number = 0;
-    if (at == std::string::npos || !(std::istringstream(lines.substr(at + name.size())) >> number))
-      return std::nullopt;
-    return number * limits::kKiB;
-  };
+  constexpr std::string_view kAvailableField = "MemAvailable:";
+  const std::string lines = read_text_file("/proc/meminfo", limits::kMiB).value_or("");
+  const size_t at = lines.find(kAvailableField);
+  uint64_t kib = 0;
+  const bool is_known = at != std::string::npos &&
+                        !(std::istringstream(lines.substr(at + kAvailableField.size())) >> kib).fail();
   const uint64_t limit = control_group_memory().value_or(UINT64_MAX);
   const uint64_t used = anonymous_memory(::getpid());
-  return std::min(kibibytes("/proc/meminfo", "MemAvailable:").value_or(UINT64_MAX),
-                  limit - std::min(limit, used));
+  return std::min(is_known ? kib * limits::kKiB : UINT64_MAX, limit - std::min(limit, used));
 }
 
 }  // namespace patronus::uv

@@ -85,10 +85,7 @@ std::string how_script_child_ended(pid_t pid) {
 }  // namespace
 
 ScriptProcesses::ScriptProcesses(uv_loop_t* loop, Listener said, Listener ended)
-    : loop_(loop), said_(std::move(said)), ended_(std::move(ended)) {
-  uv_timer_init(loop_, timer_.get());
-  timer_.on([this] { tidy(); });
-}
+    : loop_(loop), said_(std::move(said)), ended_(std::move(ended)), timer_(loop, [this] { tidy(); }) {}
 
 ScriptProcesses::~ScriptProcesses() {
   while (!children_.empty()) end(children_.begin()->first);
@@ -202,8 +199,7 @@ void ScriptProcesses::tidy() {
 }
 
 void ScriptProcesses::tidy_soon() {
-  if (uv_is_active(reinterpret_cast<uv_handle_t*>(timer_.get())) != 0) return;
-  uv_timer_start(timer_.get(), [](uv_timer_t* handle) { Handle<uv_timer_t>::call(handle); }, kReapEveryMs, 0);
+  if (!timer_.is_active()) timer_.start(kReapEveryMs);
 }
 
 }  // namespace patronus::uv

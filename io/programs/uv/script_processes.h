@@ -63,7 +63,7 @@ class ScriptProcesses {
   Listener ended_;
   std::map<uint64_t, Child> children_;
   std::vector<pid_t> killed_;
-  Handle<uv_timer_t> timer_;
+  Timer timer_;
 };
 
 }  // namespace patronus::uv

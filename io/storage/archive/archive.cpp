@@ -96,7 +96,7 @@ Result<std::vector<SegmentName>> Archive::segments(uint64_t folder) {
 }
 
 bool Archive::has_key(const std::string& secret) const {
-  return std::ranges::count(keys_, secret, &Key::secret) > 0;
+  return std::ranges::contains(keys_, secret, &Key::secret);
 }
 
 Result<> Archive::store(const std::string& path, std::string_view plain, std::string_view secret) {

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/state/accounts/api_token.h"
 #include "core/state/command.h"
 #include "io/storage/archive/log_reader.h"
@@ -22,11 +23,8 @@ using NoteChange = std::function<void(const std::string& ns, const std::string& 
 
 // The name comes from a client, so only letters are kept.
 std::string command_name(std::string_view typed) {
-  std::string name(typed.substr(0, kCommandNameBytesMax));
-  for (char& c : name) {
-    if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
-    if (c < 'A' || c > 'Z') c = '_';
-  }
+  std::string name = ascii_upper(typed.substr(0, kCommandNameBytesMax));
+  std::ranges::replace_if(name, [](char c) { return c < 'A' || c > 'Z'; }, '_');
   return name;
 }
 
@@ -136,7 +134,7 @@ class PageBuilder {
     describe(*command, query_.namespaces,
              [&](const std::string& ns, const std::string& operation, const Undo& undo) {
                if (operation.empty() ||
-                   (!query_.namespaces.empty() && std::ranges::count(query_.namespaces, ns) == 0))
+                   (!query_.namespaces.empty() && !std::ranges::contains(query_.namespaces, ns)))
                  return;
                const auto [row, is_new] =
                    rows_.try_emplace({caller, ns, operation, undo.scope}, page.changes.size());

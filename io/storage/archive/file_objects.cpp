@@ -79,8 +79,7 @@ class FileObjects : public Objects {
       return Error::failed("can't list " + place + ": " + error.message());
     if (found == Listing{} && (had_leftovers || is_abandoned(place))) remove_empty_folders(folder);
     std::sort(found.folders.begin(), found.folders.end());
-    std::sort(found.objects.begin(), found.objects.end(),
-              [](const Object& a, const Object& b) { return a.name < b.name; });
+    std::ranges::sort(found.objects, {}, &Object::name);
     return found;
   }
 
@@ -116,13 +115,11 @@ class FileObjects : public Objects {
   Result<> put(const std::string& name, const std::string& from_file) override {
     File source = TRY(File::open(from_file, O_RDONLY));
     return store(name, [&](File& sink) -> Result<> {
-      std::string piece(limits::kMiB, '\0');
-      for (uint64_t at = 0;;) {
-        const ssize_t n = ::pread(source.fd(), piece.data(), piece.size(), static_cast<off_t>(at));
-        if (n < 0 && errno == EINTR) continue;
-        if (n <= 0) return n == 0 ? Result<>() : file_error("read", from_file);
-        TRY(write_piece(sink, at, {piece.data(), static_cast<size_t>(n)}));
-        at += static_cast<uint64_t>(n);
+      std::string piece;
+      for (uint64_t at = 0;; at += piece.size()) {
+        TRY(source.read_at(at, limits::kMiB, piece));
+        if (piece.empty()) return {};
+        TRY(write_piece(sink, at, piece));
       }
     });
   }

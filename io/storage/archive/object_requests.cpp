@@ -302,8 +302,7 @@ Result<Listing> list_pages(const Target& target, const std::string& folder, cons
     from = std::move(found.continuation);
     if (!from.empty()) continue;
     std::sort(all.folders.begin(), all.folders.end());
-    std::sort(all.objects.begin(), all.objects.end(),
-              [](const Object& a, const Object& b) { return a.name < b.name; });
+    std::ranges::sort(all.objects, {}, &Object::name);
     return all;
   }
   return Error::failed(target.url() + ": too many objects in " + (folder.empty() ? "the target" : folder));

@@ -1,5 +1,8 @@
 #include "io/storage/archive/objects.h"
 
+#include <algorithm>
+
+#include "core/base/text.h"
 #include "io/storage/archive/azure_objects.h"
 #include "io/storage/archive/file_objects.h"
 #include "io/storage/archive/s3_credentials.h"
@@ -29,8 +32,8 @@ Credentials credentials_in_environment(TargetKind kind) {
 }
 
 std::string variable_of(const Target& target) {
-  std::string name = target.name;
-  for (char& c : name) c = c == '-' ? '_' : c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+  std::string name = ascii_upper(target.name);
+  std::ranges::replace(name, '-', '_');
   return "PATRONUS_BACKUP_" + name + "_";
 }
 

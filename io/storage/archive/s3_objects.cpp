@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "core/base/result.h"
+#include "core/base/text.h"
 #include "io/base/json/base64.h"
 #include "io/base/percent.h"
 #include "io/base/values/url.h"
@@ -20,16 +21,6 @@ constexpr const char* kEmptySha256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e464
 
 // Those of a role are replaced five minutes before they expire, at the latest.
 constexpr std::chrono::minutes kKeysKept{4};
-
-std::string hex_of(std::string_view bytes) {
-  static constexpr std::string_view kHex = "0123456789abcdef";
-  std::string text;
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    text += {kHex[byte >> 4U], kHex[byte & 15U]};
-  }
-  return text;
-}
 
 class S3Objects : public Objects {
  public:
@@ -142,7 +133,7 @@ class S3Objects : public Objects {
       request.method = method;
       request.url = bucket_url() + "/" + below;
       request.headers.push_back("x-amz-content-sha256: " +
-                                (upload == nullptr ? kEmptySha256 : hex_of(upload->digest)));
+                                (upload == nullptr ? kEmptySha256 : hex_encoded(upload->digest)));
       // A bucket with Object Lock refuses an upload without a checksum, and this is the one that every
       // compatible service knows.
       if (upload != nullptr && !upload->md5.empty())

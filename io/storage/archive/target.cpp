@@ -4,6 +4,7 @@
 #include <charconv>
 #include <set>
 
+#include "core/base/text.h"
 #include "io/base/percent.h"
 #include "io/base/text.h"
 #include "io/base/values/duration.h"
@@ -248,11 +249,7 @@ Result<std::vector<Target>> parse_targets(std::string_view text) {
   return targets;
 }
 
-std::string joined_urls(const std::vector<Target>& targets) {
-  std::string text;
-  for (const Target& target : targets) text += (text.empty() ? "" : ",") + target.url();
-  return text;
-}
+std::string joined_urls(const std::vector<Target>& targets) { return join(targets, ",", &Target::url); }
 
 std::string path_below(const Target& target, std::string_view more) {
   return target.path.empty() ? std::string(more) : target.path + "/" + std::string(more);

@@ -55,7 +55,7 @@ struct Running {
   Value operator()(const Scan& task) const {
     if (task.needs_copies) {
       const backup::Listing listed = TRY(objects.list(job.cluster.hex()));
-      if (std::ranges::count(listed.folders, job.node) == 0)
+      if (!std::ranges::contains(listed.folders, job.node))
         return Error::not_found("the node can't find its database backups in the target");
     }
     Coverage found = TRY(survey(archive, task.known, job.node));

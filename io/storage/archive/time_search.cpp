@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/base/time_text.h"
 
 namespace patronus::archive {
@@ -51,9 +52,8 @@ class TimeSearch {
       return span.from_ms < spans.front().to_ms && spans.front().from_ms < span.to_ms;
     };
     if (spans.size() == 1 && std::ranges::none_of(corrections_, overlaps)) return spans.front().after;
-    std::string revisions;
-    for (const Span& span : spans)
-      revisions += (revisions.empty() ? "" : " or ") + std::to_string(span.after.value);
+    const std::string revisions =
+        join(spans, " or ", [](const Span& span) { return std::to_string(span.after.value); });
     return Error::invalid("the cluster's clock was wrong, so the state at " + rfc3339(at_ms_) +
                           " is uncertain; choose another time, or a revision such as " + revisions);
   }

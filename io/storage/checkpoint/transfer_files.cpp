@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <array>
-#include <cerrno>
 #include <cstdio>
 #include <cstring>
 #include <optional>
@@ -45,14 +44,11 @@ class Output {
 
 // Feeds the whole file to the decoder. Returns disk errors; `fault` is set if the content is wrong.
 Result<> read_snapshot(File& file, snapshot::Decoder& decoder, Result<>& fault) {
-  std::string piece(kReadBytes, '\0');
-  for (off_t at = 0;;) {
-    const ssize_t n = ::pread(file.fd(), piece.data(), piece.size(), at);
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return file_error("read", file.path());
-    if (n == 0) break;
-    at += n;
-    fault = decoder.feed(std::string_view(piece).substr(0, static_cast<size_t>(n)));
+  std::string piece;
+  for (uint64_t at = 0;; at += piece.size()) {
+    TRY(file.read_at(at, kReadBytes, piece));
+    if (piece.empty()) break;
+    fault = decoder.feed(piece);
     if (!fault.ok()) return {};
   }
   fault = decoder.finish();

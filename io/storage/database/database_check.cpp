@@ -1,7 +1,7 @@
 // Checks the content of the database. SQLite has no checksums. Its integrity_check finds pages that can't be
 // part of a table, and indexes that don't match their table (quick_check doesn't), but no changed values. To
 // find those, this compares the sum over the rows of the state, and the readable tables with these rows.
-#include <cstring>
+#include <bit>
 #include <utility>
 
 #include "core/base/bytes.h"
@@ -24,9 +24,7 @@ uint64_t hash_of(const Columns& columns) {
     if (const auto* number = std::get_if<int64_t>(&value)) {
       out.i64(*number);
     } else if (const auto* real = std::get_if<double>(&value)) {
-      uint64_t bits = 0;
-      std::memcpy(&bits, real, sizeof bits);
-      out.u64(bits);
+      out.u64(std::bit_cast<uint64_t>(*real));
     } else if (const auto* text = std::get_if<std::string>(&value)) {
       out.bytes(*text);
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "io/base/time_text.h"
 #include "io/storage/limits.h"
 
 namespace patronus {
@@ -87,9 +88,7 @@ Result<> DatabaseWriter::write(const Project& piece) {
   if (piece.begins) TRY(database_->begin(piece.all));
   TRY(database_->put(piece.rows));
   if (!piece.end) return {};
-  const auto wall = std::chrono::system_clock::now().time_since_epoch();
-  return database_->commit(*piece.end, options_.node_id,
-                           std::chrono::duration_cast<std::chrono::milliseconds>(wall).count());
+  return database_->commit(*piece.end, options_.node_id, wall_now_ms());
 }
 
 void DatabaseWriter::check() {

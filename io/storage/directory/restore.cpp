@@ -1,10 +1,8 @@
 #include "io/storage/directory/restore.h"
 
 #include <fcntl.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -46,18 +44,13 @@ SnapshotSummary summary_of(const Base& base, const Store& store) {
   return summary;
 }
 
-template <typename Decoder>
-Result<> feed_file(const std::string& path, Decoder& decoder) {
+Result<> feed_file(const std::string& path, snapshot::Decoder& decoder) {
   const File file = TRY(File::open(path, O_RDONLY));
-  std::string piece(limits::kMiB, '\0');
-  for (off_t at = 0;;) {
-    const ssize_t n = ::pread(file.fd(), piece.data(), piece.size(), at);
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return file_error("read", path);
-    if (n == 0) break;
-    at += n;
-    TRY(decoder.feed(std::string_view(piece).substr(0, static_cast<size_t>(n)))
-            .prefixed(path + " is not a valid snapshot: "));
+  std::string piece;
+  for (uint64_t at = 0;; at += piece.size()) {
+    TRY(file.read_at(at, limits::kMiB, piece));
+    if (piece.empty()) break;
+    TRY(decoder.feed(piece).prefixed(path + " is not a valid snapshot: "));
   }
   TRY(decoder.finish().prefixed(path + " is not a valid snapshot: "));
   return {};

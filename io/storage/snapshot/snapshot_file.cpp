@@ -1,9 +1,9 @@
 #include "io/storage/snapshot/snapshot_file.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 
 namespace patronus {
 
@@ -20,10 +20,7 @@ std::optional<Index> index_in_snapshot_id(std::string_view id) {
     if (c < '0' || c > '9' || index > limits::kCounterMax / 10) return std::nullopt;
     index = 10 * index + static_cast<uint64_t>(c - '0');
   }
-  const std::string_view hash = id.substr(dash + 1);
-  const bool is_hex = std::all_of(hash.begin(), hash.end(),
-                                  [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
-  return is_hex ? std::optional(Index{index}) : std::nullopt;
+  return is_lower_hex(id.substr(dash + 1)) ? std::optional(Index{index}) : std::nullopt;
 }
 
 std::string KeysLeftOut::text() const {

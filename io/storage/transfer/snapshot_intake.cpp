@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
@@ -91,17 +90,15 @@ bool SnapshotIntake::open(const std::string& directory, const SnapshotQuery& que
   decoder_ =
       std::make_unique<snapshot::Decoder>([](std::string_view, std::string_view) -> Result<> { return {}; });
   // Check what was written before a restart, or before another upload interrupted this one.
-  std::string piece(limits::kMiB, '\0');
+  std::string piece;
   while (out.damage.empty()) {
-    const ssize_t n = ::pread(file_.fd(), piece.data(), piece.size(), static_cast<off_t>(bytes_));
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) {
-      out.failure = file_error("read", path).message;
+    if (const auto failed = file_.read_at(bytes_, limits::kMiB, piece).failure()) {
+      out.failure = failed->message;
       throw_away();
       return false;
     }
-    if (n == 0) return true;
-    feed(std::string_view(piece).substr(0, static_cast<size_t>(n)), out);
+    if (piece.empty()) return true;
+    feed(piece, out);
   }
   // The existing part was damaged and has been deleted: start from the beginning.
   out.damage.clear();

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/version.h"
 #include "io/contract/cluster/balancer_agent.h"
 #include "io/contract/cluster/balancer_limits.h"
@@ -91,8 +92,7 @@ class Agent {
     }
     attempt_step(problems, [&] { own_ports_.yield_if(must_yield(heard.answers), holds_address()); });
     problems.insert(problems.end(), followed_.problems.begin(), followed_.problems.end());
-    error_.clear();
-    for (const std::string& problem : problems) error_ += (error_.empty() ? "" : "; ") + problem;
+    error_ = join(problems, "; ");
     log_state(heard.answers.empty() && !heard.failure.empty()
                   ? "all nodes are unreachable; keeping the current configuration"
                   : error_,

@@ -161,7 +161,7 @@ std::vector<std::string> names_worth_ordering(const contract::AcmeTask& task, co
     const auto has = [&](const std::string& text) { return cause.contains(text); };
     return has("[" + name + "]") || has("[" + name + ":") || has("\"" + name + "\"");
   });
-  const auto is_left = [&](const std::string& name) { return std::ranges::count(left, name) > 0; };
+  const auto is_left = [&](const std::string& name) { return std::ranges::contains(left, name); };
   if (blamed == 0 || std::ranges::none_of(task.needed_names, is_left) ||
       !std::ranges::all_of(task.kept_names, is_left))
     left.clear();

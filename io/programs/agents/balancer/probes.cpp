@@ -39,16 +39,7 @@ uint64_t elapsed_ms(std::chrono::steady_clock::time_point since) {
 
 }  // namespace
 
-PeerProbes::PeerProbes() : thread_([this] { run(); }) {}
-
-PeerProbes::~PeerProbes() {
-  {
-    const std::scoped_lock lock(mutex_);
-    has_ended_ = true;
-  }
-  ended_.notify_all();
-  thread_.join();
-}
+PeerProbes::PeerProbes() : thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
 void PeerProbes::assign(Task task) {
   const std::scoped_lock lock(mutex_);
@@ -64,9 +55,9 @@ void PeerProbes::fill(contract::BalancerProbes& report) {
   }
 }
 
-void PeerProbes::run() {
+void PeerProbes::run(const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
-  while (!has_ended_) {
+  while (!stop.stop_requested()) {
     const Clock::time_point next = Clock::now() + limits::kBalancerProbeInterval;
     const Task task = task_;
     lock.unlock();
@@ -75,7 +66,7 @@ void PeerProbes::run() {
     results_ = std::move(results);
     results_at_ = Clock::now();
     sends_vrrp_ = vrrp_.has_value();
-    ended_.wait_until(lock, next, [this] { return has_ended_; });
+    ended_.wait_until(lock, stop, next, [] { return false; });
   }
 }
 
@@ -121,7 +112,7 @@ void PeerProbes::exchange_vrrp(const Task& task) {
       continue;
     }
     vrrp_->send(*peer);
-    if (!at || std::ranges::count(heard, *peer) > 0) at = Clock::now();
+    if (!at || std::ranges::contains(heard, *peer)) at = Clock::now();
   }
 }
 

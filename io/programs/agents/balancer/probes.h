@@ -8,6 +8,7 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <utility>
@@ -28,9 +29,6 @@ class PeerProbes {
   };
 
   PeerProbes();
-  ~PeerProbes();
-  PeerProbes(const PeerProbes&) = delete;
-  PeerProbes& operator=(const PeerProbes&) = delete;
 
   // Sets what to probe, starting with the next round.
   void assign(Task task);
@@ -51,7 +49,7 @@ class PeerProbes {
     uint64_t round = 0;                           // the last round that probed this target
   };
 
-  void run();
+  void run(const std::stop_token& stop);
   std::vector<contract::ProbeResult> probe_all(const Task& task);
   void exchange_vrrp(const Task& task);
   static contract::ProbeResult probe(const contract::ProbeTarget& target, const std::string& cluster_id,
@@ -63,13 +61,12 @@ class PeerProbes {
   uint64_t round_ = 0;
 
   std::mutex mutex_;  // guards the members below
-  std::condition_variable ended_;
-  bool has_ended_ = false;
+  std::condition_variable_any ended_;
   Task task_;
   std::vector<contract::ProbeResult> results_;
   Clock::time_point results_at_;
   bool sends_vrrp_ = false;
-  std::thread thread_;
+  std::jthread thread_;  // last, since it uses the other members
 };
 
 }  // namespace patronus::ctl::balancer

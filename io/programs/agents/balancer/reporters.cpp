@@ -45,7 +45,7 @@ void Reporters::report(const std::vector<std::string>& addresses, const contract
   const bool trusts_others = trusted != trusted_;
   trusted_ = std::move(trusted);
   std::erase_if(threads_, [&](const auto& entry) {
-    const bool is_gone = trusts_others || std::ranges::find(addresses, entry.first) == addresses.end();
+    const bool is_gone = trusts_others || !std::ranges::contains(addresses, entry.first);
     if (is_gone) end(*entry.second);
     return is_gone;
   });

@@ -39,11 +39,6 @@ std::string ExportLock::lease() {
   return lease_;
 }
 
-void ExportLock::forget_lease() {
-  const std::scoped_lock guard(mutex_);
-  lease_.clear();
-}
-
 std::optional<uint64_t> ExportLock::acquire(Cluster& cluster, const std::string& name, Duration wait) {
   if (lease().empty()) {
     const auto reply = attempt(cluster, to(contract::kGrantLease).with({ttl_.count()}).repeatable());
@@ -93,7 +88,9 @@ bool ExportLock::end_lease(const std::string& lease) const {
 }
 
 void ExportLock::release() {
-  if (end_lease(lease())) forget_lease();
+  if (!end_lease(lease())) return;
+  const std::scoped_lock guard(mutex_);
+  lease_.clear();
 }
 
 void ExportLock::release_and_exit(int code) {

@@ -34,7 +34,6 @@ class ExportLock {
 
  private:
   std::string lease();
-  void forget_lease();
   [[nodiscard]] bool end_lease(const std::string& lease) const;
 
   Connection connection_;  // with a timeout that leaves time for another attempt within the ttl

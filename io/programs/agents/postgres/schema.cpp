@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/programs/agents/postgres/failure.h"
 #include "io/programs/agents/postgres/limits.h"
@@ -44,13 +45,12 @@ Schema::Schema(const std::string& url, std::string name, const std::string& clus
 }
 
 void Schema::create(const std::string& cluster_id) {
-  std::string names;
-  for (const ExportTable* table : export_tables()) names.append(table->name).append(",");
+  const std::string names = join(export_tables(), ",", &ExportTable::name);
   const SqlResult found = database_.run(
       "SELECT count(*) FILTER (WHERE relname = 'export_state'), string_agg(relname, ', ' ORDER BY relname) "
       "FROM pg_namespace LEFT JOIN pg_class ON relnamespace = pg_namespace.oid AND relname = ANY "
       "(string_to_array($2, ',')) WHERE nspname = $1 GROUP BY nspname",
-      {name_, names + "export_state"});
+      {name_, names + ",export_state"});
   const bool has_schema = !found.row.empty();
   if (has_schema && found.row[0] != "0") return;
   if (has_schema && !found.row[1].empty()) {
@@ -75,13 +75,10 @@ void Schema::create(const std::string& cluster_id) {
 // that a user's own column with such a name is never overwritten.
 void Schema::add_columns(const ExportTable& target, std::span<const Column> columns) {
   const std::string table = qualified(name_, target.name);
-  std::string names;
-  std::string additions;
-  for (const Column& column : columns) {
-    const std::string_view comma = names.empty() ? "" : ", ";
-    names.append(comma).append(column.name);
-    additions.append(comma).append("ADD IF NOT EXISTS ").append(column.name).append(" ").append(column.type);
-  }
+  const std::string names = join(columns, ", ", &Column::name);
+  const std::string additions = join(columns, ", ", [](const Column& column) {
+    return "ADD IF NOT EXISTS " + std::string(column.name) + " " + std::string(column.type);
+  });
   const SqlResult found = database_.run(
       "SELECT pg_has_role(relowner, 'USAGE'), (SELECT count(*) FROM pg_attribute WHERE attrelid = "
       "pg_class.oid AND "
@@ -172,12 +169,10 @@ ExportState Schema::begin(const Claim& claim) {
 }
 
 ChangedRows Schema::commit(uint64_t revision, const std::set<std::string>& namespaces) {
-  std::string names;
-  for (const std::string& ns : namespaces) names.append(names.empty() ? "" : ",").append(ns);
   // now() is when the transaction began, which was before the revision was fixed.
   database_.run("UPDATE " + state_table() +
                     " SET revision = $1, namespaces = string_to_array($2, ','), exported_at = now()",
-                {std::to_string(revision), names});
+                {std::to_string(revision), join(namespaces, ",")});
   database_.run("COMMIT");
   return std::exchange(changed_, {});
 }

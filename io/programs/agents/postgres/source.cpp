@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/base/json/json.h"
 #include "io/base/json/members.h"
 #include "io/base/limits.h"
@@ -91,7 +92,7 @@ std::string cluster_id_of(Cluster& cluster) {
   const auto reply = status_of(cluster);
   if (reply.status != 200) throw failure_of(reply);
   std::string id = reply->cluster_id;
-  if (id.empty() || id.find_first_not_of("0123456789abcdef") != std::string::npos)
+  if (id.empty() || !is_lower_hex(id))
     throw Failure::passing("the node has not joined a cluster yet", kNoQuorum);
   return id;
 }

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/text.h"
 #include "io/base/json/base64.h"
 #include "io/base/json/members.h"
 #include "io/base/json/writer.h"
@@ -101,16 +102,7 @@ void write_columns(json::Writer& out, std::span<const Column> columns, const pic
 }
 
 // In PostgreSQL's hex format.
-std::string bytea_of(std::string_view bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text = "\\x";
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    text += kDigits[byte >> 4U];
-    text += kDigits[byte & 15U];
-  }
-  return text;
-}
+std::string bytea_of(std::string_view bytes) { return "\\x" + hex_encoded(bytes); }
 
 struct KeyBytes {
   std::string bytes;
@@ -148,17 +140,13 @@ std::string quoted_name(std::string_view name) { return std::string("\"").append
 
 // `"a", "b"`, each name after the prefix.
 std::string names_of(std::span<const Column> columns, std::string_view prefix = "") {
-  std::string names;
-  for (const Column& column : columns)
-    names.append(names.empty() ? "" : ", ").append(prefix).append(quoted_name(column.name));
-  return names;
+  return join(columns, ", ",
+              [&](const Column& column) { return std::string(prefix) + quoted_name(column.name); });
 }
 
 std::string definitions_of(std::span<const Column> columns) {
-  std::string text;
-  for (const Column& column : columns)
-    text.append(text.empty() ? "" : ", ").append(quoted_name(column.name)).append(" ").append(column.type);
-  return text;
+  return join(columns, ", ",
+              [](const Column& column) { return quoted_name(column.name) + " " + std::string(column.type); });
 }
 
 std::span<const Column> key_of(const ExportTable& table) { return table.columns.first(table.key_columns); }

@@ -45,9 +45,7 @@ AddressBook::Entry& AddressBook::entry_of(const Address& name) {
   if (entry.look_up) return entry;
   entry.look_up = std::make_unique<NameLookUp>(
       loop_, [this, &entry](NameAnswer&& answer) { take_answer(entry, std::move(answer)); });
-  entry.timeout = std::make_unique<Handle<uv_timer_t>>();
-  uv_timer_init(loop_, entry.timeout->get());
-  entry.timeout->on([&entry] { notify_waiting(entry); });
+  entry.timeout = std::make_unique<Timer>(loop_, [&entry] { notify_waiting(entry); });
   return entry;
 }
 
@@ -56,17 +54,14 @@ void AddressBook::find(const Address& name, Found found) {
   if (!entry.look_up->is_asking()) entry.look_up->ask(name);
   entry.waiting.push_back(std::move(found));
   if (entry.answered.empty() || entry.waiting.size() > 1) return;
-  uv_timer_start(
-      entry.timeout->get(), [](uv_timer_t* timer) { Handle<uv_timer_t>::call(timer); },
-      static_cast<uint64_t>(in_ms(limits::kKnownNameTimeout)), 0);
+  entry.timeout->start(static_cast<uint64_t>(in_ms(limits::kKnownNameTimeout)));
 }
 
 void AddressBook::take_answer(Entry& entry, NameAnswer&& answer) {
   if (!answer.addresses.empty()) {
     entry.answered.clear();
     for (std::string& address : answer.addresses) {
-      if (std::ranges::find(entry.answered, address) == entry.answered.end())
-        entry.answered.push_back(std::move(address));
+      if (!std::ranges::contains(entry.answered, address)) entry.answered.push_back(std::move(address));
     }
     save_if_changed();
   }
@@ -76,9 +71,9 @@ void AddressBook::take_answer(Entry& entry, NameAnswer&& answer) {
 
 // Calls the waiting callbacks, which may evict the entry.
 void AddressBook::notify_waiting(Entry& entry) {
-  uv_timer_stop(entry.timeout->get());
+  entry.timeout->stop();
   NameAnswer answer{entry.answered, entry.failure};
-  if (!entry.reached.empty() && std::ranges::find(answer.addresses, entry.reached) == answer.addresses.end())
+  if (!entry.reached.empty() && !std::ranges::contains(answer.addresses, entry.reached))
     answer.addresses.push_back(entry.reached);
   for (const Found& found : std::exchange(entry.waiting, {})) found(answer);
 }

@@ -42,7 +42,7 @@ class AddressBook {
     std::vector<Found> waiting;
     // Both are null until the name is asked for.
     std::unique_ptr<NameLookUp> look_up;
-    std::unique_ptr<Handle<uv_timer_t>> timeout;
+    std::unique_ptr<Timer> timeout;
   };
 
   Entry& entry_of(const Address& name);

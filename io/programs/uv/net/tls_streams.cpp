@@ -29,9 +29,7 @@ std::string name_of_unknown(ListenPort listen_port, const Remote& remote) {
 
 TlsStreams::TlsStreams(uv_loop_t* loop, Listener& listener, AddressBook& names)
     : listener_(listener), tcp_(loop, *this, names), next_arrival_(kFirstArrival), loop_(loop) {
-  handshake_timer_ = std::make_unique<Handle<uv_timer_t>>();
-  uv_timer_init(loop_, handshake_timer_->get());
-  handshake_timer_->on([this] {
+  handshake_timer_ = std::make_unique<Timer>(loop_, [this] {
     timer_runs_ = false;
     drop_late_handshakes();
     watch_handshakes();
@@ -368,9 +366,7 @@ void TlsStreams::watch_handshakes() {
   timer_runs_ = true;
   const Duration wait = std::max(arrivals_.begin()->second->deadline - mono_now(), Duration::zero());
   const auto wait_ms = std::chrono::ceil<std::chrono::milliseconds>(wait).count();
-  uv_timer_start(
-      handshake_timer_->get(), [](uv_timer_t* handle) { Handle<uv_timer_t>::call(handle); },
-      static_cast<uint64_t>(wait_ms), 0);
+  handshake_timer_->start(static_cast<uint64_t>(wait_ms));
 }
 
 }  // namespace patronus::uv

@@ -141,7 +141,7 @@ class TlsStreams final : private TcpStreams::Listener {
   ClientRoom handshakes_;  // limits arrivals_
   size_t handshakes_max_ = limits::kTlsHandshakesMax;
   ConnId next_arrival_;
-  std::unique_ptr<Handle<uv_timer_t>> handshake_timer_;
+  std::unique_ptr<Timer> handshake_timer_;
   bool timer_runs_ = false;
   bool etcd_needs_tls_ = true;
   uv_loop_t* loop_;

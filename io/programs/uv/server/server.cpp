@@ -108,23 +108,12 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
       directory_(std::move(data.directory)),
       own_files_(directory_.path, first_segment(directory_.recovered), directory_.recovered.position.segment),
       watchdog_(limits::kWatchdogTimeout, bark) {
-  log_done_ = std::make_unique<Handle<uv_async_t>>();
-  uv_async_init(loop_.get(), log_done_->get(), [](uv_async_t* handle) { Handle<uv_async_t>::call(handle); });
-  log_done_->on([this] { on_log_done(); });
-  checkpoint_done_ = std::make_unique<Handle<uv_async_t>>();
-  uv_async_init(loop_.get(), checkpoint_done_->get(),
-                [](uv_async_t* handle) { Handle<uv_async_t>::call(handle); });
-  checkpoint_done_->on([this] { on_checkpoint_done(); });
-  transfers_done_ = std::make_unique<Handle<uv_async_t>>();
-  uv_async_init(loop_.get(), transfers_done_->get(),
-                [](uv_async_t* handle) { Handle<uv_async_t>::call(handle); });
-  transfers_done_->on([this] { on_transfers_done(); });
-  passwords_done_ = std::make_unique<Handle<uv_async_t>>();
-  uv_async_init(loop_.get(), passwords_done_->get(),
-                [](uv_async_t* handle) { Handle<uv_async_t>::call(handle); });
-  passwords_done_->on([this] { on_passwords_done(); });
-  passwords_ = std::make_unique<auth::PasswordWorkers>(kPasswordThreads,
-                                                       [this] { uv_async_send(passwords_done_->get()); });
+  // libuv runs the callbacks in this order.
+  auto log_done = notifier([this] { on_log_done(); });
+  auto checkpoint_done = notifier([this] { on_checkpoint_done(); });
+  auto transfers_done = notifier([this] { on_transfers_done(); });
+  passwords_ =
+      std::make_unique<auth::PasswordWorkers>(kPasswordThreads, notifier([this] { on_passwords_done(); }));
   scripts_ = std::make_unique<ScriptProcesses>(
       loop_.get(),
       [this](uint64_t process, std::string&& message) {
@@ -157,16 +146,15 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
       descriptor_budget(raise_descriptor_limit(descriptors_for(connections)), connections);
   streams_->limit_clients(descriptors.client_sockets, descriptors.handshakes);
   const wal::Recovered& recovered = directory_.recovered;
-  writer_ =
-      std::make_unique<LogWriter>(directory_.path, recovered.incarnation, recovered.position,
-                                  first_segment(recovered), [this] { uv_async_send(log_done_->get()); });
+  writer_ = std::make_unique<LogWriter>(directory_.path, recovered.incarnation, recovered.position,
+                                        first_segment(recovered), std::move(log_done));
   commits_ = std::make_unique<CommitWriter>(loop_.get(), directory_.path, recovered.incarnation);
   checkpoint_store_ = std::make_unique<CheckpointWriter>(
       checkpoint_path(directory_.path), checkpoint_map_bytes(), std::move(data.state.checkpoint_store),
-      recovered.incarnation, limits::kCheckpointRetry, [this] { uv_async_send(checkpoint_done_->get()); });
+      recovered.incarnation, limits::kCheckpointRetry, std::move(checkpoint_done));
   if (database) begin_database(std::move(*database));
-  transfers_of_state_ = std::make_unique<SnapshotWorker>(transfer_paths(directory_.path),
-                                                         [this] { uv_async_send(transfers_done_->get()); });
+  transfers_of_state_ =
+      std::make_unique<SnapshotWorker>(transfer_paths(directory_.path), std::move(transfers_done));
   begin_history();
   Ports& ports = *this;
   DriverOptions options = driver_options(config_, std::move(directory_.recovered),
@@ -248,30 +236,26 @@ int Server::run() {
   second_.reset();
   check_.reset();
   prepare_.reset();
-  log_done_.reset();
-  checkpoint_done_.reset();
-  database_done_.reset();
-  transfers_done_.reset();
-  passwords_done_.reset();
-  web_done_.reset();
-  history_done_.reset();
-  archive_done_.reset();
+  notifiers_.clear();
   end_signals();
   heartbeat_.reset();
   return exit_code_;
 }
 
+std::function<void()> Server::notifier(std::function<void()> callback) {
+  Handle<uv_async_t>& handle = *notifiers_.emplace_back(std::make_unique<Handle<uv_async_t>>());
+  uv_async_init(loop_.get(), handle.get(), Handle<uv_async_t>::call);
+  handle.on(std::move(callback));
+  return [raw = handle.get()] { uv_async_send(raw); };
+}
+
 void Server::start_handles() {
-  timer_ = std::make_unique<Handle<uv_timer_t>>();
-  uv_timer_init(loop_.get(), timer_->get());
-  timer_->on([this] {
+  timer_ = std::make_unique<Timer>(loop_.get(), [this] {
     timer_at_ = Instant::never();
     driver_->wake();
     needs_flush_ = true;
   });
-  second_ = std::make_unique<Handle<uv_timer_t>>();
-  uv_timer_init(loop_.get(), second_->get());
-  second_->on([this] {
+  second_ = std::make_unique<Timer>(loop_.get(), [this] {
     watchdog_.pat();
     switch_listeners();
     look_at_own_files();
@@ -281,7 +265,7 @@ void Server::start_handles() {
     refresh_service();
     reloader_->look();
   });
-  uv_timer_start(second_->get(), [](uv_timer_t* handle) { Handle<uv_timer_t>::call(handle); }, 0, 1000);
+  second_->start(0, 1000);
   // Send the driver's output before the loop waits: once after the streams' callbacks, once after the timers.
   check_ = std::make_unique<Handle<uv_check_t>>();
   uv_check_init(loop_.get(), check_->get());
@@ -328,15 +312,12 @@ Now Server::now() {
 void Server::wake_at(Instant at) {
   if (at == timer_at_) return;
   timer_at_ = at;
-  if (at == Instant::never()) {
-    uv_timer_stop(timer_->get());
-    return;
-  }
+  if (at == Instant::never()) return timer_->stop();
   uv_update_time(loop_.get());
   const int64_t wait_ns = (at - monotonic()).count();
   // Round up, since a timer that fires early would only be set again.
   const uint64_t wait_ms = wait_ns <= 0 ? 0 : static_cast<uint64_t>((wait_ns + 999'999) / 1'000'000);
-  uv_timer_start(timer_->get(), [](uv_timer_t* handle) { Handle<uv_timer_t>::call(handle); }, wait_ms, 0);
+  timer_->start(wait_ms);
 }
 
 void Server::stop(const std::string& reason) {

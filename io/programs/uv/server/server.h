@@ -2,8 +2,10 @@
 // watchdog.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "io/contract/cluster/authority_change.h"
 #include "io/contract/settings/config.h"
@@ -158,6 +160,8 @@ class Server final : private Ports, private TlsStreams::Listener {
   void switch_listener(ListenPort listen_port, SwitchedListener& listener, const std::string& setting);
   // In server_archive.cpp. Returns what its replays have claimed.
   uint64_t offer_memory_to_archive();
+  // Returns a function with which any thread makes the loop run `callback`. It is valid until run() returns.
+  [[nodiscard]] std::function<void()> notifier(std::function<void()> callback);
   void start_handles();
   void refresh_figures();
   void start_signals();
@@ -202,21 +206,14 @@ class Server final : private Ports, private TlsStreams::Listener {
   Loop loop_;
   Watchdog watchdog_;
   Instant next_progress_;  // at which systemd is told again
-  std::unique_ptr<Handle<uv_timer_t>> timer_;
-  std::unique_ptr<Handle<uv_timer_t>> second_;
+  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> second_;
   std::unique_ptr<Handle<uv_check_t>> check_;
   std::unique_ptr<Handle<uv_prepare_t>> prepare_;
-  std::unique_ptr<Handle<uv_async_t>> log_done_;
-  std::unique_ptr<Handle<uv_async_t>> checkpoint_done_;
-  std::unique_ptr<Handle<uv_async_t>> database_done_;
-  std::unique_ptr<Handle<uv_async_t>> transfers_done_;
-  std::unique_ptr<Handle<uv_async_t>> passwords_done_;
-  std::unique_ptr<Handle<uv_async_t>> web_done_;
-  std::unique_ptr<Handle<uv_async_t>> history_done_;
-  std::unique_ptr<Handle<uv_async_t>> archive_done_;
+  std::vector<std::unique_ptr<Handle<uv_async_t>>> notifiers_;
   std::vector<std::unique_ptr<Handle<uv_signal_t>>> signals_;
   std::unique_ptr<Handle<uv_signal_t>> hang_up_;
-  std::unique_ptr<Handle<uv_timer_t>> heartbeat_;
+  std::unique_ptr<Timer> heartbeat_;
   ServiceNotifier service_;
   std::optional<std::string> readiness_;  // the failed components when readiness was last logged
   std::unique_ptr<TlsStreams> streams_;

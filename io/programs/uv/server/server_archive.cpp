@@ -9,19 +9,14 @@ namespace patronus::uv {
 
 // A cluster may have no archive, so the threads start with the first job.
 void Server::run_archive_job(archive::Job&& job) {
-  if (!archive_) {
-    archive_done_ = std::make_unique<Handle<uv_async_t>>();
-    uv_async_init(loop_.get(), archive_done_->get(),
-                  [](uv_async_t* handle) { Handle<uv_async_t>::call(handle); });
-    archive_done_->on([this] {
-      while (std::optional<archive::JobResult> result = archive_->take_result()) {
-        driver_->archive_job_done(std::move(*result));
-        needs_flush_ = true;
-      }
-    });
-    archive_ = std::make_unique<ArchiveWorkers>(directory_.path, *checkpoint_store_,
-                                                [this] { uv_async_send(archive_done_->get()); });
-  }
+  const auto take_results = [this] {
+    while (std::optional<archive::JobResult> result = archive_->take_result()) {
+      driver_->archive_job_done(std::move(*result));
+      needs_flush_ = true;
+    }
+  };
+  if (!archive_)
+    archive_ = std::make_unique<ArchiveWorkers>(directory_.path, *checkpoint_store_, notifier(take_results));
   (void)offer_memory_to_archive();
   archive_->submit(std::move(job));
 }

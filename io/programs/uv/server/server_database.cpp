@@ -6,14 +6,10 @@
 namespace patronus::uv {
 
 void Server::begin_database(DatabaseLock&& lock) {
-  database_done_ = std::make_unique<Handle<uv_async_t>>();
-  uv_async_init(loop_.get(), database_done_->get(),
-                [](uv_async_t* handle) { Handle<uv_async_t>::call(handle); });
-  database_done_->on([this] { on_database_done(); });
   database_ = std::make_unique<DatabaseWriter>(
       DatabaseWriter::Options{config_.database_path, config_.node_id, config_.database_check_interval,
                               limits::kDatabaseRetry},
-      std::move(lock), [this] { uv_async_send(database_done_->get()); });
+      std::move(lock), notifier([this] { on_database_done(); }));
 }
 
 void Server::add_database_figures(ProcessFigures& figures) const {

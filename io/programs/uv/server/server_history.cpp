@@ -7,12 +7,8 @@
 namespace patronus::uv {
 
 void Server::begin_history() {
-  history_done_ = std::make_unique<Handle<uv_async_t>>();
-  uv_async_init(loop_.get(), history_done_->get(),
-                [](uv_async_t* handle) { Handle<uv_async_t>::call(handle); });
-  history_done_->on([this] { on_history_done(); });
   history_ = std::make_unique<HistoryWorker>(directory_.path + "/history.db",
-                                             [this] { uv_async_send(history_done_->get()); });
+                                             notifier([this] { on_history_done(); }));
 }
 
 // Once a second. How late that is shows how long the event loop was busy.

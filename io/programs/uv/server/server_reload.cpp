@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/contract/settings/config.h"
 #include "io/programs/uv/log.h"
 #include "io/programs/uv/server/server.h"
@@ -33,7 +34,7 @@ std::vector<std::string> restart_only_changes(const Config& running, const Confi
   for (const auto& setting : understood_settings(read)) {
     const bool is_live =
         live.contains(setting_name(setting.first)) || setting.first == "PATRONUS_CLUSTER_SECRET";
-    if (!is_live && std::ranges::find(before, setting) == before.end()) variables.push_back(setting.first);
+    if (!is_live && !std::ranges::contains(before, setting)) variables.push_back(setting.first);
   }
   return variables;
 }
@@ -82,9 +83,7 @@ void Server::take_settings(const NodeSettings& read) {
   }
   driver_->reload(read.config.live, std::move(secrets));
   if (std::exchange(config_.cluster_secrets, read.config.cluster_secrets) != read.config.cluster_secrets) {
-    std::string names;
-    for (const std::string& fingerprint : driver_->secrets().fingerprints())
-      names += (names.empty() ? "" : ", ") + fingerprint;
+    const std::string names = join(driver_->secrets().fingerprints());
     log_line(LogLevel::kInfo, "reload", "cluster secret fingerprints on this node: " + names);
     worker_->secrets_changed();
   }

@@ -19,13 +19,10 @@ void Server::start_service() {
       hang_up_->get(), [](uv_signal_t* handle, int) { Handle<uv_signal_t>::call(handle); }, SIGHUP);
   service_.ready();
   if (!service_.watchdog_timeout()) return;
-  heartbeat_ = std::make_unique<Handle<uv_timer_t>>();
-  uv_timer_init(loop_.get(), heartbeat_->get());
-  heartbeat_->on([this] { service_.heartbeat(); });
+  heartbeat_ = std::make_unique<Timer>(loop_.get(), [this] { service_.heartbeat(); });
   const auto interval_ms =
       static_cast<uint64_t>(std::max<int64_t>(1, in_ms(*service_.watchdog_timeout() / 4)));
-  uv_timer_start(
-      heartbeat_->get(), [](uv_timer_t* handle) { Handle<uv_timer_t>::call(handle); }, 0, interval_ms);
+  heartbeat_->start(0, interval_ms);
 }
 
 void Server::show_progress() {
