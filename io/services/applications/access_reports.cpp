@@ -110,7 +110,7 @@ class AccessScan {
     item.resource_kind = "namespace";
     item.resources = {ns};
     item.access = action == Action::kWrite ? "write" : "read";
-    item.through = patronus::join(reasons);
+    item.through = join(reasons);
     add(std::move(item));
   }
 
@@ -140,7 +140,7 @@ class AccessScan {
     }
     if (reasons.empty())
       reasons.emplace_back(who.token != nullptr && who.token->hosts ? "token's host list" : "any account");
-    add(path_item(model, host, rule, patronus::join(reasons)));
+    add(path_item(model, host, rule, join(reasons)));
   }
 
   const StateView& store_;

@@ -112,7 +112,7 @@ http::Response admission(const StateView& store, const http::Request& request, c
       add_header("Remote-Username", user->access.username);
       add_header("Remote-Email", user->email);
       add_header("Remote-Name", user->name);
-      add_header("Remote-Groups", patronus::join(store.registry().groups_of(user->id), ","));
+      add_header("Remote-Groups", join(store.registry().groups_of(user->id), ","));
     }
   }
   add_header("X-Patronus-Pass", pass_of(caller));
@@ -333,7 +333,7 @@ Step check(View& node, Call& call, Now now) {
   if (caller == nullptr && has_identity_header(request)) return forged();
   http::Response response = admission(node.state, request, caller);
   if (sends_upstreams && stored != nullptr)
-    response.headers.push_back({"X-Patronus-Upstreams", patronus::join(stored->upstreams, ",")});
+    response.headers.push_back({"X-Patronus-Upstreams", join(stored->upstreams, ",")});
   if (std::optional<UseApplicationOp> use =
           caller != nullptr ? due_use(node, *caller, visit, now) : std::nullopt)
     return Reply{std::move(response), AccountOp{std::move(*use)}};

@@ -26,8 +26,7 @@ Problem unmet_condition(RuleSpan rules, const RequestFacts& facts) {
     }
   }
   if (!methods.empty())
-    return Problem::forbidden("method_not_permitted",
-                              "this path only allows " + patronus::join(methods, " or "));
+    return Problem::forbidden("method_not_permitted", "this path only allows " + join(methods, " or "));
   return Problem::forbidden(
       "network_not_permitted",
       facts.client ? "this path is not accessible from your IP address, " + facts.client->address_text()
@@ -63,8 +62,8 @@ std::optional<Problem> rule_problem(const StateView& store, const LoginRule& rul
   if (rule.groups.size() == 1 && rule.groups.front() == kDeletedGroup)
     return Problem::forbidden("forbidden", "access is restricted to a group that has been deleted");
   if (!is_admitted(store, rule, caller.user, caller.role))
-    return Problem::forbidden(
-        "forbidden", "access is restricted to members of group " + patronus::join(rule.groups, " or "));
+    return Problem::forbidden("forbidden",
+                              "access is restricted to members of group " + join(rule.groups, " or "));
   return rule.conditions.needs_factor ? lack_of_factor(store, caller) : std::nullopt;
 }
 

@@ -92,7 +92,7 @@ void RestorePlanner::add_notes(const StateView& store) {
   std::vector<std::string>& notes = plan_.notes;
   if (application_returns(request_, content_, store)) {
     const std::string hosts =
-        patronus::join(content_.application.value_or(Application()).hosts, ", ", &LoginHost::host);
+        join(content_.application.value_or(Application()).hosts, ", ", &LoginHost::host);
     notes.push_back("the removed application " + request_.app.value_or("") +
                     " returns with its limits and settings" +
                     (hosts.empty() ? "" : ", and with the login rules that it had then for " + hosts) +
@@ -102,14 +102,14 @@ void RestorePlanner::add_notes(const StateView& store) {
                 [&](const std::string& ns) { return store.registry().has_settings(ns); });
   if (!content_.with_grants.empty())
     notes.push_back(
-        "grants are not restored for " + patronus::join(content_.with_grants) +
+        "grants are not restored for " + join(content_.with_grants) +
         "; add those that are still needed with patronusctl namespace grant NAMESPACE --user EMAIL");
   if (content_.returning_sites > 0) {
     notes.push_back((store.version() >= protocol::kClosedAccess
                          ? "deleted sites return with new probe keys, and their agents must join again: "
                          : "deleted sites return with their old probe keys, since the cluster's upgrade is "
                            "not finished: ") +
-                    patronus::join(content_.returning_site_names) +
+                    join(content_.returning_site_names) +
                     (content_.returning_sites > content_.returning_site_names.size() ? " and others" : ""));
   }
   if (std::ranges::any_of(selection_, &RestoredNamespace::is_copy))

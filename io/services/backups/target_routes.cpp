@@ -96,7 +96,7 @@ Step follow_targets(BackupService& node, const TargetChange& change) {
 
 Step store_targets(BackupService& node, const std::shared_ptr<TargetChange>& change) {
   const std::string urls =
-      patronus::join(change->targets, ", ", [](const StoredTarget& stored) { return stored.target.url(); });
+      join(change->targets, ", ", [](const StoredTarget& stored) { return stored.target.url(); });
   std::optional<std::string> record;
   if (!change->targets.empty()) record = targets_record(change->targets, urls, node.crypto);
   return write_for(

@@ -140,7 +140,7 @@ sheets::Choices choices_in(std::string_view text, std::span<const sheets::Column
       choices.columns[sheets::heading_key(line.substr(0, equals))] =
           column == columns.end() ? sheets::kNoColumn : static_cast<size_t>(column - columns.begin());
     } else if (!trimmed(line).empty()) {
-      const std::string names = patronus::join(columns, ", ", &sheets::Column::name);
+      const std::string names = join(columns, ", ", &sheets::Column::name);
       errors.push_back({"column mapping:", sheets::shown(line) +
                                                " must have the form HEADING=COLUMN, where COLUMN is one of " +
                                                names + ", none"});

@@ -300,7 +300,7 @@ void add_rows(sheets::SheetWriter& out, const SiteContent& site, size_t width) {
   std::vector<std::string> cells(kPort);
   const auto add_row = [&] { out.add_row({cells.begin(), cells.begin() + static_cast<ptrdiff_t>(width)}); };
   cells[kName] = sheets::text_cell(site.name);
-  cells[kTags] = sheets::text_cell(patronus::join(site.details.tags));
+  cells[kTags] = sheets::text_cell(join(site.details.tags));
   cells[kNetworks] = networks_text(site.details.networks);
   if (site.details.coordinates) {
     cells[kLatitude] = sheets::number_cell(site.details.coordinates->latitude, 6);

@@ -170,7 +170,7 @@ Step join_with_token(ClusterService& node, const Call& call, const std::string& 
   return write_planned(node.state, std::nullopt, plan, now);
 }
 
-Step join(ClusterService& node, Call& call, Now now) {
+Step join_cluster(ClusterService& node, Call& call, Now now) {
   // The answer contains the cluster secret.
   if (!call.remote.secure) {
     return Problem::forbidden("https_required", "nodes must join over HTTPS; use this node's HTTPS address");
@@ -194,7 +194,7 @@ const Operation kJoinOperations[] = {
      .freshness = Freshness::kCaughtUp,
      .results = {{200, "The PEM-encoded certificates and the node list."}},
      .errors = {401, 403, 409},
-     .handler = join},
+     .handler = join_cluster},
     {.route = contract::kRenewOwnCertificate,
      .id = "renewOwnCertificate",
      .summary = "Renew this node's certificate; works without a leader",
