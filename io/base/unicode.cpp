@@ -142,6 +142,12 @@ std::string for_terminal(std::string_view text, std::string_view kept) {
   return safe;
 }
 
+std::string_view whole_characters(std::string_view text, size_t bytes_max) {
+  if (text.size() <= bytes_max) return text;
+  while (bytes_max > 0 && (static_cast<uint8_t>(text[bytes_max]) & 0xC0U) == 0x80U) --bytes_max;
+  return text.substr(0, bytes_max);
+}
+
 size_t terminal_width(std::string_view text) {
   size_t width = 0;
   for_each_code_point(text, [&](int32_t point, std::string_view) {

@@ -33,6 +33,9 @@ namespace patronus {
 // invalid bytes as \uXXXX. If the text is JSON, its value doesn't change.
 [[nodiscard]] std::string for_terminal(std::string_view text, std::string_view kept = "");
 
+// The longest prefix of at most `bytes_max` bytes that doesn't end within a UTF-8 character.
+[[nodiscard]] std::string_view whole_characters(std::string_view text, size_t bytes_max);
+
 // How many columns the text takes in a terminal.
 [[nodiscard]] size_t terminal_width(std::string_view text);
 

@@ -160,8 +160,7 @@ std::string cleaned(std::string_view text) {
 
 std::string shown(std::string_view cell) {
   constexpr size_t kBytesMax = 60;
-  size_t size = std::min(cell.size(), kBytesMax);
-  while (size < cell.size() && size > 0 && (static_cast<unsigned char>(cell[size]) & 0xC0U) == 0x80) --size;
+  const size_t size = whole_characters(cell, kBytesMax).size();
   return "'" + std::string(cell.substr(0, size)) + (size < cell.size() ? "...'" : "'");
 }
 

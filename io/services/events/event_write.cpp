@@ -7,15 +7,15 @@
 #include <string>
 #include <utility>
 
+#include "io/base/unicode.h"
+
 namespace patronus::events {
 namespace {
 
 // Truncates the text to limits::kEventTextBytesMax, between two UTF-8 characters.
 void cut_event_text(std::string& text) {
   if (text.size() <= limits::kEventTextBytesMax) return;
-  size_t end = limits::kEventTextBytesMax - 3;
-  while (end > 0 && (static_cast<uint8_t>(text[end]) & 0xC0U) == 0x80U) --end;
-  text.resize(end);
+  text.resize(whole_characters(text, limits::kEventTextBytesMax - 3).size());
   text += "...";
 }
 

@@ -7,6 +7,7 @@
 #include "io/base/json/base64.h"
 #include "io/base/json/writer.h"
 #include "io/base/time_text.h"
+#include "io/base/unicode.h"
 #include "io/base/values/url.h"
 #include "io/services/notifications/limits.h"
 

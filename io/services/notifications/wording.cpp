@@ -57,12 +57,6 @@ std::string mail_date(int64_t unix_ms) {
 
 }  // namespace
 
-std::string_view whole_characters(std::string_view text, size_t bytes_max) {
-  if (text.size() <= bytes_max) return text;
-  while (bytes_max > 0 && (static_cast<uint8_t>(text[bytes_max]) & 0xC0U) == 0x80U) --bytes_max;
-  return text.substr(0, bytes_max);
-}
-
 std::string Message::id() const {
   if (notifications.size() == 1) return notifications.front().id();
   std::string ids;

@@ -42,7 +42,4 @@ struct Message {
 // Returns the complete email, with headers and with CRLF line ends.
 [[nodiscard]] std::string mail_of(const Message& message, const Target& target);
 
-// Returns the longest prefix of at most `bytes_max` bytes that doesn't split a UTF-8 character.
-[[nodiscard]] std::string_view whole_characters(std::string_view text, size_t bytes_max);
-
 }  // namespace patronus::notify

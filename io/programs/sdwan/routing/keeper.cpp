@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "io/base/unicode.h"
+
 namespace patronus::ctl::routing {
 
 std::string as_agent_message(std::string text) {
@@ -12,9 +14,7 @@ std::string as_agent_message(std::string text) {
   std::ranges::replace_if(
       text, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }, ' ');
   if (text.size() <= limits::kAgentMessageBytesMax) return text;
-  size_t end = limits::kAgentMessageBytesMax - 3;
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U) --end;
-  return text.substr(0, end) + "...";
+  return std::string(whole_characters(text, limits::kAgentMessageBytesMax - 3)) + "...";
 }
 
 CheckPace::Duration CheckPace::interval_after(Duration check_time) {
