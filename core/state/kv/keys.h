@@ -165,12 +165,13 @@ class Keys : public CustomComponent {
   int64_t lease_ms() const { return lease_ms_; }
   void expire(const Stamp& stamp) {
     lease_ms_ = std::max<int64_t>(stamp.lease_ms, 1);
-    shortened_.clear();
+    rewritten_.clear();
   }
-  // The hashes from which this entry has removed expired fields, with their namespaces. They have the entry's
-  // revision, although none of its commands has written them.
+  // The keys that expiry has written at the start of this entry, with their namespaces: hashes that lost
+  // fields, and queues that got back an expired holder's elements. They have the entry's revision, although
+  // none of its commands has written them.
   using Named = std::vector<std::pair<std::string, Item>>;
-  const Named& shortened() const { return shortened_; }
+  const Named& rewritten() const { return rewritten_; }
   std::optional<NextExpiry> next_expiry() const;
 
   // Space::by_age is built or dropped in steps when a namespace's eviction changes (keys_by_age.cpp).
@@ -289,7 +290,7 @@ class Keys : public CustomComponent {
   Elements elements_;
   Attachments attachments_;
   Due due_;
-  Named shortened_;
+  Named rewritten_;
   Registry::ByName<Hold> holds_;
   Registry::ByName<std::string> unordered_;  // namespaces, from this key on
   Registry registry_;

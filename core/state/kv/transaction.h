@@ -77,10 +77,12 @@ class Transaction {
   // describes them.
   void put_elements(uint64_t id, Collection after);
 
-  // The same as put() for a hash that has lost expired fields (Keys::shortened()).
+  // Adds a key that was put to Keys::rewritten().
+  void note_rewritten(std::string_view ns, const Item& item) { keys_.rewritten_.emplace_back(ns, item); }
+  // The same as put() for a hash that has lost expired fields.
   void put_shortened(std::string_view ns, const KeyView& content) {
     put(ns, content);
-    keys_.shortened_.emplace_back(ns, steps_.back().after);
+    note_rewritten(ns, steps_.back().after);
   }
 
   // Commits if the changes fit the quotas, or if they don't make anything grow. Otherwise it rolls back, and

@@ -114,6 +114,10 @@ uint64_t end_held(std::string_view key, bool gives_back, Transaction& changes) {
   if (gives_back && !held.give_back.empty() && held.database < limits::kRedisDatabases &&
       !MUTANT(kLoseUndelivered))
     work += run_unit(keys, context, {held.database, Blob(std::move(held.give_back))}).work;
+  for (size_t i = 0; i < keys.changes() && context.version >= protocol::kFlushedReturns; ++i) {
+    const Overlay::Change change = keys.change(i);
+    if (change.value && !is_system_namespace(change.ns)) changes.note_rewritten(change.ns, change.value.item);
+  }
   write_changes(keys, changes);
   return work;
 }

@@ -20,8 +20,14 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/protocol.h"
 #include "core/state/kv/transaction.h"
 #include "core/state/redis/call.h"
+
+namespace patronus::protocol {
+// FLUSHDB also deletes the elements that an expired holder has returned in the same log entry.
+inline constexpr Version kFlushedReturns = 5;
+}  // namespace patronus::protocol
 
 namespace patronus::redis {
 

@@ -39,12 +39,12 @@ constexpr Work kEvictionWork = 80;         // per evicted key
 // Both runs see the same keys, time and rights, so they do the same.
 class LongUnit final : public LongJob {
  public:
-  LongUnit(RedisOp op, FixedRights rights, const Stamp& now, uint64_t seed, Keys::Named shortened)
+  LongUnit(RedisOp op, FixedRights rights, const Stamp& now, uint64_t seed, Keys::Named rewritten)
       : op_(std::move(op)),
         rights_(std::move(rights)),
         now_(now),
         seed_(seed),
-        shortened_(std::move(shortened)),
+        rewritten_(std::move(rewritten)),
         pass_(first_pass()) {
     tried_.reserve(unit().commands.size() / kBytesForChange);
     tried_.pass_cleared_keys();
@@ -98,7 +98,7 @@ class LongUnit final : public LongJob {
   FixedRights rights_;
   Stamp now_;
   uint64_t seed_;
-  Keys::Named shortened_;  // hashes whose expired fields the write's first entry has removed
+  Keys::Named rewritten_;  // Keys::rewritten() of the write's first entry
   Phase phase_ = Phase::kTrying;
   Pass pass_;
   std::string reply_;
@@ -236,8 +236,8 @@ void LongUnit::write_some(Transaction& keys) {
       result_.id = change.ns;
       result_.number += count;
     }
-    // These hashes have the write's own revision, so the clearing would not delete them.
-    for (const auto& [ns, item] : shortened_) {
+    // These keys have the write's own revision, so the clearing would not delete them.
+    for (const auto& [ns, item] : rewritten_) {
       if (ns == change.ns && keys.keys().find(ns, item.key())) keys.remove(ns, item.key());
     }
     keys.commit();
@@ -328,7 +328,7 @@ WriteResult run_staged(RedisOp op, Transaction& keys) {
   const uint64_t seed = unit.ran ? unit.ran->seed : seed_of(keys.terms().at, 0);
   std::vector<std::string> held = rights.readable;
   keys.continue_with(std::move(held), std::make_unique<LongUnit>(std::move(op), std::move(rights), now, seed,
-                                                                 keys.keys().shortened()));
+                                                                 keys.keys().rewritten()));
   return {};
 }
 

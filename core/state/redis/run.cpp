@@ -58,7 +58,7 @@ void run_commands(Call& call, const Unit& unit) {
 class EntryRun {
  public:
   EntryRun(const RedisOp& op, Transaction& keys)
-      : op_(op), keys_(keys), changes_(&keys.keys()), written_(keys.keys().shortened()) {}
+      : op_(op), keys_(keys), changes_(&keys.keys()), written_(keys.keys().rewritten()) {}
 
   WriteResult run();
 

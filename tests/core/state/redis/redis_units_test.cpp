@@ -118,6 +118,17 @@ TEST_P(RedisUnits, WhatWasNotDeliveredReturns) {
   EXPECT_EQ(run("LLEN q"), ":2");
 }
 
+TEST_P(RedisUnits, FlushdbDeletesWhatReturnsInItsEntry) {
+  write(RaiseVersionOp{protocol::kFlushedReturns});
+  run("RPUSH q a b; SET other v");
+  pop({1, 1});
+  pass(limits::kRedisHolderMs);
+  run("FLUSHDB");
+  EXPECT_EQ(run("LLEN q"), ":0");
+  tidy();
+  EXPECT_EQ(run("DBSIZE"), ":0");
+}
+
 TEST_P(RedisUnits, SubscribersCountUntilTheirNodeEndsAndLeaveNothingBehind) {
   for (const uint32_t holder : {1U, 2U})
     write(RedisHolderOp{holder, false, {{"r", redis::ChannelKind::kChannel, "news", holder}}});
