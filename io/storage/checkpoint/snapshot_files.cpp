@@ -109,18 +109,11 @@ SnapshotAnswer answer_query(const std::string& directory, const SnapshotQuery& q
     answer.failure = opened.message();
     return answer;
   }
-  const auto& file = *opened;
-  answer.bytes.resize(std::min<uint64_t>(limits::kSnapshotPartBytes, info->bytes - query.offset));
-  for (size_t got = 0; got < answer.bytes.size();) {
-    const ssize_t n = ::pread(file.fd(), answer.bytes.data() + got, answer.bytes.size() - got,
-                              static_cast<off_t>(query.offset + got));
-    if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) {
-      answer.failure = file_error("read", file.path()).message;
-      return answer;
-    }
-    got += static_cast<size_t>(n);
-  }
+  const size_t count = std::min<uint64_t>(limits::kSnapshotPartBytes, info->bytes - query.offset);
+  answer.failure = opened->read_at(query.offset, count, answer.bytes).message();
+  if (answer.failure.empty() && answer.bytes.size() < count)
+    answer.failure = opened->path() + " ends too early";
+  if (!answer.failure.empty()) return answer;
   answer.found = {*info};
   return answer;
 }
