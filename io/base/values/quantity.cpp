@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <string>
 #include <system_error>
-#include <vector>
 
 #include "core/base/text.h"
 #include "io/base/text.h"

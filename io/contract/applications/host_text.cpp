@@ -1,6 +1,5 @@
 #include "io/contract/applications/host_text.h"
 
-#include <string_view>
 #include <utility>
 
 #include "core/base/limits.h"

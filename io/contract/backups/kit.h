@@ -2,7 +2,6 @@
 // a test restore with that kit. The cluster only records fingerprints: no secret passes through these routes.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>

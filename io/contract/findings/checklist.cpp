@@ -6,7 +6,6 @@
 #include <map>
 #include <utility>
 
-#include "core/base/protocol.h"
 #include "core/base/text.h"
 #include "io/base/text.h"
 #include "io/base/time_text.h"

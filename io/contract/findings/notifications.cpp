@@ -1,4 +1,3 @@
-#include <string>
 
 #include "core/base/text.h"
 #include "io/contract/findings/help.h"

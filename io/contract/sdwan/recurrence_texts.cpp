@@ -3,7 +3,6 @@
 #include <array>
 #include <cstddef>
 #include <string>
-#include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/result.h"

@@ -5,7 +5,6 @@
 #include <iterator>
 
 #include "core/base/hash.h"
-#include "core/base/protocol.h"
 #include "core/state/accounts/api_token.h"
 
 namespace patronus::activity {

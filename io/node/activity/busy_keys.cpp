@@ -1,7 +1,6 @@
 #include "io/node/activity/busy_keys.h"
 
 #include <algorithm>
-#include <string>
 #include <utility>
 
 #include "core/base/hash.h"

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "core/base/archive.h"
-#include "io/base/limits.h"
 #include "io/node/limits.h"
 
 namespace patronus::activity {

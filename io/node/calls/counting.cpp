@@ -1,7 +1,6 @@
 // Counts API tokens' requests for keys, leases and locks in the ledger of the token's application.
 #include <algorithm>
 #include <array>
-#include <string>
 #include <string_view>
 #include <utility>
 

@@ -1,7 +1,6 @@
 #include "io/node/clients/turn.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace patronus {
 

@@ -10,7 +10,6 @@
 #include "core/node/node.h"
 #include "core/node/requests/charge.h"
 #include "core/state/rights/exemptions.h"
-#include "io/base/limits.h"
 #include "io/contract/settings/live_settings.h"
 #include "io/node/limits.h"
 

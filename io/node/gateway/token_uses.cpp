@@ -2,14 +2,11 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <string_view>
 #include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/number_text.h"
-#include "core/base/protocol.h"
 #include "core/state/system_data.h"
-#include "io/base/limits.h"
 #include "io/node/limits.h"
 
 namespace patronus {

@@ -1,7 +1,5 @@
 #include "io/node/gateway/watches.h"
 
-#include <utility>
-
 namespace patronus {
 
 SubscriptionId Watches::subscribe(ConnId conn, Subscriber& subscriber, const std::string& user,

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/node/requests/charge.h"
-#include "io/base/limits.h"
 #include "io/node/limits.h"
 
 namespace patronus {

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "core/base/protocol.h"
 #include "io/node/operations/conditions.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"

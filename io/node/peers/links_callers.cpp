@@ -1,14 +1,12 @@
 // Verifies incoming peer connections ("callers"). The real node is the process that answers at the node's
 // address. So a caller's messages are held until this node's outgoing link reaches the same process. A clone
 // of a machine, which runs at another address, thus has no effect.
-#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
-#include "io/base/limits.h"
 #include "io/node/peers/limits.h"
 #include "io/node/peers/links.h"
 

@@ -10,7 +10,6 @@
 #include "core/base/number_text.h"
 #include "core/base/text.h"
 #include "core/state/redis/reply_writer.h"
-#include "core/state/redis/text.h"
 #include "io/node/scripts/digest.h"
 #include "io/node/scripts/interpreter.h"
 #include "io/node/scripts/known_keys.h"

@@ -1,5 +1,4 @@
 // The table `redis` of scripts.
-#include <string>
 #include <utility>
 #include <vector>
 

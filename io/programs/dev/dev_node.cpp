@@ -13,8 +13,6 @@
 #include <optional>
 #include <string_view>
 #include <system_error>
-#include <utility>
-#include <vector>
 
 #include "core/base/result.h"
 #include "io/base/child.h"

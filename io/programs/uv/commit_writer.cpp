@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/time.h"
-#include "io/base/limits.h"
 #include "io/programs/uv/limits.h"
 #include "io/storage/log/commit_note.h"
 

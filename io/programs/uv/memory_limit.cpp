@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <sstream>
-#include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/number_text.h"

@@ -3,7 +3,6 @@
 #include <optional>
 #include <utility>
 
-#include "io/base/limits.h"
 #include "io/base/small_file.h"
 #include "io/programs/uv/limits.h"
 #include "io/programs/uv/log.h"

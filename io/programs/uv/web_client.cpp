@@ -3,7 +3,6 @@
 #include <string>
 #include <utility>
 
-#include "io/base/limits.h"
 #include "io/programs/uv/limits.h"
 #include "io/programs/uv/notification_transfer.h"
 #include "io/protocols/curl/client.h"

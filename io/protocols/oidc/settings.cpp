@@ -1,7 +1,6 @@
 #include "io/protocols/oidc/settings.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "core/base/limits.h"

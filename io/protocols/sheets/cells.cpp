@@ -8,7 +8,6 @@
 #include <set>
 #include <system_error>
 #include <utility>
-#include <vector>
 
 #include "core/base/text.h"
 #include "io/base/text.h"

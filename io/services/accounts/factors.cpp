@@ -13,7 +13,6 @@
 #include "io/base/json/writer.h"
 #include "io/base/text.h"
 #include "io/contract/accounts/factors.h"
-#include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/challenge.h"

@@ -9,7 +9,6 @@
 #include "io/node/operations/inviters.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/responses.h"
-#include "io/protocols/auth/limits.h"
 #include "io/protocols/auth/tokens/invitation.h"
 #include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/services/accounts/accounts.h"

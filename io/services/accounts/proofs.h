@@ -5,7 +5,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 
 #include "io/base/json/fields.h"
 #include "io/protocols/auth/webauthn.h"

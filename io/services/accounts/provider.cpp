@@ -1,6 +1,5 @@
 #include "io/services/accounts/provider.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/archive.h"

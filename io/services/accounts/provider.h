@@ -7,7 +7,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 
 #include "core/state/state_view.h"
 #include "io/node/operations/call.h"

@@ -12,7 +12,6 @@
 
 #include "io/base/percent.h"
 #include "io/contract/accounts/sso.h"
-#include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"

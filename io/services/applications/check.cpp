@@ -19,7 +19,6 @@
 #include "io/node/operations/responses.h"
 #include "io/node/operations/view.h"
 #include "io/protocols/auth/application_login.h"
-#include "io/protocols/auth/remote.h"
 #include "io/protocols/auth/tokens/bearer.h"
 #include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/protocols/http/syntax.h"

@@ -4,11 +4,9 @@
 
 #include "core/base/number_text.h"
 #include "core/base/result.h"
-#include "core/state/accounts/api_token.h"
 #include "io/base/time_text.h"
 #include "io/contract/backups/archive.h"
 #include "io/node/operations/body.h"
-#include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/services/backups/archive_queries.h"

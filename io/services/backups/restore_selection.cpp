@@ -1,6 +1,5 @@
 #include "io/services/backups/restore_selection.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 

@@ -1,11 +1,8 @@
 // The revision and the leases of a namespace, for patronusctl etcd import and export.
-#include <optional>
 #include <span>
 #include <string>
-#include <utility>
 
 #include "core/state/etcd/import_op.h"
-#include "core/state/kv/leases/leases.h"
 #include "io/contract/keys/etcd_imports.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/operations.h"

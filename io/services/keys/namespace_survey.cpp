@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/base/protocol.h"
 #include "core/state/accounts/api_token.h"
 #include "io/contract/findings/quotas.h"
 #include "io/contract/limits.h"

@@ -14,7 +14,6 @@
 #include "core/state/redis/reply_writer.h"
 #include "core/state/redis/run.h"
 #include "core/state/redis/text.h"
-#include "core/state/rows.h"
 #include "core/state/system_data.h"
 #include "io/contract/limits.h"
 

@@ -1,8 +1,6 @@
 // Validates and normalizes a notification target that an administrator wants to add.
 #pragma once
 
-#include <string>
-
 #include "core/base/result.h"
 #include "io/contract/cluster/notifications.h"
 #include "io/services/notifications/records.h"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <utility>
 
 #include "io/protocols/auth/tokens/api_token_text.h"
 #include "io/services/recovery/revocations.h"

@@ -5,7 +5,6 @@
 
 #include "core/base/number_text.h"
 #include "core/state/redis/run.h"
-#include "core/state/redis/text.h"
 #include "io/services/redis/limits.h"
 
 namespace patronus::redis {

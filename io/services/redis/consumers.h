@@ -1,7 +1,6 @@
 // How a node treats the commands of a group's consumers (consumers.cpp).
 #pragma once
 
-#include <cstdint>
 #include <optional>
 
 #include "core/state/redis/run.h"

@@ -1,7 +1,6 @@
 #include "io/services/redis/counting.h"
 
 #include <algorithm>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>

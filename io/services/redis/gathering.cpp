@@ -2,7 +2,6 @@
 // node's own report.
 #include <memory>
 #include <set>
-#include <string>
 #include <utility>
 
 #include "io/services/redis/client_list.h"

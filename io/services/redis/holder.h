@@ -3,7 +3,6 @@
 // any client subscribes or waits. A note is a queued update of one channel's subscriber count.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>

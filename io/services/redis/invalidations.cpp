@@ -1,7 +1,6 @@
 // Client tracking: records which keys clients have read, and sends invalidation messages when those keys
 // change.
 #include <algorithm>
-#include <optional>
 
 #include "core/base/mutant.h"
 #include "core/base/number_text.h"

@@ -1,7 +1,6 @@
 #include "io/services/redis/monitor.h"
 
 #include <algorithm>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>

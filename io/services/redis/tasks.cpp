@@ -3,7 +3,6 @@
 #include <span>
 #include <utility>
 
-#include "core/state/redis/run.h"
 #include "io/base/text.h"
 #include "io/node/operations/no_password.h"
 #include "io/services/redis/sentinel.h"

@@ -5,7 +5,6 @@
 #include "io/contract/sdwan/alarms.h"
 #include "io/contract/sdwan/limits.h"
 #include "io/contract/sdwan/maintenance_windows.h"
-#include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/services/events/limits.h"

@@ -15,7 +15,6 @@
 #include "core/base/text.h"
 #include "io/base/json/json.h"
 #include "io/base/text.h"
-#include "io/contract/limits.h"
 #include "io/contract/sdwan/limits.h"
 #include "io/protocols/sheets/cells.h"
 #include "io/protocols/sheets/sheet.h"

@@ -11,7 +11,6 @@
 #include "core/base/result.h"
 #include "core/base/text.h"
 #include "io/contract/codec.h"
-#include "io/contract/limits.h"
 #include "io/contract/sdwan/limits.h"
 #include "io/contract/sdwan/site_texts.h"
 #include "io/services/sdwan/file_reading.h"

@@ -6,7 +6,6 @@
 
 #include "core/base/limits.h"
 #include "core/state/sdwan/path_selection.h"
-#include "io/node/operations/objects.h"
 #include "io/protocols/sheets/cells.h"
 #include "io/services/sdwan/entity_writes.h"
 #include "io/services/sdwan/probes/reasons.h"

@@ -12,7 +12,6 @@
 #include "io/base/time_zones.h"
 #include "io/base/values/address.h"
 #include "io/contract/sdwan/maintenance_windows.h"
-#include "io/node/operations/objects.h"
 #include "io/protocols/sheets/cells.h"
 #include "io/protocols/sheets/limits.h"
 #include "io/services/sdwan/entity_writes.h"

@@ -4,7 +4,6 @@
 // entry affects its two sites.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>

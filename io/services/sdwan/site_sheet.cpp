@@ -15,7 +15,6 @@
 #include "core/base/result.h"
 #include "core/base/text.h"
 #include "io/base/text.h"
-#include "io/contract/limits.h"
 #include "io/contract/sdwan/limits.h"
 #include "io/contract/sdwan/site_texts.h"
 #include "io/node/operations/objects.h"

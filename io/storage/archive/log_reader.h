@@ -6,7 +6,6 @@
 #include <deque>
 #include <optional>
 #include <set>
-#include <string>
 
 #include "core/base/result.h"
 #include "io/storage/archive/archive.h"

@@ -1,8 +1,6 @@
 #include "io/storage/archive/upkeep.h"
 
 #include <algorithm>
-#include <optional>
-#include <utility>
 #include <vector>
 
 #include "core/base/archive.h"

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 
 #include <cstddef>
-#include <utility>
 
 #include "core/base/bytes.h"
 #include "core/base/crc32c.h"

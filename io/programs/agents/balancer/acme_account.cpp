@@ -12,7 +12,6 @@
 #include "io/base/json/base64.h"
 #include "io/base/json/members.h"
 #include "io/base/json/writer.h"
-#include "io/base/limits.h"
 #include "io/base/version.h"
 #include "io/programs/patronusctl/client/cluster.h"
 #include "io/protocols/curl/client.h"

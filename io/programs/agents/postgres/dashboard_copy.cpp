@@ -5,7 +5,6 @@
 #include <string>
 
 #include "io/base/json/members.h"
-#include "io/base/json/value.h"
 #include "io/contract/accounts/users.h"
 #include "io/contract/sdwan/policies.h"
 #include "io/contract/sdwan/sites.h"

@@ -16,7 +16,6 @@
 #include "core/base/time.h"
 #include "core/state/kv/key_ops.h"
 #include "io/base/json/writer.h"
-#include "io/base/limits.h"
 #include "io/base/text.h"
 #include "io/base/values/address.h"
 #include "io/base/values/duration.h"

@@ -15,7 +15,6 @@
 #include "io/programs/agents/postgres/source.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
-#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/verbs.h"
 
 namespace patronus::ctl::postgres {

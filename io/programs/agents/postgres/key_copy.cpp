@@ -5,7 +5,6 @@
 #include <map>
 #include <utility>
 
-#include "io/base/json/value.h"
 #include "io/contract/keys/keys.h"
 #include "io/programs/agents/postgres/failure.h"
 #include "io/programs/agents/postgres/limits.h"

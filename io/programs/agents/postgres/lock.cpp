@@ -1,7 +1,6 @@
 #include "io/programs/agents/postgres/lock.h"
 
 #include <cstdlib>
-#include <string_view>
 
 #include "io/base/percent.h"
 #include "io/base/values/duration.h"

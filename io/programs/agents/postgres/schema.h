@@ -2,7 +2,6 @@
 // who may write them.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>

@@ -5,7 +5,6 @@
 #include <functional>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "io/base/json/value.h"
 #include "io/programs/agents/postgres/failure.h"

@@ -5,7 +5,6 @@
 #include <optional>
 #include <set>
 #include <thread>
-#include <utility>
 #include <vector>
 
 #include "core/base/text.h"

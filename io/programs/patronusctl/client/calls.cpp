@@ -5,7 +5,6 @@
 #include <thread>
 #include <vector>
 
-#include "io/base/limits.h"
 #include "io/programs/patronusctl/base/limits.h"
 
 namespace patronus::ctl {

@@ -4,7 +4,6 @@
 
 #include "core/base/text.h"
 #include "core/state/accounts/api_token.h"
-#include "io/base/limits.h"
 #include "io/base/percent.h"
 #include "io/base/values/size.h"
 #include "io/programs/patronusctl/client/verbs.h"

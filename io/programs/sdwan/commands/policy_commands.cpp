@@ -1,5 +1,4 @@
 // patronusctl policy and path.
-#include "core/base/result.h"
 #include "io/programs/patronusctl/client/commands.h"
 
 #include <algorithm>
@@ -8,7 +7,6 @@
 #include <optional>
 #include <string>
 #include <tuple>
-#include <utility>
 #include <vector>
 
 #include "core/base/text.h"

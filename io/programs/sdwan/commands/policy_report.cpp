@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <map>
 #include <utility>
-#include <vector>
 
 #include "io/base/text.h"
 #include "io/programs/patronusctl/base/exit_codes.h"

@@ -7,7 +7,6 @@
 #include <system_error>
 #include <utility>
 
-#include "core/base/result.h"
 #include "core/base/text.h"
 #include "core/base/types.h"
 #include "io/base/limits.h"

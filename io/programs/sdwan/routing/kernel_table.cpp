@@ -1,9 +1,7 @@
 #include "io/programs/sdwan/routing/kernel_table.h"
 
 #include <algorithm>
-#include <optional>
 #include <set>
-#include <string_view>
 
 #include "core/state/sdwan/table_ops.h"
 #include "io/base/text.h"

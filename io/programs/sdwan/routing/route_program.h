@@ -2,7 +2,6 @@
 // (deploy/docs/reference/site-agent.md).
 #pragma once
 
-#include <string>
 #include <utility>
 
 #include "io/programs/sdwan/routing/options.h"

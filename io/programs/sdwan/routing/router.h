@@ -4,7 +4,6 @@
 
 #include <functional>
 #include <memory>
-#include <string>
 
 #include "core/base/result.h"
 #include "io/programs/sdwan/routing/options.h"

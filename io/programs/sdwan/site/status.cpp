@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "io/contract/codec.h"
 #include "io/programs/patronusctl/base/shown.h"

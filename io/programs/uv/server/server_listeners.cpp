@@ -1,5 +1,4 @@
 // The server's part that opens its ports.
-#include <optional>
 #include <string>
 #include <utility>
 

@@ -3,7 +3,6 @@
 #include <optional>
 #include <utility>
 
-#include "io/base/limits.h"
 #include "io/contract/cluster/notifications.h"
 #include "io/programs/uv/server/server.h"
 #include "io/services/notifications/limits.h"

@@ -11,7 +11,6 @@
 #include "io/node/operations/body.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/secret.h"
-#include "io/protocols/auth/tokens/bearer.h"
 #include "io/protocols/auth/tokens/renewal_token.h"
 #include "io/services/authority/authority_change.h"
 #include "io/services/authority/stored_authority.h"

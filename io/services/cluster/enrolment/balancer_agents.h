@@ -3,7 +3,6 @@
 
 #include <optional>
 #include <string>
-#include <variant>
 
 #include "io/node/operations/call.h"
 #include "io/node/operations/problem.h"

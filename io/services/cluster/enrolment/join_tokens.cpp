@@ -12,7 +12,6 @@
 #include "io/node/operations/inviters.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/secret.h"
-#include "io/protocols/auth/tokens/bearer.h"
 #include "io/protocols/auth/tokens/join_token.h"
 #include "io/services/authority/stored_authority.h"
 #include "io/services/cluster/enrolment/joins.h"

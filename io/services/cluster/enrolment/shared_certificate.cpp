@@ -15,7 +15,6 @@
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/limits.h"
-#include "io/protocols/auth/remote.h"
 #include "io/protocols/auth/secret.h"
 #include "io/services/cluster/enrolment/balancer_agents.h"
 #include "io/services/cluster/enrolment/balancers.h"

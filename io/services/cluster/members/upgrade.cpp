@@ -1,7 +1,6 @@
 // The routes for rolling upgrades: the progress of the cluster version, and the hold that keeps a downgrade
 // possible.
 #include <algorithm>
-#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -11,7 +10,6 @@
 #include "io/contract/cluster/upgrade.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
-#include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/services/cluster/service.h"

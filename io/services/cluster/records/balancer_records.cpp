@@ -6,7 +6,6 @@
 #include "core/base/archive.h"
 #include "io/base/json/base64.h"
 #include "io/node/operations/rewrap.h"
-#include "io/protocols/auth/remote.h"
 #include "io/services/cluster/records/balancer_names.h"
 #include "io/services/stored_records.h"
 

@@ -1,7 +1,6 @@
 #include "io/services/cluster/records/node_keys.h"
 
 #include <algorithm>
-#include <cstddef>
 #include <map>
 #include <string_view>
 

@@ -8,7 +8,6 @@
 #include "core/base/limits.h"
 #include "core/base/number_text.h"
 #include "core/raft/quorum.h"
-#include "io/node/gateway/gateway.h"
 #include "io/node/operations/settings_keys.h"
 #include "io/services/stored_records.h"
 

@@ -2,7 +2,6 @@
 #include <optional>
 #include <span>
 #include <string>
-#include <utility>
 
 #include "core/base/limits.h"
 #include "io/contract/findings/checklist.h"

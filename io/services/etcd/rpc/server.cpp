@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "io/node/limits.h"
-#include "io/protocols/auth/remote.h"
 #include "io/services/etcd/rpc/methods.h"
 
 namespace patronus::etcd {

@@ -3,7 +3,6 @@
 #include <vector>
 
 #include "io/contract/accounts/access_reports.h"
-#include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/commands/accounts/accounts.h"
 

@@ -3,7 +3,6 @@
 #include <vector>
 
 #include "core/base/text.h"
-#include "io/base/limits.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/contract/accounts/tokens.h"

@@ -4,7 +4,6 @@
 #include <cctype>
 #include <cstdint>
 #include <cstdio>
-#include <vector>
 
 #include "core/base/result.h"
 #include "io/base/json/writer.h"
@@ -12,7 +11,6 @@
 #include "io/contract/accounts/tokens.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
-#include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/commands/accounts/accounts.h"
 #include "io/protocols/tls/issue.h"

@@ -9,7 +9,6 @@
 #include <optional>
 #include <string>
 #include <thread>
-#include <vector>
 
 #include "io/base/values/duration.h"
 #include "io/contract/applications/activity.h"

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "core/base/text.h"
-#include "io/base/limits.h"
 #include "io/base/text.h"
 #include "io/base/values/duration.h"
 #include "io/contract/applications/host_text.h"

@@ -1,7 +1,6 @@
 // The parts of patronusctl app. Each adds its verbs to the group.
 #pragma once
 
-#include <cstdint>
 #include <string>
 
 #include "io/contract/applications/applications.h"

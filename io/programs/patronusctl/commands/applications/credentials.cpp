@@ -6,7 +6,6 @@
 
 #include "core/base/text.h"
 #include "io/base/percent.h"
-#include "io/base/values/address.h"
 #include "io/base/values/url.h"
 #include "io/contract/applications/access_points.h"
 #include "io/contract/cluster/balancers.h"

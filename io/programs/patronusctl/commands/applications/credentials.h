@@ -2,7 +2,6 @@
 #pragma once
 
 #include <optional>
-#include <string>
 
 #include "io/contract/applications/applications.h"
 #include "io/programs/patronusctl/client/cluster.h"

@@ -1,7 +1,6 @@
 // Reads all keys of a namespace, and reports the progress of long operations on keys.
 #pragma once
 
-#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <string>

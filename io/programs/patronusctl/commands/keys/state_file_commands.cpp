@@ -21,7 +21,6 @@
 #include "io/base/json/fields.h"
 #include "io/base/json/json.h"
 #include "io/base/json/writer.h"
-#include "io/base/limits.h"
 #include "io/base/text.h"
 #include "io/contract/keys/namespaces.h"
 #include "io/programs/patronusctl/base/counted.h"

@@ -17,7 +17,6 @@
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/verbs.h"
-#include "io/protocols/auth/limits.h"
 
 namespace patronus::ctl {
 namespace {

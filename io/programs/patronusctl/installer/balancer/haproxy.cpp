@@ -12,7 +12,6 @@
 #include <chrono>
 #include <sstream>
 #include <string_view>
-#include <system_error>
 
 #include "io/base/text.h"
 #include "io/programs/patronusctl/base/installed.h"

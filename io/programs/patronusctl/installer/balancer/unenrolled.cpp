@@ -7,7 +7,6 @@
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
-#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/installer/balancer/enrolment.h"
 #include "io/programs/patronusctl/installer/balancer/follow.h"
 #include "io/programs/patronusctl/installer/balancer/haproxy.h"

@@ -8,8 +8,6 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <system_error>
-#include <utility>
 #include <vector>
 
 #include "io/contract/backups/backups.h"

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <map>
 #include <string_view>
-#include <utility>
 
 #include "io/base/unicode.h"
 #include "io/programs/patronusctl/base/counted.h"

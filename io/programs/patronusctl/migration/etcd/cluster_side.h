@@ -1,7 +1,6 @@
 // A namespace of the cluster, over the HTTP API.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>

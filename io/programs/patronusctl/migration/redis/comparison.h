@@ -1,7 +1,6 @@
 // Compares a key at the source with its copy, and tells which side has caused a difference.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>

@@ -1,7 +1,6 @@
 #include "io/programs/patronusctl/migration/redis/copier.h"
 
 #include <cstddef>
-#include <utility>
 
 #include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/base/exit_codes.h"

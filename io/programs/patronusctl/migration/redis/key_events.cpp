@@ -1,6 +1,5 @@
 #include "io/programs/patronusctl/migration/redis/key_events.h"
 
-#include <algorithm>
 #include <optional>
 #include <set>
 #include <string_view>

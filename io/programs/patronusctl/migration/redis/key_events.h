@@ -1,8 +1,6 @@
 // Copies the setting notify-keyspace-events, on which an application's subscribers may depend.
 #pragma once
 
-#include <string>
-
 #include "io/programs/patronusctl/migration/common/check_report.h"
 #include "io/programs/patronusctl/migration/redis/side.h"
 

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/result.h"
 #include "core/state/accounts/api_token.h"
 #include "io/contract/keys/namespaces.h"
 #include "io/programs/patronusctl/base/counted.h"

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <memory>
-#include <string>
 
 #include "core/base/time.h"
 #include "io/programs/patronusctl/client/raw_connection.h"
