@@ -97,7 +97,7 @@ list(TRANSFORM EACH_TURN PREPEND services/)
 patronus_library(hot_services services/keys/* services/etcd/* services/etcd/rpc/* ${EACH_TURN} PUBLIC patronus_services)
 # The records of services that a restore reads and changes without a node.
 set(RECORDS applications/login_rules applications/rule_changes authority/stored_authority backups/archive_targets
-  cluster/records/acme_options cluster/records/balancer_names cluster/records/balancer_records cluster/records/join_change
+  cluster/records/acme_options cluster/records/balancer_names cluster/records/balancer_records
   cluster/records/join_records notifications/records settings/wrapped_secrets)
 list(JOIN RECORDS "|" RECORD_FILES)
 list(TRANSFORM RECORDS PREPEND services/)

@@ -9,11 +9,16 @@
 
 #include "core/base/result.h"
 #include "io/services/recovery/access_rows.h"
-#include "io/services/recovery/new_credentials.h"
 
 namespace patronus::recovery {
 
 enum class CredentialPolicy : uint8_t { kApplyRevocations, kKeep, kReplace };
+
+struct CredentialReview {
+  std::vector<std::string> revoked;
+  // What the cluster can't replace by itself: passwords, and the keys of other services.
+  std::vector<std::string> to_review;
+};
 
 struct RestoredAccess {
   AccessRows rows = {};
@@ -31,8 +36,5 @@ Result<RestoredAccess> restored_access(AccessRows rows, const std::optional<Acce
                                        const std::string& new_secret = "");
 
 Result<> issue_tokens(RestoredAccess& access);
-
-// Those of `secrets` that a node of this state needs, the active one last.
-Result<Secrets> secrets_for(const Store& state, const Secrets& secrets);
 
 }  // namespace patronus::recovery

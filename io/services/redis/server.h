@@ -157,7 +157,7 @@ class Server final : public ClientServer, private Gateway::Codec {
   // This node has caught up. If the command would change something after all, it becomes a write.
   void finish_poll(ConnId conn, Conn& one, std::vector<Task>&& group, Now now);
 
-  // watches.cpp
+  // watched_keys.cpp
   void watch(Conn& one, const Task& task);
   // Passes the changes in the KeyFeed to the watched keys and to client tracking.
   void take_key_changes(Now now);

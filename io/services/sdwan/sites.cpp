@@ -1,19 +1,25 @@
 // The operations on sites. Segment 3 of a path is the id.
 #include <algorithm>
 #include <cmath>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
+#include "core/base/work.h"
 #include "io/base/limits.h"
+#include "io/base/natural_order.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/contract/limits.h"
 #include "io/contract/sdwan/limits.h"
+#include "io/contract/sdwan/maintenance_windows.h"
 #include "io/contract/sdwan/sites.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/objects.h"
@@ -22,12 +28,123 @@
 #include "io/services/sdwan/entity_writes.h"
 #include "io/services/sdwan/probes/metering.h"
 #include "io/services/sdwan/probes/probe_key.h"
+#include "io/services/sdwan/probes/site_health.h"
 #include "io/services/sdwan/service.h"
 #include "io/services/sdwan/site_json.h"
-#include "io/services/sdwan/site_list.h"
 
 namespace patronus::api {
 namespace {
+
+std::string searchable(std::string_view text) { return is_ascii(text) ? ascii_lower(text) : folded(text); }
+
+class SiteFilter {
+ public:
+  SiteFilter(const Tables& tables, const http::Request& request, int64_t now_wall_ms)
+      : tables_(tables),
+        now_wall_ms_(now_wall_ms),
+        tag_(request.param("tag")),
+        status_(request.param("status")) {
+    if (const std::string* text = request.param("find")) part_of_name_ = searchable(sheets::cleaned(*text));
+    if (const std::string* text = request.param("address")) address_ = ascii_lower(sheets::cleaned(*text));
+    if (tag_ != nullptr) cleaned_tag_ = sheets::cleaned(*tag_);
+    network_ = Network::parse(address_);
+  }
+
+  bool takes(const Site& site) const {
+    return (tag_ == nullptr || has_tag(site.fields.details.tags)) &&
+           (part_of_name_.empty() || searchable(site.fields.name).contains(part_of_name_)) &&
+           (address_.empty() || has_address(site.fields)) && (status_ == nullptr || has_status(site));
+  }
+
+ private:
+  bool has_tag(const std::vector<std::string>& tags) const {
+    return std::ranges::contains(tags, *tag_) || std::ranges::contains(tags, cleaned_tag_);
+  }
+
+  bool has_status(const Site& site) const {
+    return *status_ == "maintenance" ? sdwan::is_in_maintenance(site.fields.details, now_wall_ms_)
+                                     : sdwan::health_of(tables_, site).status == *status_;
+  }
+
+  // A whole IP address or network is compared as such, so 10.0.0.1 doesn't find 10.0.0.12.
+  bool has_address(const SiteContent& site) const {
+    const auto is_on = [&](const SiteEndpoint& line) {
+      if (!network_) return ascii_lower(line.address).contains(address_);
+      std::string_view host = std::string_view(line.address).substr(0, line.address.rfind(':'));
+      if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
+      const std::optional<Network> own = Network::parse_address(host);
+      return own && network_->masked().contains(*own);
+    };
+    const auto is_behind = [&](const Network& own) { return network_ && own.overlaps(network_->masked()); };
+    return std::ranges::any_of(site.endpoints, is_on) ||
+           std::ranges::any_of(site.details.networks, is_behind);
+  }
+
+  const Tables& tables_;
+  int64_t now_wall_ms_;
+  const std::string* tag_;
+  const std::string* status_;
+  std::string cleaned_tag_;
+  std::string part_of_name_;
+  std::string address_;
+  std::optional<Network> network_;
+};
+
+std::optional<Problem> check_list_parameters(const http::Request& request) {
+  for (const auto& [name, choices] : {std::pair("status", contract::kSiteStatusFilter.choices),
+                                      std::pair("sort", contract::kSiteOrder.choices)}) {
+    const std::string* value = request.param(name);
+    if (value != nullptr && !std::ranges::contains(list_items(choices), *value)) {
+      return Problem::bad_request(
+          "bad_parameter",
+          std::string(name) + " must be one of " + std::string(choices) + ", not " + sheets::shown(*value));
+    }
+  }
+  return std::nullopt;
+}
+
+// Returns the estimated work to filter or sort one site. Non-ASCII names take longer.
+Work work_to_list(const Site& site) {
+  const std::string& name = site.fields.name;
+  return (2 + site.fields.endpoints.size()) * limits::kRedisFindWork + (is_ascii(name) ? 0 : 4 * name.size());
+}
+
+// Lists sites, with filtering, sorting and paging.
+Step list_sites(SdwanService& node, const http::Request& request, const ReadResult& read, Now now) {
+  if (std::optional<Problem> wrong = check_list_parameters(request)) return std::move(*wrong);
+  const Tables& tables = node.state.tables();
+  const int64_t now_ms = node.cluster_stamp(now).wall_ms;
+  const SiteFilter filter(tables, request, now_ms);
+  const PageWanted paging = page_in(request);
+  Pager<contract::SiteView> page(paging, read);
+  if (const std::string* name = request.param("name")) {
+    const Site* site = tables.site_by_name(*name);
+    if (site != nullptr && filter.takes(*site)) (void)page.add(site->id, view_of(tables, *site, now_ms));
+    return page.response();
+  }
+  if (const std::string* sort = request.param("sort"); sort == nullptr || *sort == "id") {
+    for (auto at = tables.sites().upper_bound(paging.after); at != tables.sites().end(); ++at) {
+      node.state.meter().add(work_to_list(at->second));
+      if (filter.takes(at->second) && !page.add(at->first, view_of(tables, at->second, now_ms))) break;
+    }
+    return page.response();
+  }
+  // The cursor is a name.
+  const std::string after = natural_key(paging.after);
+  std::vector<std::pair<std::string, const Site*>> later;
+  for (const auto& [id, site] : tables.sites()) {
+    node.state.meter().add(work_to_list(site));
+    if (!filter.takes(site)) continue;
+    if (std::string key = natural_key(site.fields.name); key > after)
+      later.emplace_back(std::move(key), &site);
+  }
+  std::ranges::partial_sort(later,
+                            later.begin() + static_cast<ptrdiff_t>(std::min(later.size(), paging.limit + 1)));
+  for (const auto& [key, site] : later) {
+    if (!page.add(site->fields.name, view_of(tables, *site, now_ms))) break;
+  }
+  return page.response();
+}
 
 constexpr BodyLimits kSitesChangeBody{limits::kHttpBodyBytesMax, limits::kSitesMax + 64};
 
@@ -160,34 +277,6 @@ Step put_site(SdwanService& node, Call& call, Now now) {
 
 Step delete_site(SdwanService&, Call& call, Now) { return delete_entity<DeleteSiteOp>(kSiteEntity, call); }
 
-const Operation kSiteCreation{.route = contract::kCreateSite,
-                              .id = "createSite",
-                              .summary = "Create a site",
-                              .need = Need::kOperator,
-                              .query = {kRedirect},
-                              .headers = {kIdempotencyKey},
-                              .results = {{201, "Created.", {kEtag, {"Location"}}}},
-                              .errors = {409},
-                              .handler = put_site};
-const Operation kSiteChange{.route = contract::kPutSite,
-                            .id = "changeSite",
-                            .summary = "Replace a site",
-                            .need = Need::kOperator,
-                            .query = {kRedirect},
-                            .headers = {kIfMatch, kIdempotencyKey},
-                            .results = {{200, "Replaced.", {kEtag}}},
-                            .errors = {404, 409},
-                            .handler = put_site};
-const Operation kSiteDeletion{.route = contract::kDeleteSite,
-                              .id = "deleteSite",
-                              .summary = "Delete a site; returns 409 if a policy uses it",
-                              .need = Need::kOperator,
-                              .query = {kRedirect},
-                              .headers = {kIfMatch, kIdempotencyKey},
-                              .results = {{204, "Deleted."}},
-                              .errors = {404, 409},
-                              .handler = delete_site};
-
 const Operation kSiteOperations[] = {
     {.route = contract::kListSites,
      .id = "sites",
@@ -209,7 +298,15 @@ const Operation kSiteOperations[] = {
                 "Sort order. Defaults to id. Names are sorted naturally, so site-2 comes before site-10."}},
      .results = {{200, "A page of sites.", {kStaleness}}},
      .handler = reading(Consistency::kLinearizable, list_sites)},
-    kSiteCreation,
+    {.route = contract::kCreateSite,
+     .id = "createSite",
+     .summary = "Create a site",
+     .need = Need::kOperator,
+     .query = {kRedirect},
+     .headers = {kIdempotencyKey},
+     .results = {{201, "Created.", {kEtag, {"Location"}}}},
+     .errors = {409},
+     .handler = put_site},
     {.route = contract::kGetSite,
      .id = "site",
      .summary = "Get a site",
@@ -218,8 +315,24 @@ const Operation kSiteOperations[] = {
      .results = {{200, "The site.", {kEtag, kStaleness}}},
      .errors = {404},
      .handler = reading(Consistency::kLinearizable, get_site)},
-    kSiteChange,
-    kSiteDeletion,
+    {.route = contract::kPutSite,
+     .id = "changeSite",
+     .summary = "Replace a site",
+     .need = Need::kOperator,
+     .query = {kRedirect},
+     .headers = {kIfMatch, kIdempotencyKey},
+     .results = {{200, "Replaced.", {kEtag}}},
+     .errors = {404, 409},
+     .handler = put_site},
+    {.route = contract::kDeleteSite,
+     .id = "deleteSite",
+     .summary = "Delete a site; returns 409 if a policy uses it",
+     .need = Need::kOperator,
+     .query = {kRedirect},
+     .headers = {kIfMatch, kIdempotencyKey},
+     .results = {{204, "Deleted."}},
+     .errors = {404, 409},
+     .handler = delete_site},
     {.route = contract::kChangeSites,
      .id = "changeSites",
      .summary = "Atomically update the tags or maintenance windows of multiple sites",

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/state/kv/access_keys.h"
 #include "core/state/state_view.h"
@@ -19,10 +20,18 @@ class JoinChange {
   explicit JoinChange(const StateView& state) : state_(&state) {}
 
   // Makes the change conditional on this key staying unchanged, or staying absent.
-  void depend_on(std::string_view key);
+  void depend_on(std::string_view key) {
+    const std::optional<KeyView> record = state_->get(kJoinNamespace, key);
+    batch_.compare.push_back({std::string(key), record ? CompareTarget::kModRevision : CompareTarget::kExists,
+                              CompareRelation::kEqual, record ? record->mod_revision.value : 0, Blob()});
+  }
   // The first put or erase determines the audit record (core/state/audit/audit.cpp).
-  void put(std::string_view key, std::string value);
-  void erase(std::string_view key);
+  void put(std::string_view key, std::string value) {
+    batch_.then.push_back({StepKind::kPut, std::string(key), Blob(std::move(value)), ""});
+  }
+  void erase(std::string_view key) {
+    batch_.then.push_back({StepKind::kDelete, std::string(key), Blob(), ""});
+  }
   [[nodiscard]] const BatchOp& batch() const { return batch_; }
 
  private:
