@@ -94,11 +94,10 @@ Step use_code(const View& node, const std::string& code, const std::string& requ
 // The browser gets its cookie only after the audit log has the login.
 Step record_login(const View& node, const Call& call, const std::string& user, const std::string& host,
                   const http::Response& response) {
-  ClientWrite write;
-  write.op = AccountOp{UseApplicationOp{
+  ClientWrite write = write_by_node(AccountOp{UseApplicationOp{
       user, std::string(node.state.registry().application_at(host)), host,
       node.client_of(call.request, call.remote).address.substr(0, limits::kSessionAddressBytesMax), "",
-      true}};
+      true}});
   return Write{std::move(write), [response](const WriteResult& result, Now) -> Step {
                  if (result.outcome == Outcome::kNotFound) return useless_code();
                  return result.outcome == Outcome::kOk ? Step(response) : write_problem(result);

@@ -135,7 +135,40 @@ api::Step list(api::View& node, api::Call& call, Now) {
   });
 }
 
-constexpr std::string_view kSameAs = "Alias of the same path without /kv, used by some clients.";
+api::Operation aliased_operation(api::Operation row, std::string_view path, std::string_view id) {
+  row.path = row.route.path = path;
+  row.id = id;
+  row.description = "Alias of the same path without /kv, used by some clients.";
+  return row;
+}
+
+const api::Operation kLeaseRevocation{.route = method_at("/v3/lease/revoke"),
+                                      .id = "etcdEndLease",
+                                      .summary = "Revoke a lease (etcd v3 API)",
+                                      .need = api::Need::kOperator,
+                                      .in_etcd_namespace = true,
+                                      .results = {{200, "A LeaseRevokeResponse."}},
+                                      .errors = {400, 404},
+                                      .handler = revoke};
+
+const api::Operation kLeaseInspection{.route = method_at("/v3/lease/timetolive"),
+                                      .id = "etcdLease",
+                                      .summary = "Get a lease (etcd v3 API)",
+                                      .need = api::Need::kViewer,
+                                      .in_etcd_namespace = true,
+                                      .writes = false,
+                                      .results = {{200, "A LeaseTimeToLiveResponse."}},
+                                      .errors = {400},
+                                      .handler = time_to_live};
+
+const api::Operation kLeaseListing{.route = method_at("/v3/lease/leases"),
+                                   .id = "etcdLeases",
+                                   .summary = "List all leases (etcd v3 API)",
+                                   .need = api::Need::kOperator,
+                                   .writes = false,
+                                   .results = {{200, "A LeaseLeasesResponse."}},
+                                   .errors = {429},
+                                   .handler = list};
 
 // Leases can have keys in all namespaces. So only tokens for all of them may list the leases.
 const api::Operation kLeaseOperations[] = {
@@ -157,59 +190,12 @@ const api::Operation kLeaseOperations[] = {
                   "been revoked."}},
      .errors = {400},
      .handler = keep_alive},
-    {.route = method_at("/v3/lease/revoke"),
-     .id = "etcdEndLease",
-     .summary = "Revoke a lease (etcd v3 API)",
-     .need = api::Need::kOperator,
-     .in_etcd_namespace = true,
-     .results = {{200, "A LeaseRevokeResponse."}},
-     .errors = {400, 404},
-     .handler = revoke},
-    {.route = method_at("/v3/kv/lease/revoke"),
-     .id = "etcdEndLeaseOfKeys",
-     .summary = "Revoke a lease (etcd v3 API)",
-     .description = kSameAs,
-     .need = api::Need::kOperator,
-     .in_etcd_namespace = true,
-     .results = {{200, "A LeaseRevokeResponse."}},
-     .errors = {400, 404},
-     .handler = revoke},
-    {.route = method_at("/v3/lease/timetolive"),
-     .id = "etcdLease",
-     .summary = "Get a lease (etcd v3 API)",
-     .need = api::Need::kViewer,
-     .in_etcd_namespace = true,
-     .writes = false,
-     .results = {{200, "A LeaseTimeToLiveResponse."}},
-     .errors = {400},
-     .handler = time_to_live},
-    {.route = method_at("/v3/kv/lease/timetolive"),
-     .id = "etcdLeaseOfKeys",
-     .summary = "Get a lease (etcd v3 API)",
-     .description = kSameAs,
-     .need = api::Need::kViewer,
-     .in_etcd_namespace = true,
-     .writes = false,
-     .results = {{200, "A LeaseTimeToLiveResponse."}},
-     .errors = {400},
-     .handler = time_to_live},
-    {.route = method_at("/v3/lease/leases"),
-     .id = "etcdLeases",
-     .summary = "List all leases (etcd v3 API)",
-     .need = api::Need::kOperator,
-     .writes = false,
-     .results = {{200, "A LeaseLeasesResponse."}},
-     .errors = {429},
-     .handler = list},
-    {.route = method_at("/v3/kv/lease/leases"),
-     .id = "etcdLeasesOfKeys",
-     .summary = "List all leases (etcd v3 API)",
-     .description = kSameAs,
-     .need = api::Need::kOperator,
-     .writes = false,
-     .results = {{200, "A LeaseLeasesResponse."}},
-     .errors = {429},
-     .handler = list},
+    kLeaseRevocation,
+    aliased_operation(kLeaseRevocation, "/v3/kv/lease/revoke", "etcdEndLeaseOfKeys"),
+    kLeaseInspection,
+    aliased_operation(kLeaseInspection, "/v3/kv/lease/timetolive", "etcdLeaseOfKeys"),
+    kLeaseListing,
+    aliased_operation(kLeaseListing, "/v3/kv/lease/leases", "etcdLeasesOfKeys"),
 };
 
 }  // namespace

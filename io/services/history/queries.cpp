@@ -25,6 +25,24 @@ void write_value(json::Writer& out, std::string_view name, const history::Summar
     out.value(rounded(value));
 }
 
+// Writes the array "samples".
+void write_samples(json::Writer& out, std::span<const history::Point> points,
+                   std::span<const history::Column> columns) {
+  out.begin_array("samples");
+  for (const history::Point& point : points) {
+    out.begin_object().field("at", rfc3339(point.at * 1'000));
+    for (size_t i = 0; i < std::min(columns.size(), point.values.size()); ++i) {
+      const history::Summary& summary = point.values[i];
+      const std::string name(columns[i].name);
+      write_value(out, name, summary, summary.mean);
+      if (columns[i].extreme == history::Extreme::kMax) write_value(out, "max_" + name, summary, summary.max);
+      if (columns[i].extreme == history::Extreme::kMin) write_value(out, "min_" + name, summary, summary.min);
+    }
+    out.end();
+  }
+  out.end();
+}
+
 }  // namespace
 
 std::optional<int64_t> number_in(const http::Request& request, const Parameter& parameter) {
@@ -66,23 +84,6 @@ Checked<history::Query> history_query(const http::Request& request, int64_t now_
   query.to = *to;
   query.step = history::step_for(*from, *to, *points);
   return query;
-}
-
-void write_samples(json::Writer& out, std::span<const history::Point> points,
-                   std::span<const history::Column> columns) {
-  out.begin_array("samples");
-  for (const history::Point& point : points) {
-    out.begin_object().field("at", rfc3339(point.at * 1'000));
-    for (size_t i = 0; i < std::min(columns.size(), point.values.size()); ++i) {
-      const history::Summary& summary = point.values[i];
-      const std::string name(columns[i].name);
-      write_value(out, name, summary, summary.mean);
-      if (columns[i].extreme == history::Extreme::kMax) write_value(out, "max_" + name, summary, summary.max);
-      if (columns[i].extreme == history::Extreme::kMin) write_value(out, "min_" + name, summary, summary.min);
-    }
-    out.end();
-  }
-  out.end();
 }
 
 void write_history(json::Writer& out, const history::Answer& answer, const std::string& track,

@@ -25,9 +25,6 @@ inline constexpr Parameter kHistoryPoints{
 // The query without its tracks. `now_ms`: the cluster's time.
 Checked<history::Query> history_query(const http::Request& request, int64_t now_ms);
 
-// Writes the array "samples".
-void write_samples(json::Writer& out, std::span<const history::Point> points,
-                   std::span<const history::Column> columns);
 // Writes the range, and the samples of one track.
 void write_history(json::Writer& out, const history::Answer& answer, const std::string& track,
                    std::span<const history::Column> columns);

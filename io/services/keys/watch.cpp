@@ -1,7 +1,6 @@
 #include "io/services/keys/watch.h"
 
 #include <algorithm>
-#include <charconv>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -18,16 +17,15 @@
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/view.h"
 #include "io/node/streams/watches.h"
+#include "io/protocols/http/syntax.h"
 #include "io/services/keys/key_json.h"
 
 namespace patronus::api {
 namespace {
 
 std::optional<Index> revision_in(std::string_view text) {
-  uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  const bool is_whole = error == std::errc() && end == text.data() + text.size() && !text.empty();
-  return is_whole && value <= limits::kCounterMax ? std::optional(Index{value}) : std::nullopt;
+  const std::optional<uint64_t> value = http::parse_number(text);
+  return value && *value <= limits::kCounterMax ? std::optional(Index{*value}) : std::nullopt;
 }
 
 Problem bad_watch(std::string detail) { return Problem::bad_request("bad_parameter", std::move(detail)); }
@@ -76,6 +74,11 @@ std::vector<size_t> watches_of(const WatchList& watched, std::string_view ns, co
       found.push_back(i);
   }
   return found;
+}
+
+std::string progress_event(const WatchList& watched) {
+  const std::string revision = std::to_string(watched.seen.value);
+  return "event: progress\ndata: {\"revision\":" + revision + "}\nid: " + revision + "\n\n";
 }
 
 }  // namespace
@@ -156,15 +159,6 @@ Problem too_many_watches() {
                                     "you have too many watches on this node; close some of them", 1);
 }
 
-std::string progress_event(const WatchList& watched) {
-  const std::string revision = std::to_string(watched.seen.value);
-  return "event: progress\ndata: {\"revision\":" + revision + "}\nid: " + revision + "\n\n";
-}
-
-std::string compacted_event(Index revision) {
-  return "event: compacted\ndata: {\"revision\":" + std::to_string(revision.value) + "}\n\n";
-}
-
 namespace {
 
 class EventFormat final : public WatchFormat {
@@ -173,7 +167,9 @@ class EventFormat final : public WatchFormat {
     return next_events(watched, log, applied, bytes_max);
   }
   std::string progress(const WatchList& watched, bool) override { return progress_event(watched); }
-  std::string compacted(Index revision) const override { return compacted_event(revision); }
+  std::string compacted(Index revision) const override {
+    return "event: compacted\ndata: {\"revision\":" + std::to_string(revision.value) + "}\n\n";
+  }
 };
 
 Step begin_watch(View& node, const Call& call, Checked<WatchList>&& read, Now now) {

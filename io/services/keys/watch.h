@@ -36,7 +36,4 @@ Checked<WatchList> understand_watches(const Call& call, const NamespaceCheck& ch
 [[nodiscard]] std::string next_events(WatchList& watched, const ChangeLog& log, Index applied,
                                       size_t bytes_max);
 
-[[nodiscard]] std::string progress_event(const WatchList& watched);
-[[nodiscard]] std::string compacted_event(Index revision);
-
 }  // namespace patronus::api

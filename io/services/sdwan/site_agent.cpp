@@ -19,8 +19,8 @@
 #include "io/node/operations/inviters.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/secret.h"
-#include "io/protocols/auth/tokens/bearer.h"
 #include "io/services/authority/authority_change.h"
+#include "io/services/handler_helpers.h"
 #include "io/services/sdwan/agent_measurements.h"
 #include "io/services/sdwan/service.h"
 
@@ -30,11 +30,6 @@ namespace {
 constexpr std::string_view kSiteSecretHashKey = "patronus site secret 1";
 constexpr uint32_t kAgentPauseMs = 2'000;
 constexpr size_t kInvitedNamesShown = 5;
-
-std::optional<std::string_view> agent_credentials(const http::Request& request, std::string_view scheme) {
-  const std::string* header = request.header("authorization");
-  return header == nullptr ? std::nullopt : auth::credentials_of(*header, scheme);
-}
 
 // Replaces control characters with spaces. An agent's texts appear in the audit log, alarms and
 // notifications, and must not break their lines.
@@ -136,7 +131,7 @@ Step claim_response(SdwanService& node, const std::string& id, const WriteResult
 Step claim_site(SdwanService& node, Call& call, Now now) {
   const Tables& tables = node.state.tables();
   const std::string secret =
-      json::base64url_decode(agent_credentials(call.request, "join").value_or("")).value_or("");
+      json::base64url_decode(authorization_of(call.request, "join").value_or("")).value_or("");
   const std::string hash = site_secret_hash(secret, node.crypto);
   const std::string id = site_invitation_id(hash);
   const SiteInvitation* invitation = tables.agents().invitations.find(id);
@@ -155,10 +150,9 @@ Step claim_site(SdwanService& node, Call& call, Now now) {
   if (site == nullptr || claim.site.empty())
     node.gateway.meter().add(invitation->sites.size() * limits::kCopiedRowWork);
   if (site == nullptr) return site_not_invited(tables, *invitation, claim.site);
-  ClientWrite write;
-  write.op = SiteAgentOp{ClaimSiteOp{id, site->id, site_secret_hash(claim.credential, node.crypto),
-                                     sanitized_agent_status(claim.status),
-                                     claim.reach.value_or(contract::AgentReachView{})}};
+  ClientWrite write = write_by_node(SiteAgentOp{
+      ClaimSiteOp{id, site->id, site_secret_hash(claim.credential, node.crypto),
+                  sanitized_agent_status(claim.status), claim.reach.value_or(contract::AgentReachView{})}});
   return Write{std::move(write), [&node, site_id = site->id](const WriteResult& result, Now) {
                  return claim_response(node, site_id, result);
                }};
@@ -170,7 +164,7 @@ struct AuthenticatedSiteAgent {
 };
 
 Checked<AuthenticatedSiteAgent> authenticate_site_agent(const View& node, const http::Request& request) {
-  const std::string_view credentials = agent_credentials(request, "site").value_or("");
+  const std::string_view credentials = authorization_of(request, "site").value_or("");
   const size_t dot = std::min(credentials.find('.'), credentials.size());
   const std::string hash =
       site_secret_hash(credentials.substr(std::min(dot + 1, credentials.size())), node.crypto);

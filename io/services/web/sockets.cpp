@@ -17,6 +17,7 @@
 #include "io/protocols/auth/tokens/socket_ticket.h"
 #include "io/protocols/http/syntax.h"
 #include "io/protocols/websocket/handshake.h"
+#include "io/services/handler_helpers.h"
 #include "io/services/web/events.h"
 #include "io/services/web/measurements.h"
 #include "io/services/web/service.h"
@@ -55,9 +56,7 @@ Step use_ticket(WebService& node, const std::string& text, http::Response&& resp
   if (!MUTANT(kUseCodesTwice))
     op.compare.push_back({ticket->id, CompareTarget::kExists, CompareRelation::kEqual, 0, Blob()});
   op.then.push_back({StepKind::kPut, ticket->id, Blob(), "", in_ms(limits::kSocketTicketRemembered)});
-  ClientWrite write;
-  write.op = std::move(op);
-  return Write{std::move(write),
+  return Write{write_by_node(std::move(op)),
                [&node, useless, caller = std::move(*caller), response = std::move(response),
                 source = std::move(source)](const WriteResult& result, Now then) mutable -> Step {
                  if (result.outcome == Outcome::kCompareFailed) return useless;

@@ -12,13 +12,6 @@ namespace {
 
 constexpr int kBusyPatienceMs = 5'000;
 
-std::string_view text_of(sqlite3_stmt* statement, int column) {
-  const auto* text = reinterpret_cast<const char*>(sqlite3_column_text(statement, column));
-  return text == nullptr
-             ? std::string_view()
-             : std::string_view(text, static_cast<size_t>(sqlite3_column_bytes(statement, column)));
-}
-
 std::string_view blob_of(sqlite3_stmt* statement, int column) {
   const auto* bytes = static_cast<const char*>(sqlite3_column_blob(statement, column));
   return bytes == nullptr
@@ -76,7 +69,7 @@ Result<DatabaseMeta> DatabaseView::meta() {
   std::map<std::string, std::string> values;
   int code = 0;
   while ((code = sqlite3_step(statement)) == SQLITE_ROW)
-    values.emplace(text_of(statement, 0), text_of(statement, 1));
+    values.emplace(blob_of(statement, 0), blob_of(statement, 1));
   if (code != SQLITE_DONE) return fault("read");
   const std::optional<ClusterId> cluster = parse_cluster_id(values["cluster_id"]);
   const auto applied = number_of<uint64_t>(values, "applied_index");
@@ -97,7 +90,7 @@ Result<std::map<std::string, uint64_t>> DatabaseView::counts() {
     sqlite3_stmt* statement = prepared.get();
     int code = 0;
     while ((code = sqlite3_step(statement)) == SQLITE_ROW && tables.size() < limits::kBackupTablesMax)
-      tables.emplace_back(text_of(statement, 0));
+      tables.emplace_back(blob_of(statement, 0));
     if (code != SQLITE_DONE) return fault("read");
   }
   std::map<std::string, uint64_t> counted;
@@ -116,7 +109,7 @@ Result<> DatabaseView::check_integrity() {
   const Statement prepared = TRY(prepare("PRAGMA integrity_check(1)"));
   sqlite3_stmt* statement = prepared.get();
   if (sqlite3_step(statement) != SQLITE_ROW) return fault("check");
-  const std::string_view said = text_of(statement, 0);
+  const std::string_view said = blob_of(statement, 0);
   if (said == "ok") return {};
   return Error::corrupt("the database " + path_ + " is corrupt: " + std::string(said.substr(0, 300)));
 }
