@@ -161,6 +161,7 @@ const api::Operation kLeaseInspection{.route = method_at("/v3/lease/timetolive")
                                       .errors = {400},
                                       .handler = time_to_live};
 
+// Leases can have keys in all namespaces. So only tokens for all of them may list the leases.
 const api::Operation kLeaseListing{.route = method_at("/v3/lease/leases"),
                                    .id = "etcdLeases",
                                    .summary = "List all leases (etcd v3 API)",
@@ -170,7 +171,6 @@ const api::Operation kLeaseListing{.route = method_at("/v3/lease/leases"),
                                    .errors = {429},
                                    .handler = list};
 
-// Leases can have keys in all namespaces. So only tokens for all of them may list the leases.
 const api::Operation kLeaseOperations[] = {
     {.route = method_at("/v3/lease/grant"),
      .id = "etcdGrantLease",
