@@ -5,6 +5,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
+#include <deque>
 #include <functional>
 #include <mutex>
 #include <optional>
@@ -13,6 +14,15 @@
 #include <vector>
 
 namespace patronus {
+
+// Removes and returns the first item; nullopt if there is none.
+template <typename T>
+[[nodiscard]] std::optional<T> take_front(std::deque<T>& queue) {
+  if (queue.empty()) return std::nullopt;
+  std::optional<T> first(std::in_place, std::move(queue.front()));
+  queue.pop_front();
+  return first;
+}
 
 // `Shared` has what the threads exchange with the owner: submitted jobs and results. Both sides access it
 // through this class only, which locks it. Make the Worker the owner's last member, since its threads use the
@@ -54,6 +64,10 @@ class Worker {
   template <typename T>
   [[nodiscard]] std::optional<T> take(std::optional<T> Shared::* value) {
     return locked([&](Shared& shared) { return std::exchange(shared.*value, std::nullopt); });
+  }
+  template <typename T>
+  [[nodiscard]] std::optional<T> take(std::deque<T> Shared::* queue) {
+    return locked([&](Shared& shared) { return take_front(shared.*queue); });
   }
 
   // For the owner: changes the data and wakes a thread.

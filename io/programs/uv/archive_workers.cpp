@@ -161,9 +161,7 @@ class ArchiveWorkers::Lane {
           worker_.locked([&](Queue& queue) -> std::optional<archive::Job> {
             if (queue.empty()) return std::nullopt;
             stop_ = false;
-            archive::Job first = std::move(queue.front());
-            queue.pop_front();
-            return first;
+            return take_front(queue);
           });
       if (job) owner_.publish(execute(*job));
     }
@@ -253,10 +251,7 @@ void ArchiveWorkers::publish(archive::JobResult&& result) {
 
 std::optional<archive::JobResult> ArchiveWorkers::take_result() {
   const std::scoped_lock lock(mutex_);
-  if (results_.empty()) return std::nullopt;
-  archive::JobResult result = std::move(results_.front());
-  results_.pop_front();
-  return result;
+  return take_front(results_);
 }
 
 }  // namespace patronus::uv

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <utility>
 
 #include "io/base/worker.h"
@@ -29,13 +30,9 @@ class ReadAhead::Threads {
   void run() {
     const std::unique_ptr<backup::Objects> objects = open_();
     while (worker_.wait([](const Requests& queue) { return !queue.empty(); })) {
-      Request request;
-      worker_.locked([&](Requests& queue) {
-        if (queue.empty()) return;  // another thread was faster
-        request = std::move(queue.front());
-        queue.pop_front();
-      });
-      if (request.valid()) request(*objects);
+      // Empty if another thread was faster.
+      std::optional<Request> request = worker_.locked([](Requests& queue) { return take_front(queue); });
+      if (request) (*request)(*objects);
     }
   }
 

@@ -17,14 +17,7 @@ void DatabaseWriter::submit(Project&& piece) {
   worker_.submit([&](Shared& shared) { shared.submitted = std::move(piece); });
 }
 
-std::optional<DatabaseWriter::Answer> DatabaseWriter::take_answer() {
-  return worker_.locked([](Shared& shared) -> std::optional<Answer> {
-    if (shared.answers.empty()) return std::nullopt;
-    Answer first = std::move(shared.answers.front());
-    shared.answers.pop_front();
-    return first;
-  });
-}
+std::optional<DatabaseWriter::Answer> DatabaseWriter::take_answer() { return worker_.take(&Shared::answers); }
 
 DatabaseFigures DatabaseWriter::figures() const {
   return worker_.locked([](const Shared& shared) { return shared.figures; });

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/result.h"
+#include "io/base/worker.h"
 #include "io/storage/file.h"
 
 namespace patronus {
@@ -59,10 +60,7 @@ bool HistoryWorker::ask(history::Query&& query) {
 
 std::optional<history::Answer> HistoryWorker::take_answer() {
   const std::lock_guard lock(mutex_);
-  if (answers_.empty()) return std::nullopt;
-  history::Answer first = std::move(answers_.front());
-  answers_.pop_front();
-  return first;
+  return take_front(answers_);
 }
 
 std::optional<std::string> HistoryWorker::take_notice() {

@@ -55,21 +55,15 @@ bool SnapshotWorker::query(std::string directory, SnapshotQuery&& query) {
 
 std::optional<SnapshotWorker::Done> SnapshotWorker::take_done() {
   return worker_.locked([](Shared& shared) -> std::optional<Done> {
-    if (shared.done.empty()) return std::nullopt;
-    Done done = std::move(shared.done.front());
-    shared.done.pop_front();
-    if (std::holds_alternative<SnapshotAnswer>(done)) --shared.queries;
+    std::optional<Done> done = take_front(shared.done);
+    if (done && std::holds_alternative<SnapshotAnswer>(*done)) --shared.queries;
     return done;
   });
 }
 
 void SnapshotWorker::run() {
   while (worker_.wait([](const Shared& shared) { return !shared.queue.empty(); })) {
-    const Job job = worker_.locked([](Shared& shared) {
-      Job first = std::move(shared.queue.front());
-      shared.queue.pop_front();
-      return first;
-    });
+    const Job job = worker_.take(&Shared::queue).value();
     std::optional<Done> done = std::visit([this](const auto& concrete) { return execute(concrete); }, job);
     if (!done) continue;
     worker_.publish([&](Shared& shared) { shared.done.push_back(std::move(*done)); });
