@@ -173,7 +173,6 @@ class Server final : private Ports, private TlsStreams::Listener {
   void on_database_done();
   void add_database_figures(ProcessFigures& figures) const;
   void on_transfers_done();
-  // In server_history.cpp.
   void begin_history();
   void record_history();
   void on_history_done();
