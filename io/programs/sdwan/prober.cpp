@@ -17,9 +17,6 @@ Prober::Prober(Host host, const LiveSettings& settings)
     names_[slot] = std::make_unique<NameLookUp>(
         loop_, [this, slot](NameAnswer&& answer) { engine_->looked_up(slot, answer); });
   }
-  timer_ = std::make_unique<Handle<uv_timer_t>>();
-  uv_timer_init(loop_, timer_->get());
-  timer_->on([this] { engine_->wake(); });
   sdwan::World& world = *this;
   engine_ = std::make_unique<sdwan::Engine>(open_sockets(settings.probe_interval, settings.probe_rate),
                                             driver_.secrets(), world);
@@ -58,7 +55,7 @@ sdwan::Sent Prober::send(const sdwan::UdpAddress& to, std::string_view datagram)
 void Prober::wake_at(Instant at) {
   const int64_t wait_ns = (at - clock_().mono).count();
   const uint64_t wait_ms = wait_ns <= 0 ? 0 : static_cast<uint64_t>((wait_ns + 999'999) / 1'000'000);
-  uv_timer_start(timer_->get(), [](uv_timer_t* handle) { Handle<uv_timer_t>::call(handle); }, wait_ms, 0);
+  timer_.start(wait_ms);
 }
 
 void Prober::propose(VerdictsOp&& verdicts) {

@@ -53,7 +53,7 @@ class Prober final : public BundledWorker, private sdwan::World {
   std::unique_ptr<UdpSocket> v4_;  // null if the machine doesn't support this address family
   std::unique_ptr<UdpSocket> v6_;
   std::array<std::unique_ptr<NameLookUp>, limits::kProbeLookUpsMax> names_;
-  std::unique_ptr<Handle<uv_timer_t>> timer_;
+  Timer timer_{loop_, [this] { engine_->wake(); }};
   std::unique_ptr<sdwan::Engine> engine_;
 };
 

@@ -1,9 +1,15 @@
 #include "io/programs/agents/balancer/probes.h"
 
+#include <netinet/in.h>
+#include <sys/socket.h>
+
 #include <algorithm>
+#include <array>
+#include <cstddef>
 #include <functional>
 #include <future>
 
+#include "io/base/socket_address.h"
 #include "io/base/values/address.h"
 #include "io/contract/cluster/cluster_status.h"
 #include "io/contract/codec.h"
@@ -20,6 +26,13 @@ constexpr unsigned kForeignResponsesMin = 2;
 // every minute.
 constexpr std::chrono::seconds kForeignRemembered{75};
 constexpr uint64_t kRoundsRemembered = 20'000;  // about a day
+
+constexpr int kVrrpProtocol = 112;
+constexpr int kVrrpHopLimit = 255;  // a firewall may demand it, as VRRP does
+constexpr size_t kPacketsMax = 1'024;
+// Version 3, type 0 and router 0. No router has that number, and an unknown type must be discarded (RFC 5798,
+// section 5.2.2).
+constexpr std::array<uint8_t, 8> kVrrpProbe{0x30};
 
 // True if the server at the address doesn't belong to this cluster. HAProxy's own errors, such as 503 without
 // a ready node, prove nothing. The certificate isn't verified: it may be the operator's, and the request
@@ -38,6 +51,36 @@ uint64_t elapsed_ms(std::chrono::steady_clock::time_point since) {
 }
 
 }  // namespace
+
+VrrpProbes::VrrpProbes(const Network& own)
+    : socket_(
+          ::socket(own.is_v6 ? AF_INET6 : AF_INET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, kVrrpProtocol),
+          "a VRRP socket") {
+  const sockaddr_storage address = socket_address(own, 0);
+  if (::bind(socket_.fd(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0 ||
+      ::setsockopt(socket_.fd(), own.is_v6 ? IPPROTO_IPV6 : IPPROTO_IP,
+                   own.is_v6 ? IPV6_UNICAST_HOPS : IP_TTL, &kVrrpHopLimit, sizeof(kVrrpHopLimit)) != 0)
+    socket_.close();
+}
+
+// Send errors are ignored: the receiver misses the probe and reports that.
+void VrrpProbes::send(const Network& peer) const {
+  const sockaddr_storage address = socket_address(peer, 0);
+  (void)::sendto(socket_.fd(), kVrrpProbe.data(), kVrrpProbe.size(), 0,
+                 reinterpret_cast<const sockaddr*>(&address), sizeof(address));
+}
+
+std::vector<Network> VrrpProbes::heard() const {
+  std::vector<Network> senders;
+  for (size_t i = 0; i < kPacketsMax; ++i) {
+    sockaddr_storage from{};
+    socklen_t size = sizeof(from);
+    char first = 0;
+    if (::recvfrom(socket_.fd(), &first, 1, 0, reinterpret_cast<sockaddr*>(&from), &size) < 0) break;
+    if (const std::optional<Network> ip = ip_of(reinterpret_cast<sockaddr*>(&from))) senders.push_back(*ip);
+  }
+  return senders;
+}
 
 PeerProbes::PeerProbes() : thread_([this](const std::stop_token& stop) { run(stop); }) {}
 

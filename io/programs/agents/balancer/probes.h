@@ -15,9 +15,26 @@
 
 #include "core/base/network.h"
 #include "io/contract/cluster/balancer_probes.h"
-#include "io/programs/agents/balancer/vrrp_probes.h"
+#include "io/storage/file.h"
 
 namespace patronus::ctl::balancer {
+
+// Tests whether VRRP passes between the load balancers. keepalived sends only from the holder of the virtual
+// IP address, so a firewall that drops the others' packets would go unnoticed until a failover.
+class VrrpProbes {
+ public:
+  // `own` is the address from which keepalived talks to the others.
+  explicit VrrpProbes(const Network& own);
+
+  // False without CAP_NET_RAW, or if this machine lacks that address.
+  [[nodiscard]] bool is_open() const { return socket_.is_open(); }
+  void send(const Network& peer) const;
+  // The senders of the probes and advertisements that have arrived since the last call.
+  [[nodiscard]] std::vector<Network> heard() const;
+
+ private:
+  File socket_;
+};
 
 class PeerProbes {
  public:

@@ -88,6 +88,12 @@ void print_table(const std::vector<std::string>& names, const Table& rows) {
   for (const std::vector<std::string>& row : rows) print(row);
 }
 
+void print_table_section(const std::vector<std::string>& names, const Table& rows) {
+  if (rows.empty()) return;
+  print_line("");
+  print_table(names, rows);
+}
+
 void print_bytes(std::string_view bytes) { std::fwrite(bytes.data(), 1, bytes.size(), stdout); }
 
 void print_data(std::string_view bytes) {

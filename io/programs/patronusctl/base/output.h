@@ -24,6 +24,8 @@ void print_rows(const Rows& rows);
 // of names and values.
 using Table = std::vector<std::vector<std::string>>;
 void print_table(const std::vector<std::string>& names, const Table& rows);
+// Prints a blank line and the table, or nothing if there are no rows.
+void print_table_section(const std::vector<std::string>& names, const Table& rows);
 // Prints the bytes unchanged, without a line end.
 void print_bytes(std::string_view bytes);
 // A value: unchanged for the program that reads it, but as text on a terminal.

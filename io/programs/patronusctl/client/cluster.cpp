@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <string>
 #include <system_error>
+#include <utility>
 #include <vector>
 
 #include "io/base/limits.h"
@@ -16,17 +17,47 @@
 #include "io/contract/cluster/cluster_status.h"
 #include "io/contract/codec.h"
 #include "io/contract/schema.h"
+#include "io/programs/dev/registry.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/limits.h"
 #include "io/programs/patronusctl/certificates/revoked_nodes.h"
 #include "io/programs/patronusctl/client/calls.h"
-#include "io/programs/patronusctl/client/development_node.h"
 #include "io/protocols/auth/openssl_crypto.h"
 #include "io/protocols/auth/tokens/recovery_token.h"
 
 namespace patronus::ctl {
 namespace {
+
+// The running development node that `endpoints` names, or without endpoints the node that started last. It
+// takes precedence over a session with another cluster, and then a warning says so.
+std::optional<dev::RunningNode> find_development_node(const std::vector<std::string>& endpoints,
+                                                      const std::optional<StoredSession>& session) {
+  for (dev::RunningNode& node : dev::running_nodes()) {
+    if (endpoints == std::vector{node.endpoint} || endpoints == std::vector{node.endpoint + "/"})
+      return std::move(node);
+    if (!endpoints.empty()) continue;
+    // Warn only once, although some commands connect several times.
+    static bool has_warned = false;
+    const bool has_other_cluster =
+        session && !session->endpoints.empty() && session->endpoints.front() != node.endpoint;
+    if (has_other_cluster && !std::exchange(has_warned, true)) {
+      print_warning("using the development node at " + node.endpoint +
+                    "; to use the cluster you are logged in to, add --endpoint " +
+                    session->endpoints.front());
+    }
+    return std::move(node);
+  }
+  return std::nullopt;
+}
+
+// True if the user has logged in at this node since it started. An older session with the same endpoint may
+// belong to data that is deleted.
+bool is_session_of(const dev::RunningNode& node, const StoredSession& session) {
+  std::error_code ignored;
+  return session.endpoints == std::vector{node.endpoint} &&
+         std::filesystem::last_write_time(session_path(), ignored) > node.started;
+}
 
 struct KnownMembers {
   BODY();

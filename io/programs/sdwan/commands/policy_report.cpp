@@ -7,6 +7,7 @@
 
 #include "io/base/text.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/shown.h"
 
 namespace patronus::ctl {

@@ -14,6 +14,7 @@
 #include "io/base/time_text.h"
 #include "io/contract/sdwan/site_texts.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/sdwan/commands/agent_commands.h"
 #include "io/programs/sdwan/commands/site_options.h"

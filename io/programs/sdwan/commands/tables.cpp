@@ -216,12 +216,6 @@ int print_items(const Cluster& cluster, const std::vector<TableItem>& items,
   return kOk;
 }
 
-void print_table_section(const std::vector<std::string>& names, const Table& rows) {
-  if (rows.empty()) return;
-  print_line("");
-  print_table(names, rows);
-}
-
 std::string decimal_of(std::optional<double> value) {
   if (!value) return "-";
   std::array<char, 32> text{};

@@ -65,8 +65,6 @@ struct TableItem : contract::NamedEntity {
 // Prints `rows` under the column headings `names`, or `items` for JSON output. Returns kOk.
 int print_items(const Cluster& cluster, const std::vector<TableItem>& items,
                 const std::vector<std::string>& names, const Table& rows);
-// Prints a blank line and the table, or nothing if there are no rows.
-void print_table_section(const std::vector<std::string>& names, const Table& rows);
 // Formats a measurement or a price without floating-point noise. Returns "-" for nullopt.
 [[nodiscard]] std::string decimal_of(std::optional<double> value);
 // Parses a number with a decimal point or comma, optionally followed by `unit`. Returns nullopt if the text

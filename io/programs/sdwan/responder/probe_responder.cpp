@@ -51,8 +51,6 @@ class Process final {
         await_arrival();
       });
     }
-    uv_timer_init(loop_.get(), arrival_.get());
-    arrival_.on([this] { deliver(); });
     for (uv::Handle<uv_signal_t>* handle : {&usr1_, &terminate_, &interrupt_})
       uv_signal_init(loop_.get(), handle->get());
   }
@@ -89,20 +87,15 @@ class Process final {
     if (line_->next() == Instant::never()) return;
     const int64_t wait_ms = std::max<int64_t>(in_ms(line_->next() - monotonic_now()) + 1, 1);
     uv_update_time(loop_.get());  // timers count from the loop's time, which may be old
-    uv_timer_start(
-        arrival_.get(), [](uv_timer_t* handle) { uv::Handle<uv_timer_t>::call(handle); },
-        static_cast<uint64_t>(wait_ms), 0);
+    arrival_.start(static_cast<uint64_t>(wait_ms));
   }
 
   void say_ready(const std::string& site) {
-    if (!printer_.is_json()) {
-      say("responding to probes for site " + site + " on " + socket_.bound().text());
-      return;
-    }
     std::string text;
     json::Writer out(text);
     out.begin_object().field("site", site).field("address", socket_.bound().text()).finish();
-    say(text);
+    say(printer_.is_json() ? text
+                           : "responding to probes for site " + site + " on " + socket_.bound().text());
   }
 
   void tell() {
@@ -130,7 +123,7 @@ class Process final {
   uv::Loop loop_;
   ResponderSocket socket_;
   std::optional<SimulatedLine> line_;  // nullopt: everything is sent at once
-  uv::Handle<uv_timer_t> arrival_;     // of the next datagram on the simulated line
+  uv::Timer arrival_{loop_.get(), [this] { deliver(); }};  // of the next datagram on the simulated line
   uv::Handle<uv_signal_t> usr1_;
   uv::Handle<uv_signal_t> terminate_;
   uv::Handle<uv_signal_t> interrupt_;

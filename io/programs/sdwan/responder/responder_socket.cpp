@@ -18,16 +18,16 @@ ResponderSocket::ResponderSocket(uv_loop_t* loop, std::string site, std::string 
     : where_(std::move(where)),
       socket_(loop,
               [this](const sdwan::UdpAddress& from, std::string_view datagram) { received(from, datagram); }),
+      deadline_(loop,
+                [this] {
+                  responder_.wake();
+                  await_deadline();
+                }),
       responder_(responder_options(std::move(site), std::move(key), where_), *this) {
   for (size_t slot = 0; slot < names_.size(); ++slot) {
     names_[slot] = std::make_unique<uv::NameLookUp>(
         loop, [this, slot](NameAnswer&& answer) { responder_.looked_up(slot, answer); });
   }
-  uv_timer_init(loop, deadline_.get());
-  deadline_.on([this] {
-    responder_.wake();
-    await_deadline();
-  });
 }
 
 bool ResponderSocket::is_looking_up() const {
@@ -49,13 +49,9 @@ void ResponderSocket::received(const sdwan::UdpAddress& from, std::string_view d
 }
 
 void ResponderSocket::await_deadline() {
-  if (responder_.deadline() == Instant::never() ||
-      uv_is_active(reinterpret_cast<uv_handle_t*>(deadline_.get())) != 0)
-    return;
+  if (responder_.deadline() == Instant::never() || deadline_.is_active()) return;
   const auto wait_ms = static_cast<uint64_t>(std::max<int64_t>(in_ms(responder_.deadline() - now()), 0));
-  uv_timer_start(
-      deadline_.get(), [](uv_timer_t* handle) { uv::Handle<uv_timer_t>::call(handle); },
-      wait_ms + kForwardPrecisionMs, 0);
+  deadline_.start(wait_ms + kForwardPrecisionMs);
 }
 
 }  // namespace patronus::ctl

@@ -62,7 +62,7 @@ class ResponderSocket final : private sdwan::ResponderWorld {
   Address where_;
   uv::UdpSocket socket_;
   std::array<std::unique_ptr<uv::NameLookUp>, limits::kProbeLookUpsMax> names_;
-  uv::Handle<uv_timer_t> deadline_;
+  uv::Timer deadline_;
   Instant heard_;
   Detour detour_;
   OnPeerAnswer on_peer_answer_;

@@ -3,28 +3,35 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
+#include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/base/text.h"
+#include "core/base/time.h"
 #include "io/base/process_state.h"
 #include "io/base/values/address.h"
 #include "io/base/version.h"
+#include "io/base/worker.h"
 #include "io/contract/codec.h"
 #include "io/contract/sdwan/plan_copy.h"
+#include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/sdwan/routing/router.h"
 #include "io/programs/sdwan/site/carriers.h"
 #include "io/programs/sdwan/site/cluster_link.h"
 #include "io/programs/sdwan/site/events.h"
-#include "io/programs/sdwan/site/file_writer.h"
 #include "io/programs/sdwan/site/line_checks.h"
 #include "io/programs/sdwan/site/lines.h"
 #include "io/programs/sdwan/site/machine.h"
 #include "io/programs/sdwan/site/pairs.h"
 #include "io/programs/sdwan/site/resolver.h"
+#include "io/programs/uv/loop.h"
 #include "io/programs/uv/trust_files.h"
 #include "io/protocols/curl/client.h"
 #include "io/protocols/tls/asn1.h"
@@ -32,11 +39,41 @@
 namespace patronus::ctl::agent {
 namespace {
 
-constexpr Duration kReviewEvery = std::chrono::seconds(1);
-constexpr Duration kReportEvery = std::chrono::milliseconds(200);
+constexpr uint64_t kReviewEveryMs = 1'000;
+constexpr uint64_t kReportEveryMs = 200;
 // The whole plan is written each time, so the pause between writes grows with its size: about a minute for
 // 16,000 pairs.
 constexpr Duration kSavePauseForEachPair = std::chrono::milliseconds(4);
+
+// Replaces private files on a thread of its own, so that a slow disk delays no probe.
+// The destructor finishes all pending writes.
+class FileWriter {
+ public:
+  // Queues a write. The background thread calls `content`, unless a later write to the same path replaces it
+  // first. Errors are logged.
+  void write(const std::string& path, std::function<std::string()> content) {
+    worker_.submit([&](Files& waiting) { waiting[path] = std::move(content); });
+  }
+
+ private:
+  using Files = std::map<std::string, std::function<std::string()>>;
+
+  void run() {
+    std::set<std::string> failing;
+    for (bool goes_on = true; goes_on;) {
+      goes_on = worker_.wait([](const Files& waiting) { return !waiting.empty(); });
+      for (const auto& [path, content] :
+           worker_.locked([](Files& waiting) { return std::exchange(waiting, {}); })) {
+        const auto error = write_file(path, content(), kPrivate, IfThere::kReplace).failure();
+        if (!error) failing.erase(path);
+        if (error && failing.insert(path).second)
+          log_line(error->message + "; the agent would load stale data after a restart");
+      }
+    }
+  }
+
+  Worker<Files> worker_{[] {}, [this] { run(); }};
+};
 
 void forget_digests(contract::PlanChanges& plan) {
   plan.site_digest.clear();
@@ -84,8 +121,8 @@ class SiteAgent {
     is_plan_saved_ = true;
     review();
     poll();
-    review_.start(kReviewEvery, kReviewEvery);
-    report_.start(kReportEvery, kReportEvery);
+    review_.start(kReviewEveryMs, kReviewEveryMs);
+    report_.start(kReportEveryMs, kReportEveryMs);
     loop_.run();
     save_state();
     save_plan();
@@ -221,8 +258,8 @@ class SiteAgent {
   LineChecks checks_;
   Carriers carriers_;
   Pairs pairs_;
-  Timer review_;
-  Timer report_;
+  uv::Timer review_;
+  uv::Timer report_;
   uv::Handle<uv_signal_t> terminate_;
   uv::Handle<uv_signal_t> interrupt_;
   Bell received_;

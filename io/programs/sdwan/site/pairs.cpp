@@ -55,7 +55,7 @@ void Pairs::follow(const contract::PlanCopy::Difference& difference) {
                          return follow_one(plan_.pairs().at(id));
                        });
   if (!is_done) follow_all();
-  next_probes_.start({});
+  next_probes_.start(0);
 }
 
 bool Pairs::follow_one(const contract::PlannedPair& planned) {
@@ -153,7 +153,7 @@ void Pairs::review() {
     schedule_probes(index, now);
   }
   if (has_changed) route_all();
-  next_probes_.start({});
+  next_probes_.start(0);
 }
 
 WatchedPair Pairs::watched(const Entry& entry) const {
@@ -235,7 +235,7 @@ void Pairs::send_probes() {
   }
   take_switches();
   if (const Instant next = std::min(liveness_.deadline(), scan_.deadline()); next != Instant::never())
-    next_probes_.start(std::max(next - now, limits::kProbeTurn));
+    next_probes_.start(static_cast<uint64_t>(in_ms(std::max(next - now, limits::kProbeTurn))));
 }
 
 void Pairs::on_peer_answer(const probe::Head& head, std::string_view datagram) {

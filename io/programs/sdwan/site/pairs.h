@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/time.h"
 #include "io/contract/sdwan/plan_copy.h"
 #include "io/programs/sdwan/routing/router.h"
 #include "io/programs/sdwan/site/carriers.h"
@@ -24,6 +25,7 @@
 #include "io/programs/sdwan/site/peer_probes.h"
 #include "io/programs/sdwan/site/route_reports.h"
 #include "io/programs/sdwan/site/survey.h"
+#include "io/programs/uv/loop.h"
 #include "io/services/sdwan/probes/probe.h"
 
 namespace patronus::ctl::agent {
@@ -115,7 +117,7 @@ class Pairs {
   Scan scan_;
   PeerProbes probes_;
   RouteReports reports_;
-  Timer next_probes_;
+  uv::Timer next_probes_;
   Bell progress_;
   routing::Router router_;
 };

@@ -3,9 +3,13 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -15,7 +19,9 @@
 #include "io/base/unicode.h"
 #include "io/contract/codec.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/services.h"
+#include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/sdwan/routing/options.h"
 #include "io/programs/sdwan/routing/router.h"
@@ -23,14 +29,135 @@
 #include "io/programs/sdwan/site/claim.h"
 #include "io/programs/sdwan/site/directory.h"
 #include "io/programs/sdwan/site/machine.h"
-#include "io/programs/sdwan/site/service.h"
-#include "io/programs/sdwan/site/status.h"
 
 namespace patronus::ctl {
 namespace agent {
 namespace {
 
 constexpr std::chrono::seconds kFirstReportTimeout{40};
+
+constexpr const char* kSiteService = "patronus-site";
+constexpr const char* kCopiedUnit = "/etc/systemd/system/patronus-site.service";
+constexpr std::string_view kCopyHeading = "# Copied by patronusctl site join.\n";
+constexpr const char* kDropIns = "/etc/systemd/system/patronus-site.service.d";
+constexpr const char* kTunnelDropIn = "/etc/systemd/system/patronus-site.service.d/wireguard.conf";
+constexpr std::string_view kTunnelSettings = R"(# Written by patronusctl site join --wireguard.
+# wireguard-go needs the TUN device and a place for its sockets, and its tunnels outlive a restart of the agent.
+[Service]
+PrivateDevices=no
+DevicePolicy=closed
+DeviceAllow=/dev/net/tun rw
+RuntimeDirectory=wireguard
+RuntimeDirectoryPreserve=yes
+KillMode=process
+)";
+
+bool is_unit_copied() { return read_text(kCopiedUnit).value_or("").starts_with(kCopyHeading); }
+
+// True if systemd runs the agent of this directory, which it does only for the default directory.
+bool has_service(const Directory& directory) { return directory.path == kSiteDirectory && has_systemd(); }
+
+// Makes sure that systemd knows the unit. If no package has installed it, copies it from the unpacked
+// tarball.
+void install_service(bool has_tunnels) {
+  if (has_tunnels) or_stop(make_directory(kDropIns, 0755));
+  or_stop(has_tunnels ? write_file(kTunnelDropIn, kTunnelSettings, kPublic, IfThere::kReplace)
+                      : remove_file(kTunnelDropIn));
+  systemctl({"daemon-reload"}, "can't reload the systemd configuration: ");
+  if (systemctl_agrees({"cat", kSiteService})) return;
+  std::error_code ignored;
+  const std::filesystem::path program = std::filesystem::read_symlink("/proc/self/exe", ignored);
+  std::string unit =
+      read_text(program.parent_path().parent_path() / "lib/systemd/system/patronus-site.service")
+          .value_or("");
+  const size_t from = unit.find("\nExecStart=");
+  // The service has a private /tmp, so it couldn't run a program from there.
+  const bool is_lasting =
+      !program.string().starts_with("/tmp/") && !program.string().starts_with("/var/tmp/");
+  if (from == std::string::npos || !is_lasting || shell_quoted(program) != program.string()) {
+    throw Stop{
+        kError,
+        "the patronus-site service is not installed; install the patronus package, or unpack the tarball "
+        "with tar -xf FILE -C /usr/local --strip-components 1"};
+  }
+  unit.replace(from, unit.find('\n', from + 1) - from, "\nExecStart=" + program.string() + " site agent");
+  or_stop(write_file(kCopiedUnit, std::string(kCopyHeading) + unit, kPublic, IfThere::kRefuse));
+  systemctl({"daemon-reload"}, "can't reload the systemd configuration: ");
+}
+
+void restart_service() {
+  systemctl({"enable", kSiteService}, "can't enable the service: ");
+  systemctl({"restart", kSiteService}, "can't start the agent: ");
+}
+
+void remove_service() {
+  if (!systemctl_agrees({"cat", kSiteService})) return;
+  systemctl({"disable", "--now", kSiteService}, "can't stop the service: ");
+  // The unit of a revoked agent is in the failed state.
+  (void)systemctl_agrees({"reset-failed", kSiteService});
+  or_stop(remove_file(kTunnelDropIn));
+  if (is_unit_copied()) or_stop(remove_file(kCopiedUnit));
+}
+
+struct SiteStatus {
+  BODY();
+  std::string FIELD(site);
+  std::string FIELD(name);
+  bool FIELD(is_running);
+  RunState state = {};
+  ROW("is_revoked", state.is_revoked);
+  ROW("cluster", state.cluster, contract::kOrNull);
+  ROW("routing", state.routing);
+  ROW("problems", state.problems);
+  ROW("lines", state.lines);
+  ROW("tunnels", state.tunnels);
+  ROW("pairs", state.pairs);
+  ROW("pair_count", state.pair_count);
+};
+
+void print_site_status(const SiteStatus& status) {
+  const RunState& state = status.state;
+  Rows head{{"site", status.name},
+            {"agent", status.is_running  ? "running"
+                      : state.is_revoked ? "revoked"
+                                         : "not running; showing the last known state"},
+            {"cluster", state.cluster.empty() ? "unreachable; using the last known plan" : state.cluster},
+            {"routing", routing::describe(state.routing)}};
+  for (const std::string& problem : state.problems) head.emplace_back("problem", problem);
+  print_rows(head);
+  Table lines;
+  for (const LineState& line : state.lines)
+    lines.push_back({line.address,
+                     !line.works   ? "-"
+                     : *line.works ? "up"
+                                   : "down",
+                     shown(line.gateway), line.text});
+  print_table_section({"UPLINK", "STATE", "GATEWAY", "DETAILS"}, lines);
+  Table tunnels;
+  for (const routing::TunnelState& tunnel : state.tunnels)
+    tunnels.push_back(
+        {tunnel.device, tunnel.peer, shown(tunnel.endpoint), tunnel.has_handshake ? "yes" : "never"});
+  print_table_section({"TUNNEL", "PEER", "ENDPOINT", "HANDSHAKE"}, tunnels);
+  Table pairs;
+  for (const PairState& pair : state.pairs)
+    pairs.push_back(
+        {pair.policy, pair.peer, shown(pair.networks), shown(pair.path), pair.state, shown(pair.reason)});
+  std::ranges::sort(pairs);
+  print_table_section({"POLICY", "PEER", "NETWORKS", "PATH", "STATE", "REASON"}, pairs);
+  if (state.pair_count > pairs.size())
+    print_line("and " + std::to_string(state.pair_count - pairs.size()) + " more pairs");
+}
+
+// Reads only the files of this machine's agent. Returns the exit code, or throws Stop.
+int show_site_status(const Directory& directory, Printer printer) {
+  const std::optional<Enrolment> self = read_enrolment(directory.enrolment_file());
+  if (!self)
+    throw Stop{kError,
+               "this machine has not joined a site; run " + directory.command("join") + " INVITATION"};
+  const SiteStatus status{self->site, self->site_name, !directory.try_lock(), directory.state()};
+  printer.result(contract::to_json(status), [&] { print_site_status(status); });
+  return status.is_running ? kOk : kError;
+}
 
 struct JoinOptions {
   std::string invitation;

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "io/contract/accounts/access_reports.h"
+#include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/commands/accounts/accounts.h"
 
@@ -25,12 +26,6 @@ std::string through_text(const contract::AccessItem& item) {
   return item.through + (item.conditions.empty() ? "" : " (" + item.conditions + ")");
 }
 
-void print_section(const std::vector<std::string>& names, const Table& rows) {
-  if (rows.empty()) return;
-  print_line("");
-  print_table(names, rows);
-}
-
 void print_user_access(const contract::UserAccessReport& report) {
   const contract::User& user = report.user;
   print_rows({{"user", user.email},
@@ -42,7 +37,7 @@ void print_user_access(const contract::UserAccessReport& report) {
     items.push_back({shown(item.application), item.access, resources_text(item), through_text(item),
                      shown(item.last_used_at)});
   }
-  print_section({"APPLICATION", "ACCESS", "RESOURCES", "VIA", "LAST USED"}, items);
+  print_table_section({"APPLICATION", "ACCESS", "RESOURCES", "VIA", "LAST USED"}, items);
   if (items.empty()) {
     print_line("");
     print_line("This user has no access to any protected resource.");
@@ -51,11 +46,11 @@ void print_user_access(const contract::UserAccessReport& report) {
   for (const contract::PersonalToken& token : report.personal_tokens)
     personal.push_back({token.id, token.name, shown(token.applications), shown(token.expires_at),
                         shown(token.last_used_at)});
-  print_section({"PERSONAL TOKEN", "NAME", "APPLICATIONS", "EXPIRES", "LAST USED"}, personal);
+  print_table_section({"PERSONAL TOKEN", "NAME", "APPLICATIONS", "EXPIRES", "LAST USED"}, personal);
   Table created;
   for (const contract::ListedToken& token : report.created_tokens)
     created.push_back({token.id, token.name, token.role, shown(token.expires_at), shown(token.last_used_at)});
-  print_section({"CREATED API TOKEN", "NAME", "ROLE", "EXPIRES", "LAST USED"}, created);
+  print_table_section({"CREATED API TOKEN", "NAME", "ROLE", "EXPIRES", "LAST USED"}, created);
 }
 
 }  // namespace

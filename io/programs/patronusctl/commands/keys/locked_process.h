@@ -1,7 +1,7 @@
 // The command of "patronusctl lock run". Three processes take part:
 //
 //   front    the one that was started. To its parent it looks like the command: it stops, continues and
-//            ends as that does, and passes signals on (lock_front.h).
+//            ends as that does, and passes signals on (lock_commands.cpp).
 //   keeper   its child, which renews the lock and ends the command when that fails. It has a session of its
 //            own, so nothing that stops or kills the job reaches it.
 //   command  the keeper's child. It stays in the front's process group, and so keeps the terminal.
