@@ -4,13 +4,12 @@
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
 #include <cstdint>
 #include <functional>
-#include <mutex>
-#include <thread>
+#include <variant>
 
 #include "core/base/time.h"
+#include "io/base/worker.h"
 
 namespace patronus::uv {
 
@@ -19,9 +18,6 @@ class Watchdog {
   // `bark` is called on the watchdog's thread after the loop was silent for `timeout`. In production it
   // doesn't return.
   Watchdog(Duration timeout, std::function<void()> bark);
-  ~Watchdog();
-  Watchdog(const Watchdog&) = delete;
-  Watchdog& operator=(const Watchdog&) = delete;
 
   // Stops the checks, when the loop has ended.
   void rest() { resting_.store(true, std::memory_order_relaxed); }
@@ -36,10 +32,7 @@ class Watchdog {
   const std::function<void()> bark_;
   std::atomic<uint64_t> pats_{0};
   std::atomic<bool> resting_{false};
-  std::mutex mutex_;
-  std::condition_variable wakeup_;
-  bool stopping_ = false;
-  std::thread thread_;
+  Worker<std::monostate> worker_;  // last, since its thread uses all other members
 };
 
 }  // namespace patronus::uv

@@ -117,12 +117,10 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
   scripts_ = std::make_unique<ScriptProcesses>(
       loop_.get(),
       [this](uint64_t process, std::string&& message) {
-        needs_flush_ = true;
-        driver_->script_said(process, std::move(message));
+        driver_with_flush().script_said(process, std::move(message));
       },
       [this](uint64_t process, std::string&& why) {
-        needs_flush_ = true;
-        driver_->scripts_ended(process, std::move(why));
+        driver_with_flush().scripts_ended(process, std::move(why));
       });
   TlsStreams::Listener& listener = *this;
   outage_file_ = std::make_unique<NoteFile>(
@@ -186,10 +184,7 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
 }
 
 void Server::look_up(const Address& name) {
-  names_->find(name, [this](NameAnswer answer) {
-    needs_flush_ = true;
-    driver_->looked_up(std::move(answer));
-  });
+  names_->find(name, [this](NameAnswer answer) { driver_with_flush().looked_up(std::move(answer)); });
 }
 
 bool Server::ask_backup(const backup::Requests& requests) {
@@ -412,6 +407,11 @@ void Server::on_passwords_done() {
   }
 }
 
+Driver& Server::driver_with_flush() {
+  needs_flush_ = true;
+  return *driver_;
+}
+
 void Server::flush_if_needed() {
   if (!needs_flush_) return;
   needs_flush_ = false;
@@ -424,27 +424,12 @@ ConnId Server::on_accepted(ListenPort listen_port, const Remote& remote) {
   client.is_at_public_port = config_.listen_public && remote.local_port == config_.listen_public->port;
   return driver_->accepted(listen_port, client);
 }
-void Server::on_dialled(ConnId conn) {
-  needs_flush_ = true;
-  driver_->dialled(conn);
-}
+void Server::on_dialled(ConnId conn) { driver_with_flush().dialled(conn); }
 void Server::on_dial_progress(ConnId conn, const std::string& text) { driver_->dial_progress(conn, text); }
-void Server::on_bytes(ConnId conn, std::string_view bytes) {
-  needs_flush_ = true;
-  driver_->received(conn, bytes);
-}
-void Server::on_end_of_input(ConnId conn) {
-  needs_flush_ = true;
-  driver_->end_of_input(conn);
-}
-void Server::on_ended(ConnId conn, LinkEnd how) {
-  needs_flush_ = true;
-  driver_->ended(conn, how);
-}
-void Server::on_written(ConnId conn, size_t bytes) {
-  needs_flush_ = true;
-  driver_->written(conn, bytes);
-}
+void Server::on_bytes(ConnId conn, std::string_view bytes) { driver_with_flush().received(conn, bytes); }
+void Server::on_end_of_input(ConnId conn) { driver_with_flush().end_of_input(conn); }
+void Server::on_ended(ConnId conn, LinkEnd how) { driver_with_flush().ended(conn, how); }
+void Server::on_written(ConnId conn, size_t bytes) { driver_with_flush().written(conn, bytes); }
 void Server::on_complaint(const std::string& line) { log_line(LogLevel::kWarn, "tls", line); }
 
 }  // namespace patronus::uv

@@ -168,11 +168,11 @@ class Server final : private Ports, private TlsStreams::Listener {
   void end_signals();
   void on_log_done();
   void on_checkpoint_done();
+  void on_transfers_done();
   // In server_database.cpp.
   void begin_database(DatabaseLock&& lock);
   void on_database_done();
   void add_database_figures(ProcessFigures& figures) const;
-  void on_transfers_done();
   void begin_history();
   void record_history();
   void on_history_done();
@@ -190,6 +190,8 @@ class Server final : private Ports, private TlsStreams::Listener {
   void on_hang_up();
   // In server_reload.cpp.
   void take_settings(const NodeSettings& read);
+  // For an event after which the driver has output to send.
+  Driver& driver_with_flush();
   void flush_if_needed();
 
   Config config_;
