@@ -57,7 +57,9 @@ void look_at_removed_nodes(const contract::ClusterStatus& status, std::vector<Fi
                               bool has_expired);
 void look_at_certificates(const Examined& member, const contract::ClusterStatus* status,
                           std::vector<Finding>& findings);
+// Reports the CA that expires first, if it expires soon or has expired.
 void look_at_authorities(const std::vector<Examined>& examined, std::vector<Finding>& findings);
+// Reports a certificate revocation list that expires soon or has expired, and the nodes that have it.
 void look_at_revocations(const std::vector<Examined>& examined, std::vector<Finding>& findings);
 
 // ---- exports.cpp: exports to PostgreSQL that have stopped.
