@@ -11,27 +11,10 @@ namespace {
 
 void append_escape(std::string& out, unsigned char c) {
   constexpr std::string_view kHex = "0123456789abcdef";
-  switch (c) {
-    case '"':
-      out.append("\\\"");
-      return;
-    case '\\':
-      out.append("\\\\");
-      return;
-    case '\n':
-      out.append("\\n");
-      return;
-    case '\r':
-      out.append("\\r");
-      return;
-    case '\t':
-      out.append("\\t");
-      return;
-    default:
-      out.append("\\u00");
-      out.push_back(kHex[c >> 4U]);
-      out.push_back(kHex[c & 15U]);
-  }
+  out.push_back('\\');
+  const size_t known = std::string_view("\"\\\n\r\t").find(static_cast<char>(c));
+  if (known != std::string_view::npos) return out.push_back("\"\\nrt"[known]);
+  out.append({'u', '0', '0', kHex[c >> 4U], kHex[c & 15U]});
 }
 
 template <typename T>

@@ -24,14 +24,6 @@ bool is_own_cookie(std::string_view name) {
                      [](char a, char b) { return http::to_lower(a) == b; }) != name.end();
 }
 
-// Removes the text up to the next dot from the front, and returns it.
-std::string_view take_part(std::string_view& text) {
-  const size_t dot = std::min(text.find('.'), text.size());
-  const std::string_view part = text.substr(0, dot);
-  text.remove_prefix(std::min(dot + 1, text.size()));
-  return part;
-}
-
 }  // namespace
 
 std::string make_application_cookie(const std::string& sid, std::string_view host, Crypto& crypto) {
@@ -80,10 +72,10 @@ std::string make_login_code(const LoginCode& code, std::string_view url, Crypto&
 
 std::optional<LoginCode> read_login_code(std::string_view text, std::string_view url, Crypto& crypto) {
   std::string_view rest = text;
-  const std::string_view sid = take_part(rest);
-  const std::string_view id = take_part(rest);
-  const std::string_view challenge = take_part(rest);
-  const std::optional<uint64_t> expires = http::parse_number(take_part(rest));
+  const std::string_view sid = http::take_until(rest, '.');
+  const std::string_view id = http::take_until(rest, '.');
+  const std::string_view challenge = http::take_until(rest, '.');
+  const std::optional<uint64_t> expires = http::parse_number(http::take_until(rest, '.'));
   if (!is_id(sid) || !is_id(id) || !is_challenge(challenge) || !expires ||
       *expires > static_cast<uint64_t>(limits::kStampMax))
     return std::nullopt;
@@ -115,9 +107,7 @@ std::string cookies_of_others(const http::Request& request) {
   std::string others;
   for (std::string_view header : request.all("cookie")) {
     while (!header.empty()) {
-      const size_t end = std::min(header.find(';'), header.size());
-      const std::string_view pair = http::trim(header.substr(0, end));
-      header.remove_prefix(std::min(end + 1, header.size()));
+      const std::string_view pair = http::trim(http::take_until(header, ';'));
       if (pair.empty() || is_own_cookie(pair.substr(0, pair.find('=')))) continue;
       others.append(others.empty() ? "" : "; ").append(pair);
     }

@@ -17,9 +17,7 @@ bool is_path_char(char c) { return c >= 0x20 && c < 0x7F && c != ';'; }
 std::vector<std::string_view> cookie_values(std::string_view header, std::string_view name) {
   std::vector<std::string_view> values;
   while (!header.empty()) {
-    const size_t end = std::min(header.find(';'), header.size());
-    const std::string_view pair = header.substr(0, end);
-    header.remove_prefix(std::min(end + 1, header.size()));
+    const std::string_view pair = http::take_until(header, ';');
     const size_t equals = pair.find('=');
     if (equals == std::string_view::npos || name.empty()) continue;
     if (http::trim(pair.substr(0, equals)) != name) continue;

@@ -46,16 +46,6 @@ bool is_ip_literal(std::string_view text) {
   return address && address->is_v6;
 }
 
-std::optional<uint16_t> parse_port(std::string_view digits) {
-  uint32_t value = 0;
-  for (const char c : digits) {
-    if (!is_digit(c)) return std::nullopt;
-    value = value * 10 + static_cast<uint32_t>(c - '0');
-    if (value > UINT16_MAX) return std::nullopt;
-  }
-  return static_cast<uint16_t>(value);
-}
-
 }  // namespace
 
 std::optional<Authority> parse_authority(std::string_view text) {
@@ -70,12 +60,11 @@ std::optional<Authority> parse_authority(std::string_view text) {
   }
   if (authority.host.size() > kHostBytesMax) return std::nullopt;
   const std::string_view rest = text.substr(authority.host.size());
-  if (rest.empty()) return authority;
   // The port may be missing after the colon (RFC 3986 section 3.2.3).
-  if (rest != ":") {
-    authority.port = parse_port(rest.substr(1));
-    if (rest.front() != ':' || !authority.port) return std::nullopt;
-  }
+  if (rest.empty() || rest == ":") return authority;
+  const std::optional<uint64_t> port = parse_number(rest.substr(1));
+  if (rest.front() != ':' || !port || *port > UINT16_MAX) return std::nullopt;
+  authority.port = static_cast<uint16_t>(*port);
   return authority;
 }
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
+#include "io/protocols/http/head_parser.h"
 #include "io/protocols/http/limits.h"
 #include "io/protocols/http/refusal.h"
-#include "io/protocols/http/request_checks.h"
 
 namespace patronus::http {
 

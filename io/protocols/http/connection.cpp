@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "io/protocols/http/head_parser.h"
-#include "io/protocols/http/request_checks.h"
 #include "io/protocols/http/target.h"
 
 namespace patronus::http {

@@ -49,6 +49,12 @@ template <typename Test>
 // Removes spaces and tabs from both ends.
 [[nodiscard]] std::string_view trim(std::string_view text);
 
+// Removes the text up to and including the next `separator` from the front, and returns it without that.
+[[nodiscard]] constexpr std::string_view take_until(std::string_view& text, char separator) {
+  const std::string_view part = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(part.size() + 1, text.size()));
+  return part;
+}
 // Removes a token from the front of `text` and returns it; empty if there is none.
 [[nodiscard]] std::string_view take_token(std::string_view& text);
 // Removes a token or a quoted string (RFC 9110 section 5.6.4) from the front of `text`, and returns it

@@ -55,11 +55,8 @@ std::optional<Refusal> parse_path(std::string_view path, std::vector<std::string
 }
 
 std::optional<Refusal> parse_query(std::string_view query, std::vector<QueryParam>& params) {
-  size_t begin = 0;
-  while (begin < query.size()) {
-    const size_t end = std::min(query.find('&', begin), query.size());
-    const std::string_view piece = query.substr(begin, end - begin);
-    begin = end + 1;
+  while (!query.empty()) {
+    const std::string_view piece = take_until(query, '&');
     if (piece.empty()) continue;
     const size_t equals = piece.find('=');
     QueryParam& param = params.emplace_back();

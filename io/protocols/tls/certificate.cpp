@@ -15,9 +15,7 @@ namespace patronus::tls {
 namespace {
 
 std::string address_text(const ASN1_OCTET_STRING* bytes) {
-  const std::optional<Network> address =
-      Network::from_bytes({reinterpret_cast<const char*>(ASN1_STRING_get0_data(bytes)),
-                           static_cast<size_t>(ASN1_STRING_length(bytes))});
+  const std::optional<Network> address = Network::from_bytes(text_of(bytes));
   return address ? address->address_text() : "(malformed address)";
 }
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <utility>
 
 #include "core/base/network.h"
@@ -124,12 +125,6 @@ bool set_basics(X509* certificate, const std::string& common_name, const Validit
          X509_set_pubkey(certificate, key) == 1;
 }
 
-Result<KeyAndCertificate> pair_of(EVP_PKEY* key, const X509* certificate) {
-  KeyAndCertificate pem{key_pem(key), to_pem(certificate)};
-  if (pem.key.empty() || pem.certificate.empty()) return Error::failed(take_openssl_error());
-  return pem;
-}
-
 bool add_authority_extensions(X509* certificate, X509* issuer, const char* constraints) {
   return add_extension(certificate, issuer, NID_basic_constraints, constraints) &&
          add_extension(certificate, issuer, NID_key_usage, "critical,keyCertSign,cRLSign") &&
@@ -147,21 +142,33 @@ bool add_leaf_extensions(X509* certificate, X509* issuer, const Request& request
          add_alternative_names(certificate, request) && add_crl_url(certificate, request.crl_url);
 }
 
-// Creates a key and a certificate for it, which is self-signed if `signer` is null. `extend` is called with
-// the certificate and its issuer, and adds the extensions.
-Result<KeyAndCertificate> make_certified_key(const Authority* signer, const std::string& common_name,
-                                             const Validity& validity, bool (*extend)(X509*, X509*)) {
+// Creates a certificate for the key, which is self-signed if `signer` is null. `extend` is called with the
+// certificate and its issuer, and adds the extensions.
+Result<Certificate> certify(const Authority* signer, const std::string& common_name, const Validity& validity,
+                            EVP_PKEY* key, const std::function<bool(X509*, X509*)>& extend) {
   ERR_clear_error();
-  const PrivateKey key = make_key();
-  const Certificate made(X509_new());
+  Certificate made(X509_new());
   X509* certificate = made.get();
   X509* issuer = signer == nullptr ? certificate : signer->certificate.get();
-  const bool done =
-      key && made && set_basics(certificate, common_name, validity, key.get()) &&
-      X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1 && extend(certificate, issuer) &&
-      X509_sign(certificate, signer == nullptr ? key.get() : signer->key.get(), EVP_sha256()) > 0;
+  const bool done = made && set_basics(certificate, common_name, validity, key) &&
+                    X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1 &&
+                    extend(certificate, issuer) &&
+                    X509_sign(certificate, signer == nullptr ? key : signer->key.get(), EVP_sha256()) > 0;
   if (!done) return Error::failed(take_openssl_error());
-  return pair_of(key.get(), certificate);
+  return made;
+}
+
+// The same for a new key.
+Result<KeyAndCertificate> make_certified_key(const Authority* signer, const std::string& common_name,
+                                             const Validity& validity,
+                                             const std::function<bool(X509*, X509*)>& extend) {
+  ERR_clear_error();
+  const PrivateKey key = make_key();
+  if (!key) return Error::failed(take_openssl_error());
+  const Certificate certificate = TRY(certify(signer, common_name, validity, key.get(), extend));
+  KeyAndCertificate pem{key_pem(key.get()), to_pem(certificate.get())};
+  if (pem.key.empty() || pem.certificate.empty()) return Error::failed(take_openssl_error());
+  return pem;
 }
 
 }  // namespace
@@ -225,24 +232,13 @@ Result<Authority> parse_authority(std::string_view key_pem, std::string_view cer
 }
 
 Result<KeyAndCertificate> issue(const Authority& authority, const Request& request) {
-  ERR_clear_error();
-  const PrivateKey key = make_key();
-  if (!key) return Error::failed(take_openssl_error());
-  const auto certificate = TRY(issue_for(authority, request, key.get()));
-  return pair_of(key.get(), certificate.get());
+  return make_certified_key(&authority, request.common_name, request.validity,
+                            std::bind_back(add_leaf_extensions, std::cref(request)));
 }
 
 Result<Certificate> issue_for(const Authority& authority, const Request& request, EVP_PKEY* key) {
-  ERR_clear_error();
-  Certificate made(X509_new());
-  X509* certificate = made.get();
-  X509* issuer = authority.certificate.get();
-  const bool done = made && set_basics(certificate, request.common_name, request.validity, key) &&
-                    X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1 &&
-                    add_leaf_extensions(certificate, issuer, request) &&
-                    X509_sign(certificate, authority.key.get(), EVP_sha256()) > 0;
-  if (!done) return Error::failed(take_openssl_error());
-  return made;
+  return certify(&authority, request.common_name, request.validity, key,
+                 std::bind_back(add_leaf_extensions, std::cref(request)));
 }
 
 std::string to_pem(const X509* certificate) {

@@ -31,11 +31,7 @@ std::vector<std::string> words_of(const PasswordOwner& owner) {
   add(owner.email);
   add(owner.email.substr(0, owner.email.find('@')));
   std::string_view name = owner.name;
-  while (!name.empty()) {
-    const size_t space = std::min(name.find(' '), name.size());
-    add(name.substr(0, space));
-    name.remove_prefix(std::min(space + 1, name.size()));
-  }
+  while (!name.empty()) add(http::take_until(name, ' '));
   return words;
 }
 

@@ -5,11 +5,14 @@
 #include <string>
 #include <string_view>
 
+#include "io/base/json/base64.h"
 #include "io/protocols/auth/crypto.h"
 
 namespace patronus::auth {
 
 // `request` is the request's body, exactly as sent.
-[[nodiscard]] std::string renewal_token(std::string_view request, Crypto& crypto);
+[[nodiscard]] inline std::string renewal_token(std::string_view request, Crypto& crypto) {
+  return json::base64url_encode(crypto.mac("renewal", request));
+}
 
 }  // namespace patronus::auth

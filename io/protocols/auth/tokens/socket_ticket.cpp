@@ -1,7 +1,5 @@
 #include "io/protocols/auth/tokens/socket_ticket.h"
 
-#include <algorithm>
-
 #include "core/base/limits.h"
 #include "io/base/json/base64.h"
 #include "io/protocols/auth/tokens/refresh_token.h"
@@ -15,14 +13,9 @@ std::string make_socket_ticket(const SocketTicket& ticket, Crypto& crypto) {
 }
 
 std::optional<SocketTicket> read_socket_ticket(std::string_view text, Crypto& crypto) {
-  const size_t after_sid = text.find('.');
-  const size_t after_id = after_sid == std::string_view::npos ? after_sid : text.find('.', after_sid + 1);
-  const size_t after_time = after_id == std::string_view::npos ? after_id : text.find('.', after_id + 1);
-  if (after_time == std::string_view::npos) return std::nullopt;
-  SocketTicket ticket{std::string(text.substr(0, after_sid)),
-                      std::string(text.substr(after_sid + 1, after_id - after_sid - 1))};
-  const std::optional<uint64_t> expires =
-      http::parse_number(text.substr(after_id + 1, after_time - after_id - 1));
+  std::string_view rest = text;
+  SocketTicket ticket{std::string(http::take_until(rest, '.')), std::string(http::take_until(rest, '.'))};
+  const std::optional<uint64_t> expires = http::parse_number(http::take_until(rest, '.'));
   if (!is_id(ticket.sid) || !is_id(ticket.id) || !expires ||
       *expires > static_cast<uint64_t>(limits::kStampMax))
     return std::nullopt;
