@@ -47,7 +47,7 @@ class TargetArchiver {
  public:
   enum class Lane : uint8_t { kLog, kBulk };
 
-  // `needs_copies`: see archive::Scan.
+  // If `needs_copies` is set, the target must also have this node's database backups, or its scans fail.
   TargetArchiver(backup::Target target, bool needs_copies, const ArchivePace& pace, const ArchivedNode& node);
 
   // Call next() regularly. Call finish() with the result of each task, and with its progress reports.
