@@ -103,6 +103,9 @@ def main(arguments: list[str]) -> int:
         print(__doc__, file=sys.stderr)
         return 2
     path, text = Path(arguments[1]) / "commands.md", page(Path(arguments[0]).resolve())
+    if leaked := re.findall(r".*\bnull\b.*", text.replace("/dev/null", "")):
+        print("the help shows text that is meant for the HTTP API:", *leaked, sep="\n", file=sys.stderr)
+        return 1
     if not arguments[2:]:
         path.write_text(text)
     elif not path.exists() or path.read_text() != text:

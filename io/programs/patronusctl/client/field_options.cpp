@@ -44,6 +44,9 @@ void FieldOptions::add_to(const Verb& verb, const contract::Object& table) {
     const std::string name = "--" + field_label(field, '-');
     if (name == "--") continue;
     std::string help = std::string(field.description) + (field.schema.is_size ? " For example 64MiB." : "");
+    // The API's null is typed as "none".
+    if (const size_t at = help.find("If null"); at != std::string::npos)
+      help.replace(at + 3, 4, "set to none");
     if (const size_t at = help.find("null:"); at != std::string::npos) help.replace(at, 4, "none");
     Typed& typed = options_[name];
     typed.field = &field;
