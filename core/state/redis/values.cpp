@@ -16,7 +16,7 @@ constexpr uint64_t kSignBit = uint64_t{1} << 63U;
 constexpr int kZeroMark = 0x80;
 
 void put_ordered(std::string& out, uint64_t number, bool is_negative) {
-  const int size = (static_cast<int>(std::bit_width(is_negative ? ~number : number)) + 7) / 8;
+  const int size = (std::bit_width(is_negative ? ~number : number) + 7) / 8;
   out += static_cast<char>(is_negative ? kZeroMark - 1 - size : kZeroMark + size);
   for (int shift = 8 * size - 8; shift >= 0; shift -= 8)
     out += static_cast<char>(number >> static_cast<unsigned>(shift));

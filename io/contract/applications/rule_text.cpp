@@ -10,7 +10,7 @@ std::string conditions_text(const contract::LoginRule& rule) {
   std::vector<std::string> conditions;
   if (rule.methods && !rule.methods->empty()) conditions.push_back("only " + join(*rule.methods, " or "));
   if (rule.networks && !rule.networks->empty()) conditions.push_back("from " + join(*rule.networks, " or "));
-  if (rule.second_factor.value_or(false)) conditions.push_back("with a second factor");
+  if (rule.second_factor.value_or(false)) conditions.emplace_back("with a second factor");
   return join(conditions);
 }
 

@@ -57,6 +57,7 @@ struct SettingOverride {
 };
 
 struct ClusterConfig : SharedValues {
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own table()
   BODY("ClusterConfig", extends<SharedValues>());
   SharedValues FIELD(defaults, "Default values, used where a setting is null.");
   std::vector<SettingOverride> FIELD(overrides, "Per-node overrides, as reported by the nodes.");

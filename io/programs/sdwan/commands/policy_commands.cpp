@@ -77,6 +77,7 @@ std::vector<std::string> networks_argument(const std::string& text) {
   const std::vector<Network> networks = or_stop(
       typed::networks_in(ascii_lower(sheets::cleaned(text)) == "all" ? "" : text), "--networks: ", kUsage);
   std::vector<std::string> texts;
+  texts.reserve(networks.size());
   for (const Network& network : networks) texts.push_back(network.text());
   return texts;
 }
