@@ -43,7 +43,7 @@ inline constexpr Duration kEventQuietMax = 5min;
 inline constexpr Duration kNewLeaderQuiet = 10s;  // extra time for a new leader to hear from all nodes
 inline constexpr Duration kFlapWriteInterval = 10s;
 
-// A shorter time without a leader, plus two contact timeouts, is no outage.
+// A shorter time without a leader, plus two contact timeouts, does not count as an outage.
 inline constexpr Duration kOutageMin = 5s;
 inline constexpr Duration kNodeMaintenanceMax = 2h;
 

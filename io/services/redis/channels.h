@@ -87,7 +87,7 @@ class Channels {
     std::string text = {};
     std::string ns = {};  // that the receivers must be allowed to read
     uint64_t number = 0;
-    ConnId resumes = 0;  // if not 0, this is no message, but a marker to resume that connection
+    ConnId resumes = 0;  // if not 0, this entry only tells that connection to resume
 
     [[nodiscard]] size_t bytes() const { return sizeof(Message) + std::get<2>(channel).size() + text.size(); }
   };

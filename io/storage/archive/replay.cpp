@@ -317,7 +317,7 @@ Verification verify(Archive& archive, size_t bases_max, const ReplayHooks& hooks
       follower.forget();
       continue;
     }
-    // A gap is no failure if the next base declares it.
+    // A gap is accepted if the next base declares it.
     if (next == nullptr || !next->follows_gap || archive.was_unreachable())
       return {.was_unreachable = archive.was_unreachable(),
               .needs_base = next == nullptr && !archive.was_unreachable(),

@@ -109,7 +109,7 @@ contract::DesiredPolicy changed_policy(Cluster& cluster, contract::DesiredPolicy
   return policy;
 }
 
-// Warns if no site has the policy's source tag. The tag is probably mistyped, but it is no error: sites may
+// Warns if no site has the policy's source tag. The tag is probably mistyped, but that is allowed: sites may
 // get it later.
 void warn_of_unused_tag(Cluster& cluster, const contract::DesiredPolicy& policy,
                         const PolicyOptions& options) {
