@@ -24,6 +24,7 @@ Audited audit_refresh(const RefreshSessionOp& op, const WriteResult& result);
 Audited audit_correction(const CorrectTimeOp& op, const WriteResult& result);
 Audited audit_restore(const FinishRestoreOp& op, const WriteResult& result);
 Audited audit_batch(const BatchOp& op, const WriteResult& result);
+Audited audit_flush(const RedisOp& op, const WriteResult& result);
 Audited audit_application(const PutApplicationOp& op, const WriteResult& result);
 
 inline constexpr std::tuple kOperations = [] {
@@ -103,7 +104,7 @@ inline constexpr std::tuple kOperations = [] {
       Operation<FinishRestoreOp>{kAdmin, "restore", audit_restore},
       Operation<DropStagedOp>{kAdmin, kNotListed, kNeverAudited},
 
-      // Too frequent to audit.
+      // Too frequent to audit, unless they are forced; see audit_by_state().
       Operation<GrantLeaseOp>{kOperator, kNotListed, kNeverAudited},
       Operation<RenewLeaseOp>{kOperator, kNotListed, kNeverAudited},
       Operation<EndLeaseOp>{kOperator, "end lease", kNeverAudited},
@@ -112,17 +113,16 @@ inline constexpr std::tuple kOperations = [] {
 
       Operation<EditOp>{kOperator, "edit", kNeverAudited},
       // Each command checks the right to its namespaces.
-      Operation<RedisOp>{kOperator, "redis",
-                         [](const auto&, auto& result) {
-                           return result.number == 0 ? Audited()
-                                                     : audited("namespace.clear", result.id,
-                                                               "keys: " + std::to_string(result.number));
-                         }},
+      Operation<RedisOp>{kOperator, "redis", audit_flush},
       Operation<RedisHolderOp>{kAdmin, kNotListed, kNeverAudited},
       Operation<StagePieceOp>{kOperator, kNotListed, kNeverAudited},
       Operation<LongStepOp>{kAdmin, kNotListed, kNeverAudited},
 
       Operation<RaiseVersionOp>{kAdmin, kNotListed, kNeverAudited},
+      // Operators cause these records, so they must not push out those of administrators.
+      Operation<RecordActionOp>{
+          kOperator, kNotListed,
+          [](const auto& op, auto&) { return audited(op.action, op.object, op.detail, op.user); }},
 
       // Replicas come and go with the load, so they would push other records out of the audit log.
       Operation<AdmitReplicaOp>{kAdmin, kNotListed, kNeverAudited},

@@ -11,6 +11,7 @@
 #include "core/base/archive.h"
 #include "core/state/accounts/account_ops.h"
 #include "core/state/applications/application_ops.h"
+#include "core/state/audit/audit_ops.h"
 #include "core/state/bundled.h"
 #include "core/state/etcd/import_op.h"
 #include "core/state/kv/key_ops.h"
@@ -30,7 +31,7 @@ namespace patronus {
 // follows.
 using WriteOp = WithBundledOps<PutOp, DeleteOp, BatchOp, AccountOp, MemberOp, RestoreOp, LeaseOp, EditOp,
                                RaiseVersionOp, ClearOp, ReplicaOp, RedisOp, RedisHolderOp, CompactOp,
-                               ApplicationOp, StagePieceOp, LongStepOp, ImportEtcdOp>;
+                               ApplicationOp, StagePieceOp, LongStepOp, ImportEtcdOp, RecordActionOp>;
 template <>
 inline constexpr uint8_t kTagOf<AccountOp> = 3;
 template <>

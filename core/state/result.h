@@ -142,6 +142,13 @@ struct StepResult {
   friend bool operator==(const StepResult&, const StepResult&) = default;
 };
 
+struct FlushedNamespace {
+  std::string name;
+  uint64_t keys = 0;
+
+  friend bool operator==(const FlushedNamespace&, const FlushedNamespace&) = default;
+};
+
 struct WriteResult {
   Outcome outcome = Outcome::kOk;
   Index revision;  // index of the entry that applied it
@@ -161,6 +168,8 @@ struct WriteResult {
   std::vector<redis::UnitResult> units;  // of a RedisOp, for those that were done; never encoded either
   bool maybe_applied = false;  // For a failure: the write may still be applied later. Never encoded.
   MeasuredWork work = {};      // of its entry
+  // Of a RedisOp, from protocol::kExactAudit on: what FLUSHDB and FLUSHALL have deleted. Never encoded.
+  std::vector<FlushedNamespace> flushed = {};
 
   void serialize(auto& ar) {
     ar(outcome, static_cast<Outcome>(static_cast<uint8_t>(Outcome::kNoLeader) - 1));

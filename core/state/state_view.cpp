@@ -65,4 +65,10 @@ std::optional<NextExpiry> StateView::next_expiry() const {
   return next.count == 0 ? std::nullopt : std::optional(next);
 }
 
+std::string principal_name(const StateView& state, std::string_view id) {
+  if (const User* user = state.accounts().user(id)) return user->email;
+  const ApiToken* token = state.api_token(id);
+  return token != nullptr ? token->name : "";
+}
+
 }  // namespace patronus

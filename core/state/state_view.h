@@ -124,4 +124,7 @@ class StateView : public BundledAccessors {
   Components components_;
 };
 
+// The email address of the user with this id, or the name of the API token; empty if neither exists.
+[[nodiscard]] std::string principal_name(const StateView& state, std::string_view id);
+
 }  // namespace patronus

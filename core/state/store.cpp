@@ -110,6 +110,7 @@ Applied Store::apply(const Entry& entry) {
       const std::string access = version() >= protocol::kAuditedAccess
                                      ? describe_access_change(command->op, accounts(), kv(), version())
                                      : "";
+      const Audited by_state = audit_by_state(*command, *this);
       applied.result = execute(*command, entry.stamp, applied);
       of<ChangeLog>().follow(version());
       follow_version();
@@ -117,10 +118,13 @@ Applied Store::apply(const Entry& entry) {
       // A stored response belongs to an earlier entry: this one did nothing.
       if (applied.result.revision == entry.index) {
         if (!applied.audit_record)
-          applied.audit_record = audit_of(*command, applied.result, entry.stamp, version());
-        if (applied.audit_record && !changes.empty()) applied.audit_record->add_changes(changes);
-        if (applied.audit_record && !access.empty()) applied.audit_record->detail = access;
-        if (applied.audit_record) of<AuditLog>().add(*applied.audit_record);
+          applied.audit_record = audit_of(*command, applied.result, entry.stamp, version(), by_state);
+        if (std::optional<AuditRecord>& record = applied.audit_record; record) {
+          if (!changes.empty()) record->add_changes(changes);
+          if (!access.empty()) record->detail = access;
+          if (version() >= protocol::kExactAudit) record->user_name = principal_name(*this, record->user);
+          of<AuditLog>().add(*record);
+        }
         applied.x_request_id = std::move(command->x_request_id);
       }
       break;

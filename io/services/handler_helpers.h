@@ -27,11 +27,4 @@ namespace patronus::api {
   return write;
 }
 
-// The email address of the user with this id, or the name of the API token; empty if neither exists.
-[[nodiscard]] inline std::string principal_name(const StateView& state, const std::string& id) {
-  if (const User* user = state.accounts().user(id)) return user->email;
-  const ApiToken* token = state.api_token(id);
-  return token != nullptr ? token->name : "";
-}
-
 }  // namespace patronus::api

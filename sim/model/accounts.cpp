@@ -79,7 +79,11 @@ Response change_user(Execution& run) {
     // See log_in().
     if (name == "email") fields = with(fields, {{"until " + text_of(fields, "email"), run.revision}});
     if (name == "password") fields = with(doubting_passkeys(run.state, fields), {{"invited", 0}});
+    const bool is_same = name == "email"      ? in_lower_case(text_of(changes, name)) == text_of(fields, name)
+                         : name == "disabled" ? flag_of(changes, name) == flag_of(fields, name)
+                                              : name != "password" && changes.get(name) == fields.get(name);
     fields = with(fields, {{name, changes.get(name)}});
+    if (is_same && run.state.is_closed) continue;
     detail += detail.empty() ? "" : ", ";
     detail += name == "disabled" && !flag_of(changes, name) ? "enabled" : name;
     if (name == "email" || name == "role") detail += " " + in_lower_case(text_of(changes, name));
@@ -89,7 +93,8 @@ Response change_user(Execution& run) {
   if (run.has_arg("keep_tokens")) take_over_tokens_of(run, run.arg("id"));
   if (role_in_effect(fields) != role_before) cap_tokens_of(run.state, run.arg("id"));
   if (flag_of(fields, "disabled") || has(changes, "password")) end_logins(run, run.arg("id"));
-  run.audit("user.update", run.arg("id"), beginning_with(detail));
+  const bool is_unchanged = run.state.is_closed && detail.empty() && !run.has_arg("keep_tokens");
+  run.audit("user.update", run.arg("id"), is_unchanged ? Json("unchanged") : beginning_with(detail));
   return user_response(200, run.arg("id"));
 }
 
@@ -256,8 +261,12 @@ Response end_session(Execution& run) {
   if (session == run.state.sessions.end() ||
       (run.rank != Rank::kAdmin && session->second != run.credential.principal))
     refuse(404, "not_found");
+  if (run.state.is_closed && session->second != run.credential.principal) {
+    run.audit("session.end", session->second, Json("1 ended: session " + run.arg("id")));
+  } else {
+    run.audit("session.end", run.arg("id"), Json("1 ended"));
+  }
   run.state.sessions.erase(session);
-  run.audit("session.end", run.arg("id"), Json("1 ended"));
   return {204};
 }
 

@@ -179,6 +179,7 @@ Response etcd_revoke(Execution& run) {
   const int64_t id = numbering_of(run).stored_lease(number_of(run.request.body, "ID"));
   if (!run.state.leases.contains(id)) refuse_like_etcd(404, 5, "requested lease not found");
   run.check_scope(id, true);
+  run.audit_if_forced(id, "lease.revoke", lease_text(id));
   run.end_lease(id);
   return {200, with_header(run, object())};
 }

@@ -1,6 +1,7 @@
 // Leases and locks over HTTP. Clients that wait in a lock's queue are those of sim/workload/locker.h.
 #include <algorithm>
 
+#include "sim/model/closed_access.h"
 #include "sim/model/state.h"
 
 namespace patronus::sim::model {
@@ -35,7 +36,9 @@ Response renew_lease(Execution& run) {
 
 Response revoke_lease(Execution& run) {
   living_lease(run, run.arg("id"), true);
-  run.end_lease(lease_number(run.arg("id")));
+  const int64_t id = lease_number(run.arg("id"));
+  run.audit_if_forced(id, "lease.revoke", lease_text(id));
+  run.end_lease(id);
   return {204};
 }
 
@@ -58,6 +61,7 @@ Response release_lock(Execution& run) {
   const auto lock = run.state.locks.find(run.arg("namespace") + "/" + run.arg("name"));
   if (lock == run.state.locks.end() || lock->second.fencing_token != run.number_arg("fencing_token"))
     refuse(404, "lock_not_held");
+  run.audit_if_forced(lock->second.lease, "lock.release", lock->first);
   run.state.locks.erase(lock);
   return {204};
 }
@@ -122,6 +126,13 @@ void Execution::check_scope(int64_t id, bool ends) const {
   for (const std::string& space : needed) {
     if (rank_in(rights, space) < Rank::kOperator) refuse(403, "forbidden");
   }
+}
+
+void Execution::audit_if_forced(int64_t id, std::string action, std::string object) {
+  const auto token = state.tokens.find(credential.principal);
+  const bool is_program = token != state.tokens.end() && is_limited(token->second.fields);
+  if (state.is_closed && !is_program && state.leases.at(id).creator != credential.principal)
+    audit(std::move(action), std::move(object), beginning_with("held by "));
 }
 
 std::span<const Operation> lease_operations() { return kLeaseOperations; }

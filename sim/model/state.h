@@ -275,6 +275,8 @@ struct Execution {
   void start_lease(int64_t id, int64_t ttl_ms);
   // Refuses a caller who may not renew the lease, or end it.
   void check_scope(int64_t id, bool ends) const;
+  // Records the action if the caller ends this lease, or one of its locks, by force.
+  void audit_if_forced(int64_t id, std::string action, std::string object);
   // Removes the keys and leases whose time is over, except these leases.
   void expire(const std::set<int64_t>& overdue_leases = {});
   void audit(std::string action, std::string object, Json detail = Json(""));

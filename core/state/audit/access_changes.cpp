@@ -94,13 +94,24 @@ std::string lifetime_phrase(int64_t created_ms, int64_t expires_ms) {
   return days < 1 ? "less than a day" : days == 1 ? "1 day" : std::to_string(days) + " days";
 }
 
+// Drops the fields that have the user's present values. Forms send all of them.
+UpdateUserOp changes_to(const User& user, UpdateUserOp op) {
+  if (op.email == user.email) op.email.reset();
+  if (op.name == user.name) op.name.reset();
+  if (op.role == user.role) op.role.reset();
+  if (op.disabled == user.disabled) op.disabled.reset();
+  if (op.username == user.access.username) op.username.clear();
+  return op;
+}
+
 class Describer {
  public:
   Describer(const Accounts& accounts, const Keys& keys, protocol::Version version)
       : accounts_(accounts),
         registry_(keys.registry()),
         meter_(keys.meter()),
-        follows_creators_(version >= protocol::kClosedAccess) {}
+        follows_creators_(version >= protocol::kClosedAccess),
+        is_exact_(version >= protocol::kExactAudit) {}
 
   std::string operator()(const auto&) const { return {}; }
   template <typename... Ops>
@@ -150,14 +161,14 @@ class Describer {
     const bool caps = follows_creators_ && (is_disabled || role != UserRole::kAdmin) &&
                       (is_disabled ? !user->disabled : role != user->role_in_effect());
     const auto is_affected = [&](const ApiToken& token) { return op.keeps_tokens || !token.is_limited(); };
-    return Detail(audit_update(op, {}).value_or(AuditedAction{}).detail)
-        .add("previously", earlier)
+    Detail detail(audit_update(is_exact_ ? changes_to(*user, op) : op, {}).value_or(AuditedAction{}).detail);
+    detail.add("previously", earlier)
         .add(op.keeps_tokens ? "took over the API tokens"
              : is_disabled   ? "suspended the API tokens"
                              : "capped the API tokens",
              op.keeps_tokens || caps ? tokens_of(op.id, is_affected) : Phrases())
-        .add("ended the personal tokens", op.ends_logins() ? personal_tokens_of(*user, "") : Phrases())
-        .text();
+        .add("ended the personal tokens", op.ends_logins() ? personal_tokens_of(*user, "") : Phrases());
+    return is_exact_ && detail.text().empty() ? "unchanged" : detail.text();
   }
 
   std::string operator()(const DeleteUserOp& op) const {
@@ -292,6 +303,7 @@ class Describer {
   const Registry& registry_;
   WorkMeter& meter_;
   bool follows_creators_;
+  bool is_exact_;
 };
 
 }  // namespace

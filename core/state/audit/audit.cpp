@@ -9,6 +9,7 @@
 #include "core/state/accounts/api_token.h"
 #include "core/state/audit/access_changes.h"
 #include "core/state/kv/access_keys.h"
+#include "core/state/kv/leases/lock_place.h"
 #include "core/state/operation_table.h"
 #include "core/state/rights/registry.h"
 
@@ -123,7 +124,76 @@ Audited audit_config(std::string_view key, std::string_view value) {
   return audit_settings(deserialized<ClusterSettings>(value).value_or(ClusterSettings{}));
 }
 
+// Returns "held by NAME" if somebody else has created the lease, and nullopt otherwise.
+std::optional<std::string> other_holder(LeaseId id, const Authority& caller, const StateView& state) {
+  const std::optional<LeaseView> lease = state.leases().lease(id);
+  if (!lease || !lease->scope || lease->scope->creator == caller.user) return std::nullopt;
+  const std::string name = principal_name(state, lease->scope->creator);
+  return "held by " + (name.empty() ? lease->scope->creator : name);
+}
+
+// A token that is limited to namespaces belongs to a program, whose processes may share locks and leases but
+// use different tokens, as during a rotation. Recording those would flood the log.
+Audited audit_forced_end(const LeaseOp& op, const Authority& caller, const StateView& state) {
+  const auto* revocation = std::get_if<EndLeaseOp>(&op);
+  const auto* release = std::get_if<ReleaseLockOp>(&op);
+  if (revocation == nullptr && release == nullptr) return std::nullopt;
+  const std::optional<Principal> who = state.principal(caller.user, caller.session.empty());
+  if (!who || who->is_limited()) return std::nullopt;
+  if (revocation != nullptr) {
+    const std::optional<std::string> holder = other_holder(revocation->id, caller, state);
+    if (!holder) return std::nullopt;
+    return audited(
+        "lease.revoke", to_hex(revocation->id.value),
+        *holder + "; keys and locks: " + std::to_string(state.leases().count_keys(revocation->id)));
+  }
+  const std::optional<KeyView> entry = state.get(kLockNamespace, place_key(release->lock, release->token));
+  // An entry that expires by itself belongs to a client that only waits for the lock.
+  if (!entry || entry->expires_lease_ms != 0) return std::nullopt;
+  const std::optional<std::string> holder = other_holder(entry->lease, caller, state);
+  if (!holder) return std::nullopt;
+  return audited("lock.release", release->lock,
+                 *holder + "; fencing token " + std::to_string(release->token.value));
+}
+
+// A logout has no authority, and is the action of the session's user.
+Audited audit_single_session(const EndSessionsOp& op, const std::optional<Authority>& caller,
+                             const Accounts& accounts) {
+  const std::optional<SessionView> session = op.id.empty() ? std::nullopt : accounts.session_view(op.id);
+  if (!session) return std::nullopt;
+  const std::string owner(session->user_id);
+  if (caller && caller->user != owner) return audited("session.end", owner, "1 ended: session " + op.id);
+  return audited("session.end", op.id, "1 ended", owner);
+}
+
 }  // namespace
+
+Audited audit_by_state(const Command& command, const StateView& state) {
+  if (const auto* lease = std::get_if<LeaseOp>(&command.op);
+      lease != nullptr && command.authority && state.version() >= protocol::kExactAudit)
+    return audit_forced_end(*lease, *command.authority, state);
+  if (const auto* end = std::get_if<EndSessionsOp>(std::get_if<AccountOp>(&command.op));
+      end != nullptr && state.version() >= protocol::kExactAudit)
+    return audit_single_session(*end, command.authority, state.accounts());
+  return std::nullopt;
+}
+
+// An entry has one record, however many namespaces its commands have cleared.
+Audited audit_flush(const RedisOp& op, const WriteResult& result) {
+  if (result.number == 0) return std::nullopt;
+  if (result.flushed.size() <= 1)
+    return audited("namespace.clear", result.id, "keys: " + std::to_string(result.number));
+  const auto by_name = [](const FlushedNamespace& ns) { return std::to_string(ns.keys) + " in " + ns.name; };
+  const auto by_number = [&](const FlushedNamespace& ns) {
+    return std::to_string(ns.keys) + " in database " +
+           (ns.name.size() > op.application.size() ? ns.name.substr(op.application.size() + 1) : "0");
+  };
+  std::string detail = "keys: " + join(result.flushed, ", ", by_name);
+  if (detail.size() > limits::kAuditDetailBytesMax) detail = "keys: " + join(result.flushed, ", ", by_number);
+  return audited("namespace.clear",
+                 shortened(join(result.flushed, ", ", &FlushedNamespace::name), limits::kAuditObjectBytesMax),
+                 std::move(detail));
+}
 
 Audited audit_application(const PutApplicationOp& op, const WriteResult&) {
   std::vector<std::string> parts = describe_resources(op.application);
@@ -251,12 +321,13 @@ std::optional<AuditRecord> audit_of_keys(std::string_view user, std::string_view
 }
 
 std::optional<AuditRecord> audit_of(const Command& command, const WriteResult& result, const Stamp& stamp,
-                                    protocol::Version version) {
+                                    protocol::Version version, const Audited& by_state) {
   // The use of an old token is refused, but ends the session.
   if (result.outcome != Outcome::kOk && result.outcome != Outcome::kTokenReused) return std::nullopt;
   Audited done = visit_operation(command.op, [&](const auto& op, const auto& row) {
     return row.audit != nullptr ? row.audit(op, result) : std::nullopt;
   });
+  if (by_state) done = by_state;
   if (!done) done = audit_keys(command, version);
   if (!done) return std::nullopt;
   AuditRecord record;

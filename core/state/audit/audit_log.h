@@ -16,7 +16,10 @@
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
 #include "core/base/types.h"
+#include "core/raft/entry.h"
 #include "core/state/accounts/account_ops.h"
+#include "core/state/audit/audit_ops.h"
+#include "core/state/result.h"
 #include "core/state/row_table.h"
 
 namespace patronus {
@@ -29,6 +32,7 @@ struct AuditRecord {
   std::string object;                // what it was done to
   std::string detail;                // in words, for people
   UserRole role = UserRole::kAdmin;  // that the action needs; this is its kind
+  std::string user_name = {};        // principal_name() at that time; empty before protocol::kExactAudit
 
   // That of a changed site or policy has its name, and old and new values in a second line.
   void add_changes(const std::string& changes);
@@ -43,6 +47,9 @@ struct AuditRecord {
     ar(object, limits::kAuditObjectBytesMax);
     ar(detail, limits::kAuditDetailBytesMax);
     ar(role, ar.has(protocol::kAuditedAccess) ? UserRole::kMember : UserRole::kAdmin);
+    if (!ar.has(protocol::kExactAudit) || !ar.continues(!user_name.empty())) return;
+    ar(user_name, limits::kEmailBytesMax);
+    ar.check(!user_name.empty());
   }
   friend bool operator==(const AuditRecord&, const AuditRecord&) = default;
 };
@@ -57,6 +64,8 @@ class AuditLog : public TableComponent<AuditLog> {
 
   const Records& records() const { return records_.rows(); }
   size_t bytes() const { return records_.bytes(); }
+  // Store adds its record, as for every other operation.
+  static WriteResult apply(const RecordActionOp&, Index, const Stamp&) { return {}; }
   // Makes room if the log is full. Records must come in ascending order of their indexes.
   void add(AuditRecord record);
   // The latest record of this user's writes to keys of the namespace. Null if the log has none.

@@ -232,10 +232,7 @@ void LongUnit::write_some(Transaction& keys) {
       write_change(change, keys);
       continue;
     }
-    if (const size_t count = keys.keys().count(change.ns); count > 0) {
-      result_.id = change.ns;
-      result_.number += count;
-    }
+    note_flush(change.ns, keys.keys().count(change.ns), keys.terms().version, result_);
     // These keys have the write's own revision, so the clearing would not delete them.
     for (const auto& [ns, item] : rewritten_) {
       if (ns == change.ns && keys.keys().find(ns, item.key())) keys.remove(ns, item.key());

@@ -10,6 +10,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/mutant.h"
+#include "core/state/audit/audit_ops.h"
 #include "core/state/redis/deliveries.h"
 #include "core/state/redis/holdings.h"
 #include "core/state/redis/writes.h"
@@ -133,15 +134,21 @@ std::vector<KeyView> EntryRun::written_in(std::string_view ns) const {
 // A clearing can't be undone, so it comes last, and leaves the keys of this entry alone.
 bool EntryRun::commit_keys(Share share) {
   grown_.clear();
-  std::map<std::string_view, size_t> cleared;  // the last change that clears each namespace
+  struct Cleared {
+    size_t last_change = 0;  // that clears the namespace
+    size_t keys_before = 0;  // when the unit began
+  };
+  std::map<std::string_view, Cleared> cleared;
   for (size_t i = 0; i < changes_.changes(); ++i) {
-    if (changes_.change(i).key.empty()) cleared[changes_.change(i).ns] = i;
+    if (!changes_.change(i).key.empty()) continue;
+    const std::string_view ns = changes_.change(i).ns;
+    cleared[ns] = {i, keys_.keys().count(ns)};
   }
   for (size_t i = 0; i < changes_.changes(); ++i) {
     const Overlay::Change change = changes_.change(i);
     if (is_system_namespace(change.ns)) continue;
     if (change.key.empty()) {
-      if (cleared.at(change.ns) != i) continue;
+      if (cleared.at(change.ns).last_change != i) continue;
       keys_.keys().meter().add(written_.size() * limits::kLookedKeyWork);
       for (const KeyView& entry : written_in(change.ns)) keys_.remove(change.ns, entry.key);
       continue;
@@ -155,12 +162,12 @@ bool EntryRun::commit_keys(Share share) {
     if (!std::ranges::contains(grown_, change.ns)) grown_.push_back(change.ns);
   }
   if (keys_.commit(grown_, share)) return false;
-  for (const auto& [ns, last] : cleared) {
+  for (const auto& [ns, clearing] : cleared) {
     const std::vector<KeyView> later = written_in(ns);
-    if (const size_t count = keys_.keys().count(ns) - later.size(); count > 0) {
-      result_.id = ns;
-      result_.number += count;
-    }
+    // Earlier versions don't count the keys that this entry has written.
+    const bool is_exact = keys_.terms().version >= protocol::kExactAudit;
+    note_flush(ns, is_exact ? clearing.keys_before : keys_.keys().count(ns) - later.size(),
+               keys_.terms().version, result_);
     keys_.clear_earlier(ns, later);
   }
   if (!cleared.empty())
@@ -277,6 +284,16 @@ void pass_notifications(Overlay& changes, Transaction& keys) {
   if (keys.terms().news != nullptr) std::ranges::move(changes.news(), std::back_inserter(*keys.terms().news));
 }
 
+void note_flush(std::string_view ns, size_t keys, protocol::Version version, WriteResult& result) {
+  if (keys == 0) return;
+  result.id = ns;
+  result.number += keys;
+  if (version < protocol::kExactAudit) return;
+  const auto known = std::ranges::find(result.flushed, ns, &FlushedNamespace::name);
+  if (known == result.flushed.end()) return result.flushed.push_back({std::string(ns), keys});
+  known->keys += keys;
+}
+
 void write_changes(Overlay& changes, Transaction& keys) {
   for (size_t i = 0; i < changes.changes(); ++i) write_change(changes.change(i), keys);
   pass_notifications(changes, keys);
@@ -284,7 +301,6 @@ void write_changes(Overlay& changes, Transaction& keys) {
 
 }  // namespace redis
 
-// The result names a namespace that was cleared, and the number of its keys.
 WriteResult run(const RedisOp& op, Transaction& keys) {
   if (namespace_fault(op.application) || op.has_scripts) return refused(Outcome::kRefused);
   return redis::EntryRun(op, keys).run();

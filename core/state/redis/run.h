@@ -1,12 +1,14 @@
 // Runs units (commands or transactions) on an overlay, and writes the overlay's changes to the state.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
 #include "core/state/kv/transaction.h"
 #include "core/state/redis/call.h"
+#include "core/state/result.h"
 #include "core/state/unit_result.h"
 
 namespace patronus::redis {
@@ -58,6 +60,10 @@ class EntryUnits {
 // Chains the reply to a script's call to ScriptRun::replies_hash.
 [[nodiscard]] uint64_t with_reply(uint64_t hash, std::string_view reply);
 [[nodiscard]] std::string_view too_much_work();
+
+// Adds a cleared namespace to the result, for the audit record. The result's `id` is the last such namespace,
+// and its `number` counts the keys of all.
+void note_flush(std::string_view ns, size_t keys, protocol::Version version, WriteResult& result);
 
 // Writes the overlay's changes and notifications to the transaction. The overlay must not have cleared a
 // namespace.

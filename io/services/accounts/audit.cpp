@@ -15,15 +15,17 @@
 namespace patronus::api {
 namespace {
 
-// Finds the names of users and tokens. For one that is gone, the record of its removal begins with the name.
+// Finds the names of users and tokens. For those that are gone, it searches the records of tokens and of
+// removed users, whose details begin with the name.
 class AuditNames {
  public:
   explicit AuditNames(const StateView& store) : store_(store) {}
 
-  std::string of(const std::string& id) {
+  // `recorded` is the name that the record itself has for this id, if any.
+  std::string of(const std::string& id, const std::string& recorded = {}) {
     if (id.empty()) return {};
-    if (const User* user = store_.accounts().user(id)) return user->email;
-    if (const ApiToken* token = store_.api_token(id)) return token->name;
+    if (std::string name = principal_name(store_, id); !name.empty()) return name;
+    if (!recorded.empty()) return recorded;
     if (!removed_) find_removed();
     const auto found = removed_->find(id);
     return found == removed_->end() ? "" : std::string(found->second.substr(0, found->second.find(", ")));
@@ -34,7 +36,7 @@ class AuditNames {
     removed_.emplace();
     store_.meter().add(store_.audit().size() * limits::kLookedKeyWork);
     for (const auto& [index, record] : store_.audit()) {
-      if (record.action == "user.delete" || record.action == "token.revoke")
+      if (!record.detail.empty() && (record.action == "user.delete" || record.action.starts_with("token.")))
         removed_->emplace(record.object, record.detail);
     }
   }
@@ -68,7 +70,7 @@ Step audit_response(AccountService& node, const http::Request& request, const Re
                    record.action,
                    record.object,
                    record.detail_text(),
-                   names.of(record.user),
+                   names.of(record.user, record.user_name),
                    is_about_an_account(record.action) ? names.of(record.object) : ""}))
       break;
   }

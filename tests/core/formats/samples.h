@@ -269,6 +269,8 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
 #endif
 #ifdef HAS_VERSION_5
   if (version >= 5) std::ranges::move(closed_access_operations(), std::back_inserter(all));
+  if (version >= 5)
+    all.emplace_back("RecordActionOp", RecordActionOp{"u5", "node.drain", "object", "detail"});
 #endif
   return all;
 }

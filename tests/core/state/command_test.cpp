@@ -203,7 +203,9 @@ SiteAgentOp site_agent_op() {
 
 WriteOp write_op() {
   const std::string ns = text().substr(0, limits::kNamespaceBytesMax);
-  switch (*rc::gen::inRange(0, 11)) {
+  switch (*rc::gen::inRange(0, 12)) {
+    case 11:
+      return RecordActionOp{brief(), "node." + brief(), brief(), brief()};
     case 10:
       return redis_holder_op();
     case 9:

@@ -127,6 +127,14 @@ TEST_P(LongWrites, AllChangesHaveTheRevisionOfTheFirstEntry) {
   EXPECT_EQ(run("GET k0"), "2");
 }
 
+TEST_P(LongWrites, TheAuditRecordNamesEachFlushedNamespace) {
+  write(RaiseVersionOp{protocol::kExactAudit});
+  for (const char* key : {"a", "b"}) put("r", key);
+  put("r-3", "a");
+  run_long("FLUSHALL;" + repeated("INCR k#;") + "INCR k0");
+  EXPECT_EQ(store.audit().rbegin()->second.detail, "keys: 2 in r, 1 in r-3");
+}
+
 TEST_P(LongWrites, TimeStandsStillInItsNamespaces) {
   run("SET k v PX 10");
   write(LeaseOp{GrantLeaseOp{LeaseId{1}, 9'000}});

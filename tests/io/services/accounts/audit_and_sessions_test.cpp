@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <vector>
 
 #include "core/base/limits.h"
 #include "io/base/json/members.h"
@@ -43,6 +44,29 @@ TEST(AuditSearch, FindsTheMatchingRecordsInPagesOfAnySize) {
   }
   const test::MutantGuard guard("kRepeatLastOfPage");
   EXPECT_NE(objects("&user=v", 2), "v1 v2 v1 ");
+}
+
+TEST(AuditSearch, ATokenKeepsItsNameWhenItIsRemovedWithItsCreator) {
+  // Before protocol::kExactAudit, only the record of the token's creation has the name.
+  for (const bool is_upgraded : {true, false}) {
+    ApiNode api({}, true, protocol::kNewest, {},
+                is_upgraded ? std::vector<Entry>() : test::LoneNode::held_at_previous());
+    api.write(CreateUserOp{"v", "v@example.org", "V", UserRole::kAdmin, "p", false});
+    open_session(api, "v1", "v");
+    const auto bearer = [](const std::string& secret) { return "Authorization: Bearer " + secret + "\r\n"; };
+    const test::ApiAnswer token = api.ask("POST /api/v1/tokens", R"({"name":"deploy","role":"admin"})",
+                                          bearer(api.token_of("v", "v1", "admin")));
+    EXPECT_EQ(
+        api.ask("POST /api/v1/groups", R"({"name":"staff","users":[]})", bearer(token.text("token"))).status,
+        201);
+    EXPECT_EQ(api.ask("DELETE /api/v1/users/v?revoke_tokens=1").status, 204);
+    const auto latest = [&](const std::string& action, const char* field) {
+      const picojson::value page = api.ask("GET /api/v1/audit?action=" + action).json();
+      return json::text_of(json::array_of(page, "items").at(0), field);
+    };
+    EXPECT_EQ(latest("group.set", "user_name"), "deploy");
+    EXPECT_EQ(latest("token.create", "object_name"), "deploy");
+  }
 }
 
 TEST(SessionLimits, AReplacedCookieGivesTheSameSuccessorUntilItsGraceEnds) {

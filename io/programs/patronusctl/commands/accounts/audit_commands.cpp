@@ -56,8 +56,10 @@ int show_record(Cluster& cluster, const AuditOptions& options) {
                    {{"revision", shown(record.revision)},
                     {"at", shown(record.at)},
                     {"user_id", shown(record.user_id)},
+                    {"user_name", shown(record.user_name)},
                     {"action", record.action},
                     {"object", record.object},
+                    {"object_name", shown(record.object_name)},
                     {"detail", record.detail}});
 }
 

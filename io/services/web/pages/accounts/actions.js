@@ -26,13 +26,19 @@ const ACTION_TEXTS = {
   "group.set": "saved group {}",
   "key.rotate": "rotated the signing key",
   "keys.write": "modified keys in {}",
+  "leader.request": "requested a leadership transfer from {}",
+  "leader.transfer": "transferred leadership to {}",
+  "lease.revoke": "revoked lease {}",
+  "lock.release": "forcibly released lock {}",
   "namespace.clear": "cleared namespace {}",
   "namespace.delete": "deleted namespace {}",
   "namespace.set": "updated the settings of namespace {}",
   "node.admit": "admitted node {}",
+  "node.drain": "drained node {}",
   "node.invite": "created invitation {}",
   "node.reinit": "rebuilt node {}",
   "node.remove": "removed node {}",
+  "node.undrain": "returned node {} to service",
   "node.uninvite": "revoked invitation {}",
   "node.weight": "changed the weight of {}",
   "notify.add": "added notification target {}",
@@ -91,15 +97,26 @@ function name_of(id, recorded) {
   return recorded ?? id;
 }
 
-/** Returns [actor, text before the object, object, text after the object]. @param {Api.AuditRecord} record */
-export function action_parts({ user_id, action, object, user_name, object_name }) {
+/** Such a record's object is the other user. Otherwise it is a session, or empty. @param {Api.AuditRecord} record */
+const ends_others_sessions = ({ action, object_name }) => action === "session.end" && Boolean(object_name);
+
+/** @param {Api.AuditRecord} record */
+function template_of(record) {
+  if (ends_others_sessions(record)) return "ended sessions of {}";
+  if (record.action === "namespace.clear" && record.object.includes(", ")) return "cleared namespaces {}";
   // A node of a later release may record an action that this page doesn't know.
-  const [before, after] = (ACTION_TEXTS[action] ?? `performed ${action} {}`).split("{}");
+  return ACTION_TEXTS[record.action] ?? `performed ${record.action} {}`;
+}
+
+/** Returns [actor, text before the object, object, text after the object]. @param {Api.AuditRecord} record */
+export function action_parts(record) {
+  const { user_id, object, user_name, object_name } = record;
+  const [before, after] = template_of(record).split("{}");
   return [user_id ? name_of(user_id, user_name) : "The cluster", ` ${before}`, after === undefined ? "" : name_of(object, object_name), after ?? ""];
 }
 
 /** @param {Api.AuditRecord} record */
 export const action_text = record => action_parts(record).join("");
 
-/** Excludes session.stolen, which the timeline lists with the actions. @param {Api.AuditRecord} record */
-export const is_login = ({ action }) => ["session.open", "session.end", "app.login"].includes(action);
+/** Excludes stolen sessions and those that another user has ended, which the timeline lists with the actions. @param {Api.AuditRecord} record */
+export const is_login = record => ["session.open", "session.end", "app.login"].includes(record.action) && !ends_others_sessions(record);
