@@ -4,6 +4,7 @@
 
 #include "core/base/limits.h"
 #include "core/raft/limits.h"
+#include "core/state/audit/audit_ops.h"
 #include "io/base/values/size.h"
 #include "io/contract/cluster/admin.h"
 #include "io/node/operations/body.h"
@@ -56,7 +57,19 @@ Problem transfer_problem(const std::string& target, TransferFailure failure) {
       .with_maybe_applied(true);
 }
 
-Step force_election(ClusterService&, Call& call, Now) {
+// The record says that the user has moved the leader only if the new leader confirms it: any election can
+// satisfy the request, and a request that has timed out may still take effect.
+RecordActionOp record_of_transfer(const StateView& state, const std::string& user,
+                                  const TransferResult& result) {
+  if (result.failure) return {user, "leader.request", result.old_leader, "timed out"};
+  const bool is_confirmed = std::ranges::any_of(state.history().changes, [&](const auto& change) {
+    return change.term == result.term && change.cause == LeaderCause::kForced;
+  });
+  if (is_confirmed) return {user, "leader.transfer", result.new_leader, "from " + result.old_leader};
+  return {user, "leader.request", result.old_leader, result.new_leader + " became leader for another reason"};
+}
+
+Step force_election(ClusterService& node, Call& call, Now) {
   ClientTransfer transfer;
   transfer.by = "user " + call.caller->user;
   if (!call.request.body.empty()) {
@@ -67,24 +80,34 @@ Step force_election(ClusterService&, Call& call, Now) {
     if (auto problem = read_into(body, call, check, {limits::kOperatorBodyBytesMax})) return *problem;
     transfer.target = body.target.value_or("");
   }
-  const std::string target = transfer.target;
-  return ChangeLeader{std::move(transfer), [target](const TransferResult& result, Now) -> Step {
-                        if (result.failure) return transfer_problem(target, *result.failure);
-                        return respond_with(contract::ForcedElection{.old_leader = result.old_leader,
-                                                                     .new_leader = result.new_leader,
-                                                                     .term = result.term,
-                                                                     .took_ms = in_ms(result.took)});
-                      }};
+  const auto respond = [&node, target = transfer.target, user = call.caller->user](
+                           const TransferResult& result, Now) -> Step {
+    if (result.failure) {
+      Problem problem = transfer_problem(target, *result.failure);
+      if (*result.failure != TransferFailure::kTimeout) return problem;
+      return Reply{std::move(problem), record_of_transfer(node.state, user, result)};
+    }
+    return Reply{respond_with(contract::ForcedElection{.old_leader = result.old_leader,
+                                                       .new_leader = result.new_leader,
+                                                       .term = result.term,
+                                                       .took_ms = in_ms(result.took)}),
+                 record_of_transfer(node.state, user, result)};
+  };
+  return ChangeLeader{std::move(transfer), respond};
 }
 
 Step set_draining(ClusterService& node, const Call& call, bool on) {
+  const bool was_draining = node.control.node_status().draining;
   if (!node.control.drain_for_operator(on, "user " + call.caller->user)) {
     return Problem::conflict(
         "stopping", "this node is shutting down or being removed, and will keep draining until it exits");
   }
   // Draining is not stored, so it ends with a restart.
-  return respond_with(
+  http::Response response = respond_with(
       contract::DrainState{.node = node.self, .draining = on, .until = on ? "undrain or restart" : ""});
+  if (on == was_draining) return response;
+  return Reply{std::move(response),
+               RecordActionOp{call.caller->user, on ? "node.drain" : "node.undrain", node.self}};
 }
 
 // The last node that accepts new clients drains only with ?force=1.

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "core/raft/leader_record.h"
 #include "io/node/operations/operations.h"
 #include "io/protocols/auth/tokens/recovery_token.h"
 #include "tests/io/services/api_node.h"
@@ -62,6 +63,56 @@ TEST(Drain, TheRefusalOfTheLastNodeIsRetryableWhileAVoterWasNeverHeard) {
     EXPECT_EQ(refused.text("code"), "last_node");
     EXPECT_EQ(refused.text("retryable"), retryable);
   }
+}
+
+// The latest audit record, as "user action object (detail)".
+std::string latest_record(test::ApiNode& api) {
+  const AuditRecord& record = (*api.node).store().audit().rbegin()->second;
+  return record.user + " " + record.action + " " + record.object + " (" + record.detail + ")";
+}
+
+TEST(Drain, IsAuditedIfItChangesTheNode) {
+  test::ApiNode api;
+  const std::string earlier = latest_record(api);
+  EXPECT_EQ(api.ask("POST /api/v1/admin/undrain").status, 200);
+  EXPECT_EQ(api.ask("POST /api/v1/admin/drain").status, 409);
+  EXPECT_EQ(latest_record(api), earlier);
+  EXPECT_EQ(api.ask("POST /api/v1/admin/drain?force=1").status, 200);
+  EXPECT_EQ(latest_record(api), "u node.drain a ()");
+  api.status = status_of(*api.node, api.node.now());
+  api.status->draining = true;
+  EXPECT_EQ(api.ask("POST /api/v1/admin/undrain").status, 200);
+  EXPECT_EQ(latest_record(api), "u node.undrain a ()");
+}
+
+TEST(Drain, WorksIfItsRecordCannotBeWritten) {
+  test::ApiNode api({}, true, protocol::kNewest, {}, test::LoneNode::held_at_previous());
+  const std::string earlier = latest_record(api);
+  EXPECT_EQ(api.ask("POST /api/v1/admin/drain?force=1").status, 200);
+  EXPECT_EQ(latest_record(api), earlier);
+  for (const Outcome outcome : {Outcome::kNoLeader, Outcome::kFull}) {
+    api.fixed_result = refused(outcome);
+    EXPECT_EQ(api.ask("POST /api/v1/admin/drain?force=1").status, 200);
+  }
+}
+
+TEST(ForceElection, IsAuditedAsATransferOnlyIfTheNewLeaderConfirmsIt) {
+  LeaderRecord forced;
+  forced.leader = "c";
+  forced.cause = LeaderCause::kForced;
+  // The entry belongs to term 1. The node then elects itself in term 2.
+  test::ApiNode api({}, true, protocol::kNewest, {},
+                    {Entry{{}, {}, EntryKind::kLeader, {}, Blob(serialized(forced))}});
+  const auto record_after = [&](const TransferResult& result) {
+    api.fixed_result = result;
+    (void)api.ask("POST /api/v1/admin/force-election");
+    return latest_record(api);
+  };
+  const std::string earlier = latest_record(api);
+  EXPECT_EQ(record_after({TransferFailure::kLagging, "b", "", Term{}}), earlier);
+  EXPECT_EQ(record_after({std::nullopt, "b", "c", Term{1}}), "u leader.transfer c (from b)");
+  EXPECT_TRUE(record_after({std::nullopt, "c", "a", Term{2}}).starts_with("u leader.request c "));
+  EXPECT_TRUE(record_after({TransferFailure::kTimeout, "a", "", Term{}}).starts_with("u leader.request a "));
 }
 
 TEST(Recovery, NeedsTheTokenForThisNodeAndThisLogOfALostCluster) {
