@@ -78,7 +78,7 @@ struct KnownLeader {
   Index commit;         // the highest commit index that it has heard of
   Blob report;          // the last one, see HeartbeatReports
   Index report_commit;  // the leader's commit index when it sent the report
-  Instant lost;         // when it last ended: its process, or this node's own leadership
+  Instant lost;         // when it last ended: its process, its leadership by a transfer, or this node's own
 };
 
 // The disk writes that this process has requested.

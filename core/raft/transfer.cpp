@@ -116,6 +116,7 @@ void Raft::continue_transfer(Now now, RaftOutput& out) {
 void Raft::on(Now now, const NodeId& from, Incarnation, const TimeoutNow& m, RaftOutput& out) {
   // Only the leader of this term may ask for this, and only a follower that could be elected.
   if (leader() != from || is_leader() || !is_voter() || draining_) return;
+  known_leader_.lost = now.mono;
   start_vote(now, false, m.cause, 0, out, true);
 }
 

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "core/base/limits.h"
+#include "core/raft/leader_record.h"
 #include "core/raft/limits.h"
 #include "tests/core/raft/raft_cluster.h"
 
@@ -53,6 +54,24 @@ TEST(FormerLeader, ForgetsTheReportFromBeforeItLed) {
                      AppendRequest{raft.log().last_index(), raft.log().last_term(), Index{}, {}});
   EXPECT_EQ(raft.leader(), RaftCluster::name(first));
   EXPECT_TRUE(raft.leader_report().empty());
+}
+
+TEST(LeadershipTransfer, TheTimeSinceTheLastHeartbeatIsNotAPause) {
+  RaftCluster cluster(3);
+  cluster.run(4 * kTimeout);
+  // Each round starts at another time between two heartbeats.
+  for (const Duration idle : {37ms, 61ms, 83ms}) {
+    cluster.run(kTimeout + idle);
+    const size_t first = cluster.leader();
+    const size_t second = (first + 1) % 3;
+    cluster.step(first, [&](Raft& raft, RaftOutput& out) {
+      EXPECT_TRUE(raft.transfer(cluster.now(), RaftCluster::name(second), LeaderCause::kForced, out));
+    });
+    cluster.deliver();
+    ASSERT_EQ(cluster.leader(), second);
+    const auto& log = cluster.raft(second).log();
+    EXPECT_EQ(deserialized<LeaderRecord>(log.at(log.last_index()).payload.view()).value().leaderless_ms, 0U);
+  }
 }
 
 TEST_F(TransferObstacle, AHealthyVoterHasNone) {
