@@ -122,6 +122,7 @@ class Node {
   const Undecodable& undecodable() const { return undecodable_; }
   const StateComparison& comparison() const { return comparison_; }
   LinkMatrix link_matrix(Now now) const { return link_probes_.matrix(now); }
+  const LinkProbes& link_probes() const { return link_probes_; }
   const DatabaseCopy& database() const { return database_; }
   const ReplicaFeed& replica_feed() const { return replica_feed_; }
   const Requests& requests() const { return requests_; }

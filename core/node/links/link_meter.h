@@ -25,6 +25,7 @@ class LinkMeter {
   // `silence`: how long a link may go without a response.
   [[nodiscard]] LinkState state(Instant now, Duration silence) const;
   [[nodiscard]] LinkReport report(const NodeId& peer, Instant now, Duration silence) const;
+  [[nodiscard]] std::optional<Instant> last_response() const { return responded_at_; }
 
  private:
   [[nodiscard]] size_t stalls() const;

@@ -121,6 +121,11 @@ void LinkProbes::step(Now now, Effects& out) {
   }
 }
 
+std::optional<Instant> LinkProbes::last_response(const Member& member) const {
+  const auto found = meters_.find(member.incarnation);
+  return found == meters_.end() ? std::nullopt : found->second.last_response();
+}
+
 LinkMatrix LinkProbes::matrix(Now now) const {
   const Configuration& configuration = raft_.log().configuration();
   LinkMatrix::Rows rows{};

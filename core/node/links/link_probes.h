@@ -27,6 +27,8 @@ class LinkProbes : public Duty {
   [[nodiscard]] Instant deadline() const { return is_active() ? next_probe_ : Instant::never(); }
 
   [[nodiscard]] LinkMatrix matrix(Now now) const;
+  // When this member last responded to a probe; nullopt if it hasn't yet.
+  [[nodiscard]] std::optional<Instant> last_response(const Member& member) const;
   // True if this member has given up leadership because of its links, within limits::kLinkHandoverPause.
   [[nodiscard]] bool has_handed_over(const NodeId& id, Now now) const;
   [[nodiscard]] bool has_any_handed_over(Now now) const;

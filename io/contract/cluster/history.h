@@ -22,8 +22,8 @@ struct PastLeader {
       "How long the cluster had no leader before this change, or null if unknown, as for the first "
       "leader.");
   bool FIELD(estimated, kOptional,
-             "True if the new leader had just started, in which case leaderless_ms is the time since its "
-             "last log entry; otherwise omitted.");
+             "True if the new leader had just started, in which case leaderless_ms is an estimate; "
+             "otherwise omitted.");
 };
 
 struct PastDivergence {

@@ -1,4 +1,5 @@
 // What the driver measures for the node's history.
+#include <algorithm>
 #include <chrono>
 
 #include "io/programs/driver/driver.h"
@@ -20,7 +21,10 @@ std::vector<history::Record> Driver::take_history(Duration loop_delay) {
   totals.request_seconds += std::chrono::duration<double>(metrics_.redis_time).count();
   totals.cpu_seconds = process_.cpu_seconds;
   totals.loop_delay = loop_delay;
-  const Now cluster_time{now_.mono, WallTime{node_.cluster_stamp(now_).wall_ms}};
+  Now cluster_time{now_.mono, WallTime{node_.cluster_stamp(now_).wall_ms}};
+  // Until a node hears a leader, its cluster time continues from the last entry of its log, however old that
+  // is.
+  if (!node_.raft().had_leader_contact()) cluster_time.wall = std::max(cluster_time.wall, now_.wall);
   std::vector<history::Record> records = recorder_.take(cluster_time, status_of(node_, now_), totals);
   services_.bundled->add_history(cluster_time.wall, records);
   return records;
@@ -28,7 +32,7 @@ std::vector<history::Record> Driver::take_history(Duration loop_delay) {
 
 void Driver::history_answered(const history::Answer& answer) {
   now_ = ports_.now();
-  dispatcher_.history_answered(answer, now_);
+  if (!services_.cluster.recorder.outages().take(answer)) dispatcher_.history_answered(answer, now_);
 }
 
 }  // namespace patronus

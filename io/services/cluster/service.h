@@ -9,6 +9,7 @@
 #include "io/services/cluster/records/join_settings.h"
 #include "io/services/cluster/reports/balancer_watch.h"
 #include "io/services/cluster/reports/node_reports.h"
+#include "io/services/events/recorder.h"
 
 namespace patronus::activity {
 class Activity;
@@ -36,6 +37,7 @@ struct ClusterService : View {
   std::string etcd_address = {};
   Instant next_report = {};       // when to send the next report to the other nodes
   Instant maintenance_ends = {};  // when an operator's drain stops counting as maintenance
+  events::Recorder recorder = {};
 };
 
 void add_duties(ClusterService& node, Duties& duties);

@@ -57,10 +57,21 @@ void EventWrite::end(StoredEvent stored, int64_t at_ms) {
   change(std::move(stored));
 }
 
+void EventWrite::add_past(contract::ClusterEvent event) {
+  const uint64_t number = ++head_.sequence;
+  if (event.id.empty()) event.id = new_event_id(event, number);
+  const int64_t end_ms = event.ended_at.unix_ms;
+  end({number, 0, {}, std::move(event)}, end_ms);
+}
+
 void EventWrite::add_outage(contract::ClusterEvent event, Index index) {
   head_.outage = index;
-  const int64_t end_ms = event.ended_at.unix_ms;
-  end({++head_.sequence, 0, {}, std::move(event)}, end_ms);
+  add_past(std::move(event));
+}
+
+void EventWrite::skip_outage(Index index) {
+  head_.outage = index;
+  ++head_.sequence;
 }
 
 // Drops the oldest ended events. They are ordered by their end, so that a long event is kept for a while
@@ -86,7 +97,7 @@ void EventWrite::drop_old(int64_t now_ms, BatchOp& batch) {
 }
 
 std::optional<BatchOp> EventWrite::finish(int64_t now_ms) && {
-  if (changed_.empty()) return std::nullopt;
+  if (is_empty()) return std::nullopt;
   BatchOp batch;
   batch.ns = kEventNamespace;
   batch.compare.push_back({std::string(kHeadKey),

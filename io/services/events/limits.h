@@ -47,6 +47,17 @@ inline constexpr Duration kFlapWriteInterval = 10s;
 inline constexpr Duration kOutageMin = 5s;
 inline constexpr Duration kNodeMaintenanceMax = 2h;
 
+// Outages (outages.h).
+inline constexpr Duration kWitnessWait = 5s;       // then the leader estimates the start of an outage
+inline constexpr Duration kEstimateAgeMax = 1min;  // an outage that ended earlier is not estimated
+inline constexpr size_t kLeaderContactsKept = 8;
+
+// Absences of nodes (absences.h).
+inline constexpr Duration kObservationJitter = 2s;  // members are probed and observed once a second
+inline constexpr Duration kAbsenceRecordWait = 3s;  // for an event that the leader is about to write
+inline constexpr Duration kAbsenceAgeMax = 2 * kEventQuietMax;  // by then its event has ended
+inline constexpr size_t kAbsencesKept = 8;                      // for each member
+
 static_assert(2 * (kOpenEventsMax + 1 + kEndedEventsKept) + kEventsPerWrite < kStoredEventsMax);
 static_assert(1 + kEventsPerWrite + 2 * kEventsDroppedPerWrite <= kBatchOpsMax);
 static_assert(kEventsPerWrite < kEventsDroppedPerWrite);

@@ -38,20 +38,6 @@ ClusterEvent rest_of(SubjectKind whole, size_t count, EventSeverity severity) {
           .command = command};
 }
 
-ClusterEvent outage_between(const LeaderChange& before, const LeaderChange& change, int64_t length_ms) {
-  return {.id = id_of_outage_after(before),
-          .code = "no_quorum",
-          .severity = EventSeverity::kCritical,
-          .text = "writes were unavailable for " + std::to_string(length_ms / 1000) +
-                  " s because there was no leader",
-          .remedy =
-              "check why a majority of the nodes was down or isolated. To see the leader history, run: "
-              "patronusctl history",
-          .command = "patronusctl history",
-          .began_at = {change.stamp.wall_ms - length_ms},
-          .ended_at = {change.stamp.wall_ms}};
-}
-
 }  // namespace
 
 struct Recorder::Tick {
@@ -75,7 +61,13 @@ std::optional<BatchOp> Recorder::look(const RecordingNode& node, const Scanner& 
   const bool has_stalled = node.now > next_tick_ + limits::kEventStall;
   next_tick_ = node.now + limits::kRecorderInterval;
   const Term term = node.state.base().term;
-  if (node.silence >= shortest_outage(node.contact_timeout)) silence_ = {term, node.now - node.silence};
+  // A process that was suspended hasn't heard the others for reasons of its own.
+  if (has_stalled) {
+    outages_ = {};
+    absences_ = {};
+  }
+  outages_.observe(node);
+  absences_.observe(node);
   const Term led = node.leads && node.is_current ? term : Term{};
   if (std::exchange(term_, led) != led || has_stalled) {
     leads_since_ = node.now;
@@ -83,12 +75,11 @@ std::optional<BatchOp> Recorder::look(const RecordingNode& node, const Scanner& 
     alarms_ = {};
     next_alarms_ = {};
   }
-  if (!node.is_current || node.state.version() < protocol::kPrevious || (!node.leads && !silence_))
-    return std::nullopt;
+  if (!node.is_current || node.state.version() < protocol::kPrevious) return std::nullopt;
   EventWrite write(node.state);
-  if (outages_checked_ != term) add_outages(node, write);
-  if (outages_checked_ == term) silence_.reset();
+  outages_.record(node, write);
   if (node.leads) follow_problems(node, scanner, write);
+  if (write.is_empty()) absences_.record(node, outages_.estimated_start_ms(), write);
   const Index revision = write.head().revision;
   if (revision == written_after_ && node.now < next_write_) return std::nullopt;
   std::optional<BatchOp> batch = std::move(write).finish(node.wall_ms);
@@ -97,28 +88,6 @@ std::optional<BatchOp> Recorder::look(const RecordingNode& node, const Scanner& 
     next_write_ = node.now + limits::kExpiryRetry;
   }
   return batch;
-}
-
-// Records past outages. Every node does this, because a leader that has just started doesn't know how long
-// the cluster had none, while a node that kept running does.
-void Recorder::add_outages(const RecordingNode& node, EventWrite& write) {
-  const std::vector<LeaderChange> changes = node.state.history().changes;
-  bool is_any = false;
-  for (size_t i = changes.size(); i > 1 && !write.is_full(); --i) {
-    const LeaderChange& before = changes[i - 1];
-    const LeaderChange& change = changes[i - 2];
-    if (change.index <= write.head().outage) continue;
-    int64_t length_ms = 0;
-    if (change.leaderless_ms) {
-      length_ms = static_cast<int64_t>(std::min<uint64_t>(*change.leaderless_ms, limits::kStampMax));
-    } else if (silence_ && silence_->after == before.term) {
-      length_ms = change.stamp.wall_ms - (node.wall_ms - in_ms(node.now - silence_->since));
-    }
-    if (length_ms < in_ms(shortest_outage(node.contact_timeout))) continue;
-    write.add_outage(outage_between(before, change, length_ms), change.index);
-    is_any = true;
-  }
-  if (!is_any) outages_checked_ = node.state.base().term;
 }
 
 void Recorder::follow_problems(const RecordingNode& node, const Scanner& scanner, EventWrite& write) {

@@ -10,6 +10,9 @@
 
 #include "core/base/time.h"
 #include "core/state/state_view.h"
+#include "io/services/events/absences.h"
+#include "io/services/events/outages.h"
+#include "io/services/events/recording_node.h"
 #include "io/services/events/survey.h"
 
 namespace patronus::events {
@@ -17,21 +20,12 @@ namespace patronus::events {
 class EventWrite;
 struct StoredEvent;
 
-struct RecordingNode {
-  const StateView& state;
-  Instant now;
-  int64_t wall_ms = 0;  // the cluster's time
-  Duration contact_timeout{};
-  bool is_current = false;  // the node hears the leader and has applied an entry of its term
-  bool leads = false;
-  Duration silence{};  // the time since the node last heard a leader or was the leader
-};
-
 class Recorder {
  public:
   [[nodiscard]] bool is_due(Instant now) const { return now >= next_tick_; }
   // Call it on every node when is_due(). Returns the write to submit, if any. Only the leader uses `scanner`.
   [[nodiscard]] std::optional<BatchOp> look(const RecordingNode& node, const Scanner& scanner);
+  [[nodiscard]] OutageRecorder& outages() { return outages_; }
 
  private:
   // A problem that was seen lately, or has an open event.
@@ -50,12 +44,7 @@ class Recorder {
     bool is_due = false;     // it becomes an event, even if it goes away before that can be written
   };
   struct Tick;
-  struct Silence {
-    Term after;  // the last term that this node knew
-    Instant since;
-  };
 
-  void add_outages(const RecordingNode& node, EventWrite& write);
   void follow_problems(const RecordingNode& node, const Scanner& scanner, EventWrite& write);
   void take(const Scan& scan, contract::SubjectKind whole, Tick& tick);
   void observe(const contract::ClusterEvent& problem, Tick& tick);
@@ -68,10 +57,10 @@ class Recorder {
   std::map<std::string, Track> tracks_;  // by identity
   Scan alarms_;                          // the result of the latest alarm scan
   Instant next_alarms_;
-  Term outages_checked_;            // outages are recorded up to this term
-  std::optional<Silence> silence_;  // the latest long period without a leader
-  Index written_after_;             // the head's revision on which the last write was based
-  Instant next_write_;              // when to retry if the head still has that revision
+  OutageRecorder outages_;
+  AbsenceRecorder absences_;
+  Index written_after_;  // the head's revision on which the last write was based
+  Instant next_write_;   // when to retry if the head still has that revision
 };
 
 }  // namespace patronus::events

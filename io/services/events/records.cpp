@@ -6,6 +6,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
+#include "core/base/limits.h"
 #include "io/services/events/limits.h"
 
 namespace patronus::events {
@@ -158,6 +159,27 @@ std::string id_of_outage_after(const LeaderChange& last) {
                     std::to_string(last.stamp.wall_ms));
 }
 
+const StoredEvent* outage_after(const std::vector<StoredEvent>& events, const LeaderChange& last) {
+  const std::string id = id_of_outage_after(last);
+  const auto found =
+      std::ranges::find_if(events, [&](const StoredEvent& stored) { return stored.event.id == id; });
+  return found == events.end() ? nullptr : &*found;
+}
+
 Duration shortest_outage(Duration contact_timeout) { return limits::kOutageMin + 2 * contact_timeout; }
+
+int64_t leaderless_ms_max(const LeaderChange& before, const LeaderChange& change) {
+  if (change.leaderless_ms)
+    return static_cast<int64_t>(std::min<uint64_t>(*change.leaderless_ms, limits::kStampMax));
+  // Lease time stands still without a leader, and wall time doesn't.
+  const int64_t wall_ms = change.stamp.wall_ms - before.stamp.wall_ms;
+  return std::max<int64_t>(wall_ms - (change.stamp.lease_ms - before.stamp.lease_ms), 0);
+}
+
+std::string text_of_outage(int64_t length_ms, bool is_estimate) {
+  const std::string seconds = std::to_string(length_ms / 1000) + " s";
+  return is_estimate ? "writes were unavailable for up to " + seconds + "; all nodes may have been down"
+                     : "writes were unavailable for " + seconds + " because there was no leader";
+}
 
 }  // namespace patronus::events

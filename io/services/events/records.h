@@ -17,11 +17,12 @@
 namespace patronus::events {
 
 inline constexpr std::string_view kHeadKey = "head";
+inline constexpr std::string_view kNoQuorumCode = "no_quorum";
 
 // Every write of events replaces the head, on condition that it is unchanged.
 struct Head {
   uint64_t sequence = 0;            // rises with every begin, end or other change of an event
-  Index outage = {};                // the log index of the leader change after the last recorded outage
+  Index outage = {};                // outages are recorded up to the leader change at this log index
   std::vector<uint64_t> open = {};  // the numbers of the open events
   Index revision = {};              // the head key's revision; 0: nothing was ever recorded
 };
@@ -57,7 +58,14 @@ struct StoredEvent {
 // recorded afterwards. The id derives from the last leader before the outage, so nodes can already use it in
 // notifications.
 [[nodiscard]] std::string id_of_outage_after(const LeaderChange& last);
+// Returns that event; null if `events` lacks it.
+[[nodiscard]] const StoredEvent* outage_after(const std::vector<StoredEvent>& events,
+                                              const LeaderChange& last);
 // Returns the minimum length of an outage. A shorter time without a leader is a normal election.
 [[nodiscard]] Duration shortest_outage(Duration contact_timeout);
+// Returns how long there was no leader before `change`. If the new leader had just started and couldn't know,
+// this is an upper bound: the time since the last entry of its log.
+[[nodiscard]] int64_t leaderless_ms_max(const LeaderChange& before, const LeaderChange& change);
+[[nodiscard]] std::string text_of_outage(int64_t length_ms, bool is_estimate);
 
 }  // namespace patronus::events

@@ -43,6 +43,8 @@ inline constexpr Duration kOutageMargin = std::chrono::seconds(3);
 inline constexpr Duration kOutageStagger = std::chrono::minutes(2);
 // The leader waits this long for a reporting node to record the end of an outage, and then records it itself.
 inline constexpr Duration kOutageRecordWait = std::chrono::seconds(3);
+// It waits this long for the outage's event, and then sends notifications that link to no event.
+inline constexpr Duration kOutageEventWait = std::chrono::seconds(15);
 // A report from before a restart counts as at most this old, whatever the clock says.
 inline constexpr Duration kReportAgeMax = std::chrono::days(365);
 

@@ -49,7 +49,7 @@ std::vector<BatchOp> Notifier::step(bool leads, Now now) {
     first_created_ms = std::min(first_created_ms, channel.target.created_ms);
   }
   std::optional<BatchOp> end = is_reporting ? std::nullopt : outages_.own_end(now);
-  if (!end && !is_reporting && leads) end = outages_.orphaned_end(first_created_ms, now);
+  if (!end && !is_reporting && leads) end = outages_.orphaned_end(happenings(), first_created_ms, now);
   if (!end && leads) end = outages_.skipped_number(happenings(), now);
   if (end) writes_.push_back(std::move(*end));
   return std::exchange(writes_, {});

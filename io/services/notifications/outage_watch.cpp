@@ -7,7 +7,6 @@
 
 #include "core/base/archive.h"
 #include "core/base/hash.h"
-#include "core/base/limits.h"
 #include "io/contract/cluster/upgrade.h"
 #include "io/services/events/records.h"
 #include "io/services/notifications/limits.h"
@@ -66,28 +65,32 @@ std::string event_of_outage(const StateView& state, int64_t began_ms) {
   return events::id_of_outage_after(before != leaders.end() ? *before : leaders.front());
 }
 
-// Finds the latest outage in the leader history. A leader that has just started can't know its length, but
-// lease time stops without a leader and wall time doesn't, which gives an upper bound. With a single voter,
-// no node can have reported an outage.
-std::optional<Outage> last_outage_in_history(const StateView& state, Duration shortest) {
+// Finds the latest outage in the leader history. It has no event id unless its event exists. With a single
+// voter, no node can have reported an outage.
+std::optional<Outage> last_outage_in_history(const StateView& state, const Happenings& happenings,
+                                             Duration shortest) {
   if (state.members().configuration().voters() < 2) return std::nullopt;
   const std::vector<LeaderChange> changes = state.history().changes;
+  const Index examined_through = events::head_of(state).outage;
   for (size_t i = 0; i + 1 < changes.size(); ++i) {
     const LeaderChange& change = changes[i];
     const LeaderChange& before = changes[i + 1];
-    const int64_t length_ms =
-        change.leaderless_ms
-            ? static_cast<int64_t>(std::min<uint64_t>(*change.leaderless_ms, limits::kStampMax))
-            : (change.stamp.wall_ms - before.stamp.wall_ms) - (change.stamp.lease_ms - before.stamp.lease_ms);
+    const int64_t length_ms = events::leaderless_ms_max(before, change);
     if (length_ms < in_ms(shortest)) continue;
-    return Outage{.number = next_outage_number(state),
-                  .event = events::id_of_outage_after(before),
+    const events::StoredEvent* stored_event = events::outage_after(happenings.events, before);
+    // The upper bound is long, but a node knows that the real time was short.
+    if (stored_event == nullptr && !change.leaderless_ms && change.index <= examined_through) continue;
+    Outage outage{.number = next_outage_number(state),
                   .code = kOutageCode,
-                  .text = std::string("writes were unavailable for ") +
-                          (change.leaderless_ms ? "" : "up to ") + std::to_string(length_ms / 1000) +
-                          " s because there was no leader",
+                  .text = events::text_of_outage(length_ms, !change.leaderless_ms),
                   .began_ms = change.stamp.wall_ms - length_ms,
                   .ended_ms = change.stamp.wall_ms};
+    if (stored_event != nullptr) {
+      outage.event = stored_event->event.id;
+      outage.text = stored_event->event.text;
+      outage.began_ms = stored_event->event.began_at.unix_ms;
+    }
+    return outage;
   }
   return std::nullopt;
 }
@@ -178,13 +181,13 @@ std::optional<BatchOp> OutageWatch::own_end(Now now) {
   return record(*outage_, now);
 }
 
-std::optional<BatchOp> OutageWatch::orphaned_end(int64_t since_ms, Now now) {
+std::optional<BatchOp> OutageWatch::orphaned_end(const Happenings& happenings, int64_t since_ms, Now now) {
   const StateView& state = node_.state;
   if (leader_changes_checked_ == state.leader_changes()) return std::nullopt;
   for (const Outage& recorded : stored<Outages>(state, kOutagesKey).all)
     since_ms = std::max(since_ms, recorded.ended_ms);
   std::optional<Outage> outage =
-      last_outage_in_history(state, events::shortest_outage(node_.gateway.contact_timeout()));
+      last_outage_in_history(state, happenings, events::shortest_outage(node_.gateway.contact_timeout()));
   // A pause can't begin during an outage, so a pause that covers the end of the outage covers all of it.
   if (!outage || outage->ended_ms <= since_ms ||
       stored<QuietTime>(state, kQuietKey).covers(outage->ended_ms, outage->ended_ms)) {
@@ -193,7 +196,8 @@ std::optional<BatchOp> OutageWatch::orphaned_end(int64_t since_ms, Now now) {
     return std::nullopt;
   }
   orphaned_since_ = orphaned_since_.value_or(now.mono);
-  if (now.mono - *orphaned_since_ < kOutageRecordWait) return std::nullopt;
+  const Duration wait = outage->event.empty() ? kOutageEventWait : kOutageRecordWait;
+  if (now.mono - *orphaned_since_ < wait) return std::nullopt;
   return record(std::move(*outage), now);
 }
 

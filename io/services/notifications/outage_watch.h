@@ -36,7 +36,7 @@ class OutageWatch {
   [[nodiscard]] std::optional<BatchOp> own_end(Now now);
   // For the leader: the write that ends an outage between two leaders for which no node has recorded an end.
   // The node that reported it may be dead. Outages that ended before `since_ms` concern no target.
-  [[nodiscard]] std::optional<BatchOp> orphaned_end(int64_t since_ms, Now now);
+  [[nodiscard]] std::optional<BatchOp> orphaned_end(const Happenings& happenings, int64_t since_ms, Now now);
   // For the leader: the write that skips a number (Outages::skipped), if one is due.
   [[nodiscard]] std::optional<BatchOp> skipped_number(const Happenings& happenings, Now now);
 

@@ -37,6 +37,7 @@ class Outages(Ctl):
             self.assertEqual(receiver.wait_webhook("silent", "firing")["id"], refused["id"])
             cleared = receiver.wait_webhook("no_quorum", "resolved")
             self.assertEqual((cleared["key"], cleared["event"]), (lost["key"], lost["event"]))
+            self.assert_status(first.ask("GET", f"/api/v1/cluster/events/{cleared['event']}?consistency=linearizable"), 200)
             self.assertEqual({one["id"] for one in receiver.webhooks("no_quorum", "firing")}, {lost["id"]})
             second.start()
             wait_for("the all-clear for the dead node",

@@ -27,6 +27,7 @@
 #include "io/services/applications/exposure.h"
 #include "io/services/bundling/service.h"
 #include "io/services/cluster/service.h"
+#include "io/services/events/records.h"
 #include "io/services/keys/namespace_survey.h"
 #include "io/services/notifications/records.h"
 
@@ -209,25 +210,29 @@ Step get_status(ClusterService& node, Call& call, Now now) {
   return respond_with(public_status(node, node.control.node_status()));
 }
 
-// A node that has just been started has not seen its predecessor. But lease time stands still while a node
-// is off, and wall time doesn't.
-uint64_t time_off(const LeaderChange& before, const LeaderChange& change) {
-  const int64_t wall = change.stamp.wall_ms - before.stamp.wall_ms;
-  const int64_t lease = change.stamp.lease_ms - before.stamp.lease_ms;
-  return static_cast<uint64_t>(std::max<int64_t>(wall - lease, 0));
+// A leader that had just started didn't know how long there was none. The outage's event is more precise than
+// the log.
+uint64_t estimated_leaderless_ms(const std::vector<events::StoredEvent>& recorded, const LeaderChange& before,
+                                 const LeaderChange& change) {
+  const events::StoredEvent* outage = events::outage_after(recorded, before);
+  if (outage == nullptr) return static_cast<uint64_t>(events::leaderless_ms_max(before, change));
+  return static_cast<uint64_t>(outage->event.ended_at.unix_ms - outage->event.began_at.unix_ms);
 }
 
 Step get_history(ClusterService& node, Call& call, Now) {
   return read_for(call.request, HistoryQuery{}, Consistency::kStale, [&node](const ReadResult& read, Now) {
     contract::ClusterHistory history{.total = read.history.total, .revision = read.revision};
     const std::vector<LeaderChange>& changes = read.history.changes;
+    std::optional<std::vector<events::StoredEvent>> recorded;
     for (size_t i = 0; i < changes.size(); ++i) {
       const LeaderChange& change = changes[i];
       const bool is_estimated = !change.leaderless_ms && i + 1 < changes.size();
-      history.changes.push_back({change.index, change.term, change.leader,
-                                 std::string(cause_name(change.cause)), contract::Time{change.stamp.wall_ms},
-                                 is_estimated ? time_off(changes[i + 1], change) : change.leaderless_ms,
-                                 is_estimated});
+      if (is_estimated && !recorded) recorded = events::all_events(node.state);
+      history.changes.push_back(
+          {change.index, change.term, change.leader, std::string(cause_name(change.cause)),
+           contract::Time{change.stamp.wall_ms},
+           is_estimated ? estimated_leaderless_ms(*recorded, changes[i + 1], change) : change.leaderless_ms,
+           is_estimated});
     }
     for (const Divergence& one : divergences_in(node.state))
       history.divergences.push_back({one.node, one.index, {one.wall_ms}, one.has_majority});

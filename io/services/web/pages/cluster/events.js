@@ -104,7 +104,9 @@ const linked = () => (linked_id() && app.data.event?.path === path_of(linked_id(
 export function linked_event_card() {
   const data = linked();
   if (!data) return null;
-  const missing = "Event not found. Only recent events are retained.";
+  const missing =
+    "Event not found. A loss of quorum is recorded once there is a leader again, and not at all if the reporting node was merely isolated. " +
+    "Only recent events are retained.";
   const content = data.value
     ? event_list([data.value])
     : body(data.problem?.status === 404 ? h("p", { class: "soft" }, missing) : pending("event"));

@@ -14,7 +14,7 @@ export function window_of(changes, most = 86_400_000) {
 }
 
 // How long there was no leader before this change; null: unknown. A leader that had just been started couldn't know. Then this is
-// an upper bound: the time since the last entry of its log, or since a node last measured that there was a leader (ask_nodes).
+// an upper bound: the cluster's estimate, or the time since a node last measured that there was a leader (ask_nodes).
 export function pause_of(change, measured = new Map()) {
   if (!change.estimated) return change.leaderless_ms ?? null;
   const at = Date.parse(change.time);
@@ -34,8 +34,16 @@ export const pauses_need = window_ms => ({
   load: () => ask_nodes(`metrics/timeseries?points=500&from=${new Date(Date.now() - window_ms).toISOString()}`),
 });
 
+// True if a node was running at this time.
+const is_measured = (measured, time) =>
+  [...measured.values()].some(({ samples, step_seconds }) =>
+    samples.some(({ at }) => Date.parse(at) <= time && time < Date.parse(at) + step_seconds * 1000),
+  );
+
 // The periods [from, until] in which no node has measured anything, between the first measurement and the last.
 function unmeasured(measured) {
+  // A node that doesn't respond now may have been the only one that ran.
+  if (app.data.status?.value?.nodes?.some(node => node.voter && !measured.has(node.id))) return [];
   const spans = [...measured.values()]
     .flatMap(({ samples, step_seconds }) => samples.map(({ at }) => [Date.parse(at), Date.parse(at) + step_seconds * 1000]))
     .sort((a, b) => a[0] - b[0]);
@@ -55,7 +63,7 @@ function lost_at(now, measured = new Map()) {
 }
 
 // Who led when, on one axis with marks {key, at, title} for what else happened.
-export function timeline(changes, window_ms, measured, marks = []) {
+export function timeline(changes, window_ms, measured = new Map(), marks = []) {
   const now = Date.now();
   const begin = now - window_ms;
   const names = [...new Set(changes.map(change => change.leader))].sort();
@@ -69,7 +77,7 @@ export function timeline(changes, window_ms, measured, marks = []) {
       title,
       style: { left: at(from), width: `${((until - Math.max(from, begin)) / window_ms) * 100}%` },
     });
-  const gaps = unmeasured(measured ?? new Map());
+  const gaps = unmeasured(measured);
   if (app.is_stale) gaps.push([now - app.age_ms, now]);
   let end = app.leaderless_since ? lost_at(now, measured) : now;
   if (app.leaderless_since) terms.push(period("none", end, now, `No leader for ${duration(now - end)}`));
@@ -97,7 +105,8 @@ export function timeline(changes, window_ms, measured, marks = []) {
     const pause = pause_of(change, measured);
     if (pause >= 1000 && change !== changes.at(-1)) {
       end -= pause;
-      terms.push(period(change.estimated ? "gap" : "none", end, start, `No leader for ${change.estimated ? "up to " : ""}${duration(pause)}`));
+      const kind = change.estimated && !is_measured(measured, end + pause / 2) ? "gap" : "none";
+      terms.push(period(kind, end, start, `No leader for ${change.estimated ? "up to " : ""}${duration(pause)}`));
     }
   }
   return h(
