@@ -1,9 +1,9 @@
 // The failover drill: writes keys one after the other, transfers leadership meanwhile, and then reads everything back.
 import { h } from "./view.js";
 import { app } from "./state.js";
-import { random_id, read, request, write } from "./api.js";
+import { explain, random_id, read, request, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { duration, facts, icon } from "./ui.js";
+import { count, duration, facts, icon } from "./ui.js";
 
 const BEFORE_MS = 1500;
 const AFTER_MS = 2000;
@@ -25,10 +25,11 @@ export const drill = () =>
 async function run(_, tell) {
   const id = random_id().slice(0, 8);
   const written = new Map();
-  const confirmed = []; // when each write was acknowledged
+  const times = [performance.now()]; // the start, when each write was acknowledged, and the end
   let number = 0;
   let ends = Infinity;
   let failed = 0;
+  let error = null;
   const writer = async () => {
     while (performance.now() < ends) {
       const key = `${id}-${String(++number).padStart(6, "0")}`;
@@ -39,9 +40,10 @@ async function run(_, tell) {
           headers: { "Content-Type": "text/plain" },
         });
         written.set(key, value);
-        confirmed.push(performance.now());
-      } catch {
+        times.push(performance.now());
+      } catch (problem) {
         ++failed;
+        error = explain(problem);
       }
     }
   };
@@ -52,14 +54,15 @@ async function run(_, tell) {
     await new Promise(resolve => setTimeout(resolve, BEFORE_MS));
     tell("Transferring leadership while writes continue…");
     const asked = performance.now();
-    moved = { ...(await write("POST", "admin/force-election", {}, { keyed: false })), asked };
+    moved = { ...(await write("POST", "admin/force-election", {}, { keyed: false })), asked, writes: written.size };
   } finally {
     ends = moved ? performance.now() + AFTER_MS : 0;
     await Promise.all(writers);
   }
+  times.push(performance.now());
   tell("Verifying writes…");
   const lost = await missing(id, written);
-  const gaps = confirmed.slice(1).map((time, at) => [time - confirmed[at], time]);
+  const gaps = times.slice(1).map((time, at) => [time - times[at], time]);
   const pause = Math.max(...gaps.filter(([, time]) => time >= moved.asked).map(([gap]) => gap));
   const usual = gaps.map(([gap]) => gap).sort((a, b) => a - b)[gaps.length >> 1];
   const result = {
@@ -69,11 +72,26 @@ async function run(_, tell) {
     pause_ms: Math.round(pause),
     writes: written.size,
     failed,
+    error,
+    resumed: written.size > moved.writes,
     lost,
   };
-  await write("PUT", "state/drill/last", result);
+  // Whatever has failed the drill's writes may fail this one too, and must not hide the result.
+  const save_error = await write("PUT", "state/drill/last", result).then(() => null, explain);
   if (app.data.drill) app.data.drill.value = result;
-  return show(result, usual);
+  return [...show(result, usual), save_error && h("p", { class: "soft" }, `The result was not saved. ${save_error}`)];
+}
+
+/**
+ * A drill passes only if every write succeeded and could be read back. Results of release 0.4.0 lack `resumed`.
+ * @param {{pause_ms: number, writes: number, failed: number, lost: number, resumed?: boolean}} result
+ * @returns {[string, string]} the severity and the text
+ */
+export function drill_outcome({ pause_ms, writes, failed, lost, resumed }) {
+  if (lost > 0) return ["critical", `Lost ${count(lost, "acknowledged write")}.`];
+  if (failed > 0) return [resumed === false || failed > writes ? "critical" : "warning", `${failed} of ${count(failed + writes, "write")} failed.`];
+  if (resumed === false) return ["critical", "Writes did not resume after the transfer."];
+  return ["ok", `Writes paused for ${duration(pause_ms)}. No data was lost.`];
 }
 
 // Listed rather than read, since a missing key is no error here.
@@ -96,23 +114,15 @@ async function missing(id, written) {
   return left.size;
 }
 
+const outcome_note = ([severity, text], error) =>
+  h("div", { class: `note ${severity}` }, icon(severity), h("span", {}, text, error && ` Last error: ${error}`));
+
 const show = (result, usual) => [
-  h(
-    "div",
-    { class: `note ${result.lost ? "critical" : "ok"}` },
-    icon(result.lost ? "critical" : "ok"),
-    h(
-      "span",
-      {},
-      result.lost
-        ? `${result.lost} acknowledged writes are missing.`
-        : `Writes paused for ${duration(result.pause_ms)}. No data was lost.`,
-    ),
-  ),
+  outcome_note(drill_outcome(result), result.error),
   facts([
     ["Leader", `${result.old_leader} → ${result.new_leader}`],
     ["Longest pause between writes", duration(result.pause_ms)],
-    ["Median time between writes", duration(usual)],
+    ["Median time between writes", result.writes > 1 ? duration(usual) : "unknown"],
     ["Acknowledged writes", result.writes.toLocaleString("en")],
     ["Verified writes", (result.writes - result.lost).toLocaleString("en")],
     ["Failed writes", result.failed],

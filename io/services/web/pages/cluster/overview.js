@@ -1,7 +1,7 @@
 // The first page: whether the cluster works, and what to do.
 import { h } from "./view.js";
 import { app } from "./state.js";
-import { drill, last_drill } from "./drill.js";
+import { drill, drill_outcome, last_drill } from "./drill.js";
 import { transfer } from "./transfer.js";
 import { alarm_card, all_alarms, known_alarms } from "./alarms.js";
 import { application_card, list_needs } from "./application_list.js";
@@ -168,12 +168,7 @@ function tiles() {
       tile(
         "Drill",
         "history",
-        last.never
-          ? h("span", { class: "soft" }, "no failover drill yet")
-          : [
-              ago(last.at),
-              `: writes paused for ${duration(last.pause_ms)}, ${last.lost === 0 ? "no data lost" : `${last.lost} lost`}`,
-            ],
+        last.never ? h("span", { class: "soft" }, "no failover drill yet") : [ago(last.at), ": ", state(...drill_outcome(last))],
       ),
   ];
 }
