@@ -52,7 +52,7 @@ ON_MACHINES = ("procedures", "three_machines", "clouds", "enrolment", "reconfigu
 # Unit tests with real threads, processes, files or clocks. All others run in simulated time.
 IN_REAL_TIME = re.compile(r"io/(base|programs|protocols|storage|node/scripts|services/backups/offsite)/")
 # These gather statistics from hundreds of worlds, which would take an hour with the sanitizers. Only a few worlds run with them.
-UNSANITIZED_FILES = ("transfer_world_test", "election_trial_test")
+UNSANITIZED_FILES = ("transfer_world_test", "history_world_test", "election_trial_test")
 UNSANITIZED_CASE = "Generator.GetsASuccessForEveryOperationOfTheModel"
 FUZZERS = [path.stem.removesuffix("_fuzz") for path in sorted(ROOT.glob("fuzz/*_fuzz.cpp"))]
 # The kinds of simulated worlds in a hunt: the options, how many worlds a test has, and how many such tests there are.
