@@ -17,6 +17,7 @@
 #include "io/base/exit_codes.h"
 #include "io/base/process_state.h"
 #include "io/base/random_word.h"
+#include "io/base/time_text.h"
 #include "io/base/time_zones.h"
 #include "io/base/version.h"
 #include "io/contract/findings/file_system.h"
@@ -33,6 +34,7 @@
 #include "io/storage/directory/bootstrap_note.h"
 #include "io/storage/directory/data_directory.h"
 #include "io/storage/directory/skip_revisions.h"
+#include "io/storage/directory/start_note.h"
 #include "io/storage/limits.h"
 
 namespace patronus {
@@ -98,10 +100,10 @@ Result<> check_file_system(const Config& config) {
   return {};
 }
 
-// A replica begins empty, unless this process has started its program again to use a state that it has
-// received.
+// Whether this process has started its program again, for example to use a state that it has received. That
+// is not a crash, and a replica keeps its data then.
 constexpr const char* kContinuedProcess = "_PATRONUS_CONTINUED_PROCESS";
-bool continues_replica() {
+bool is_continued_process() {
   const char* process = std::getenv(kContinuedProcess);
   return process != nullptr && process == std::to_string(getpid());
 }
@@ -124,7 +126,10 @@ int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) 
   if (!restored.ok()) return fail(restored.message());
   if (const std::optional<std::string> fault = address_space_fault(checkpoint_map_bytes()))
     return fail(*fault);
-  if (loaded.config.is_replica && !continues_replica()) {
+  // Before a replica's directory is emptied.
+  std::vector<int64_t> starts_ms = read_start_note(loaded.config.data_dir);
+  if (!is_continued_process() || starts_ms.empty()) starts_ms.push_back(wall_now_ms());
+  if (loaded.config.is_replica && !is_continued_process()) {
     if (const auto failed = empty_directory(loaded.config.data_dir).failure()) return fail(failed->message);
   }
   OpenData how;
@@ -151,6 +156,8 @@ int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) 
     if (!taken.ok()) return fail(taken.message());
     database.emplace(std::move(*taken));
   }
+  if (const auto failed = write_start_note(how.path, starts_ms).failure())
+    log_line(LogLevel::kWarn, "recovery", failed->message + "; a crash of this process won't be counted");
   const wal::Recovered& log = data.directory.recovered;
   const uint64_t entries = log.extents.empty() ? 0 : log.extents.last().value - log.extents.first().value + 1;
   log_line(LogLevel::kInfo, "recovery",
@@ -159,7 +166,11 @@ int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) 
   uv::Server server(loaded.config, std::move(loaded.certificates), std::move(data), std::move(database),
                     random_word(), kProgramVersion, uv::Prober::kind());
   server.watch_settings(std::move(sources));
+  server.set_starts(std::move(starts_ms));
   const int exit_code = server.run();
+  // If the note can't be removed, the next start counts one crash too many, which is harmless.
+  if (exit_code == 0 && (!server.begins_again() || server.is_told_to_stop()))
+    (void)remove_start_note(how.path);
   if (const auto failed = server.settle_directory().failure()) leave(fail(failed->message));
   if (!server.begins_again()) return exit_code;
   if (server.is_told_to_stop()) leave(exit_code);

@@ -57,6 +57,12 @@ struct NodeView {
   bool FIELD(slow_network, kOptional, "True if all of the node's links are slow; otherwise omitted.");
   bool FIELD(slow_disk, kOptional,
              "True if the node's log write latency has been 250 ms or more for 10 s; otherwise omitted.");
+  std::optional<Restarts> FIELD(restarts, kOptional,
+                                "Present only while the node keeps crashing, whether it is up or down.");
+  bool FIELD(
+      report_missing, kOptional,
+      "True if the node is a healthy voter, but the responding node receives no health reports from it; "
+      "otherwise omitted.");
   LogSpace room = LogSpace::kUnknown;
   ROW("log_room", room, one_of("none low unknown plenty", LogSpace::kNone));
   IfLost FIELD_OR(

@@ -79,6 +79,12 @@ struct AuthorityEnd {
   int64_t FIELD(days, "Whole days until it expires; negative once it has expired.");
 };
 
+struct Restarts {
+  BODY("Restarts");
+  uint64_t FIELD(count, "The number of consecutive restarts after a crash.");
+  int64_t FIELD(period_seconds, "The time from the first of these restarts to the last.");
+};
+
 // Nodes of different releases exchange this report, so a field must never change its meaning.
 struct NodeReport : ShortReport {
   BODY("", extends<ShortReport>());
@@ -125,6 +131,9 @@ struct NodeReport : ShortReport {
                              "The index at which the node's state was last compared with the majority.");
   std::string FIELD(process, kOptional, "Changes on every restart.");
   std::optional<int64_t> FIELD(uptime_seconds, kOptional, "Time since the process started.");
+  std::optional<Restarts> FIELD(restarts, kOptional, "Present only while the node keeps crashing.");
+  std::map<std::string, std::string> FIELD(
+      errors, kOptional, "Errors that persist until an operator acts, keyed by the code of their finding.");
   std::optional<NodeTraffic> FIELD(traffic, kOptional);
   bool FIELD(has_retired_secret, kOptional);
   bool FIELD_AS("first_node", is_first_node, kOptional,

@@ -47,15 +47,19 @@ Help renewal_of(const contract::ClusterStatus* status, const std::string& node, 
       "patronusctl node renew --now" + (has_expired && !other.empty() ? " --endpoint https://" + other : "")};
 }
 
-void look_at_certificates(const Examined& member, const contract::ClusterStatus* status,
+std::optional<int64_t> certificate_days(const contract::NodeReport& report, int64_t now_s) {
+  return days_until_first({report.certificate_ends.begin(), report.certificate_ends.end()}, now_s);
+}
+
+void look_at_certificates(const Examined& member, const contract::ClusterStatus* status, int64_t now_s,
                           std::vector<Finding>& findings) {
-  if (!member.certificate_days || *member.certificate_days > kExpiryDays) return;
-  const bool has_expired = *member.certificate_days < 0;
-  findings.push_back(
-      finding_of(Severity::kWarning, has_expired ? "certificate_expired" : "certificate_expires", member.node,
-                 "a certificate for node " + member.node +
-                     (has_expired ? " has expired" : " expires " + until(*member.certificate_days)),
-                 renewal_of(status, member.node, has_expired)));
+  const std::optional<int64_t> days = certificate_days(member.report, now_s);
+  if (!days || *days > kExpiryDays) return;
+  const bool has_expired = *days < 0;
+  findings.push_back(finding_of(
+      Severity::kWarning, has_expired ? "certificate_expired" : "certificate_expires", member.node,
+      "a certificate for node " + member.node + (has_expired ? " has expired" : " expires " + until(*days)),
+      renewal_of(status, member.node, has_expired)));
 }
 
 void look_at_authorities(const std::vector<Examined>& examined, std::vector<Finding>& findings) {
@@ -73,13 +77,17 @@ void look_at_authorities(const std::vector<Examined>& examined, std::vector<Find
 }
 
 // All nodes have copies of the same revocation list, so one finding covers them all.
-void look_at_revocations(const std::vector<Examined>& examined, std::vector<Finding>& findings) {
+void look_at_revocations(const std::vector<Examined>& examined, int64_t now_s,
+                         std::vector<Finding>& findings) {
   std::string nodes;
   int64_t days = kExpiryDays;
   for (const Examined& member : examined) {
-    if (!member.revocations_days || *member.revocations_days > kExpiryDays) continue;
+    const std::optional<int64_t>& end = member.report.revocations_end;
+    const std::optional<int64_t> left =
+        end ? days_until_first({static_cast<double>(*end)}, now_s) : std::nullopt;
+    if (!left || *left > kExpiryDays) continue;
     nodes += (nodes.empty() ? "" : ", ") + member.node;
-    days = std::min(days, *member.revocations_days);
+    days = std::min(days, *left);
   }
   if (nodes.empty()) return;
   findings.push_back(

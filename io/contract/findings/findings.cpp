@@ -47,7 +47,10 @@ std::string component_remedy(const std::string& component, const std::string& no
 
 class Diagnosis {
  public:
-  explicit Diagnosis(const std::vector<Examined>& examined) : examined_(examined), status_(fullest()) {}
+  Diagnosis(const std::vector<Examined>& examined, int64_t now_s) : examined_(examined), now_s_(now_s) {
+    if (const Examined* source = best_informed(examined); source != nullptr && source->status)
+      status_ = &*source->status;
+  }
 
   std::vector<Finding> run() {
     look_at_places();
@@ -57,23 +60,27 @@ class Diagnosis {
         is_contradicted_ = look_at_contradictions(one.node, *status_, findings_);
     }
     look_at_leadership();
+    if (status_ != nullptr) look_at_restarts(*status_, findings_);
     for (const Examined& one : examined_) {
-      if (one.certificate_expired || one.certificate_days.value_or(0) < 0)
+      if (one.certificate_expired || certificate_days(one.report, now_s_).value_or(0) < 0)
         expired_.insert(one.node.empty() ? one.member : one.node);
       look_at_components(one);
       look_at_settings(one, findings_);
       look_at_safeguards(one, findings_);
-      look_at_certificates(one, status_, findings_);
+      look_at_certificates(one, status_, now_s_, findings_);
       const contract::NodeView* member = listed(one.node);
+      const bool is_full = member != nullptr && member->has_full_disk();
       look_at_files(one, findings_);
-      look_at_disk(one, member != nullptr && member->has_full_disk(), findings_);
+      look_at_disk(one, is_full, findings_);
+      look_at_errors(one, is_full || is_disk_nearly_full(one.report), findings_);
     }
     look_at_authorities(examined_, findings_);
-    look_at_revocations(examined_, findings_);
+    look_at_revocations(examined_, now_s_, findings_);
     if (status_ != nullptr) {
       look_at_network(*status_, findings_);
       look_at_failover(examined_, *status_, findings_);
       look_at_members();
+      look_at_missing_reports(*status_, findings_);
       look_at_outlook();
       look_at_quota(*status_, findings_);
       look_at_memory(examined_, *status_, findings_);
@@ -88,8 +95,7 @@ class Diagnosis {
     if (status_ == nullptr && has_leader_) look_at_public_status();
     look_at_backups(examined_, findings_);
     look_at_balancers(examined_, findings_);
-    std::stable_sort(findings_.begin(), findings_.end(),
-                     [](const Finding& a, const Finding& b) { return urgency_of(a) > urgency_of(b); });
+    sort_by_urgency(findings_);
     return std::move(findings_);
   }
 
@@ -233,13 +239,9 @@ class Diagnosis {
   }
 
   void look_at_components(const Examined& one) {
-    for (const contract::ComponentReport& component : one.ready) {
+    for (const contract::ComponentReport& component : one.report.components) {
       const std::string& name = component.name;
-      std::string reason = component.reason;
-      // The report needs a login, so it may say more, such as which client is the cause.
-      for (const contract::ComponentReport& reported : one.report.components) {
-        if (reported.name == name && reported.reason.starts_with(reason)) reason = reported.reason;
-      }
+      const std::string& reason = component.reason;
       if (component.ok || is_reported_otherwise(one, name)) continue;
       if (name == "clock") {
         add(Severity::kWarning, "clock", one.node, "node " + one.node + ": " + reason,
@@ -398,18 +400,9 @@ class Diagnosis {
                                        : " with an empty data directory";
   }
 
-  // A complete status, from a node that accepted the login; the leader's if there is one.
-  const contract::ClusterStatus* fullest() const {
-    const contract::ClusterStatus* found = nullptr;
-    for (const Examined& one : examined_) {
-      if (!one.status || !one.status->is_complete()) continue;
-      if (found == nullptr || one.status->leader == one.node) found = &*one.status;
-    }
-    return found;
-  }
-
   const std::vector<Examined>& examined_;
-  const contract::ClusterStatus* status_;  // null if no node has told everything
+  int64_t now_s_;
+  const contract::ClusterStatus* status_ = nullptr;  // null if no node has told everything
   bool has_leader_ = true;
   bool is_contradicted_ = false;
   std::set<std::string> expired_;    // nodes with expired certificates
@@ -419,11 +412,18 @@ class Diagnosis {
 
 }  // namespace
 
+void sort_by_urgency(std::vector<Finding>& findings) {
+  std::stable_sort(findings.begin(), findings.end(),
+                   [](const Finding& a, const Finding& b) { return urgency_of(a) > urgency_of(b); });
+}
+
 std::vector<Finding> with_alarms(std::vector<Finding> found, const std::vector<Finding>& alarms) {
   found.insert(std::ranges::find(found, Severity::kOk, &Finding::severity), alarms.begin(), alarms.end());
   return found;
 }
 
-std::vector<Finding> find(const std::vector<Examined>& examined) { return Diagnosis(examined).run(); }
+std::vector<Finding> find(const std::vector<Examined>& examined, int64_t now_s) {
+  return Diagnosis(examined, now_s).run();
+}
 
 }  // namespace patronus::findings

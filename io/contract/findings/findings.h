@@ -1,5 +1,6 @@
 // Finds problems of a cluster and their remedies, from what its nodes say about themselves and each other.
-// `GET /cluster/findings` and `patronusctl doctor` both use it. Sends no requests.
+// Nodes use it for `GET /cluster/findings`, and `patronusctl doctor` for the nodes that it contacts itself.
+// Sends no requests.
 #pragma once
 
 #include <cstdint>
@@ -11,11 +12,6 @@
 #include "io/contract/cluster/events.h"
 
 namespace patronus::findings {
-
-struct DiskRoom {
-  double free_bytes = 0;
-  double size_bytes = 0;
-};
 
 struct NodeMemory {
   uint64_t bytes = 0;                     // its limit
@@ -30,15 +26,7 @@ struct Examined {
   std::string member;                // id of the member with this address, even if it didn't answer
   bool certificate_expired = false;  // whether that is why it didn't answer
   std::optional<contract::ClusterStatus> status;
-  std::vector<contract::ComponentReport> ready;  // /health/ready?verbose
-  contract::NodeReport report;                   // blank if unknown
-  // Days until its first certificate expires; nullopt if unknown.
-  std::optional<int64_t> certificate_days;
-  // Days until its list of revoked certificates expires; nullopt if it has none.
-  std::optional<int64_t> revocations_days;
-  std::optional<DiskRoom> disk;     // with the data directory
-  std::string backup_problem;       // of its off-site copies; empty if there is none
-  std::optional<bool> has_backups;  // nullopt if unknown
+  contract::NodeReport report;  // blank if unknown
 };
 
 // kOk: advice, nothing is wrong. kWarning: something is, and the cluster works. kCritical: it doesn't.
@@ -72,8 +60,21 @@ struct FindingList {
 
 constexpr contract::Route<FindingList> kGetFindings{"/api/v1/cluster/findings"};
 
-// The most serious first; empty if all is well.
-[[nodiscard]] std::vector<Finding> find(const std::vector<Examined>& examined);
+// The most serious first; empty if all is well. `now_s` is in Unix seconds.
+[[nodiscard]] std::vector<Finding> find(const std::vector<Examined>& examined, int64_t now_s);
+
+// The node whose complete status says most: the leader, or else a node that has one. Null if no node has
+// returned its complete status.
+[[nodiscard]] const Examined* best_informed(const std::vector<Examined>& examined);
+
+// Whether the nodes' findings cover this member. They don't without a majority, if the member is cut off, or
+// if it is still joining and may send no reports yet.
+[[nodiscard]] bool is_covered(const contract::ClusterStatus& status, const NodeId& id);
+
+// Completes the findings that best_informed() has gathered with what only a client sees: problems of its
+// endpoints, and of the nodes that it reaches although the cluster's findings don't cover them.
+[[nodiscard]] std::vector<Finding> with_client_view(std::vector<Finding> gathered,
+                                                    const std::vector<Examined>& examined, int64_t now_s);
 
 // The alarms come after the cluster's problems, and before its advice.
 [[nodiscard]] std::vector<Finding> with_alarms(std::vector<Finding> found,

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,6 +32,9 @@ struct Help {
   return std::to_string(count) + " " + what + (count == 1 ? "" : "s");
 }
 
+// The most serious first, and causes before their symptoms.
+void sort_by_urgency(std::vector<Finding>& findings);
+
 // ---- access.cpp: access that is wider than a new cluster would allow.
 
 void look_at_open_access(const contract::OpenAccess& open, std::vector<Finding>& findings);
@@ -55,12 +59,15 @@ void look_at_removed_nodes(const contract::ClusterStatus& status, std::vector<Fi
 // How to renew the node's certificate. `node` is empty if it is unknown.
 [[nodiscard]] Help renewal_of(const contract::ClusterStatus* status, const std::string& node,
                               bool has_expired);
-void look_at_certificates(const Examined& member, const contract::ClusterStatus* status,
+// Whole days until the node's first certificate expires; nullopt if unknown.
+[[nodiscard]] std::optional<int64_t> certificate_days(const contract::NodeReport& report, int64_t now_s);
+void look_at_certificates(const Examined& member, const contract::ClusterStatus* status, int64_t now_s,
                           std::vector<Finding>& findings);
 // Reports the CA that expires first, if it expires soon or has expired.
 void look_at_authorities(const std::vector<Examined>& examined, std::vector<Finding>& findings);
 // Reports a certificate revocation list that expires soon or has expired, and the nodes that have it.
-void look_at_revocations(const std::vector<Examined>& examined, std::vector<Finding>& findings);
+void look_at_revocations(const std::vector<Examined>& examined, int64_t now_s,
+                         std::vector<Finding>& findings);
 
 // ---- exports.cpp: exports to PostgreSQL that have stopped.
 
@@ -70,6 +77,13 @@ void look_at_exports(const contract::ClusterStatus& status, std::vector<Finding>
 
 void look_at_failover(const std::vector<Examined>& examined, const contract::ClusterStatus& status,
                       std::vector<Finding>& findings);
+
+// ---- failures.cpp: nodes that keep crashing, send no reports, or have lasting errors.
+
+void look_at_restarts(const contract::ClusterStatus& status, std::vector<Finding>& findings);
+void look_at_missing_reports(const contract::ClusterStatus& status, std::vector<Finding>& findings);
+// `lacks_space`: another finding says that the node's disk is full or nearly full.
+void look_at_errors(const Examined& member, bool lacks_space, std::vector<Finding>& findings);
 
 // ---- network.cpp: broken and slow links, and slow disks, by the link matrix.
 
@@ -88,6 +102,7 @@ void look_at_notifications(const contract::ClusterStatus& status, std::vector<Fi
 inline constexpr const char* kMakeRoom =
     "free up space or expand the disk; the node detects the change automatically. The aside-N directories in "
     "its data directory contain old data and can be deleted";
+[[nodiscard]] bool is_disk_nearly_full(const contract::NodeReport& report);
 void look_at_files(const Examined& member, std::vector<Finding>& findings);
 void look_at_disk(const Examined& member, bool is_full, std::vector<Finding>& findings);
 void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>& findings);

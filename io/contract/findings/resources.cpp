@@ -10,13 +10,18 @@ namespace patronus::findings {
 namespace {
 
 // As in the alerts of deploy/prometheus/alerts.yml.
-constexpr double kLowShare = 0.1;
-constexpr double kLowBytes = 10.0 * (1 << 30);
+constexpr int64_t kLowShare = 10;  // less than 1/10 of the disk is free
+constexpr int64_t kLowBytes = int64_t{10} << 30;
 constexpr uint64_t kQuotaFullShare = 32;  // the last 1/32 of the quota is closed to Redis clients
 
 std::string mebibytes(uint64_t bytes) { return std::to_string(bytes >> 20U) + " MiB"; }
 
 }  // namespace
+
+bool is_disk_nearly_full(const contract::NodeReport& report) {
+  return report.disk_free_bytes && report.disk_size_bytes &&
+         *report.disk_free_bytes < std::min(*report.disk_size_bytes / kLowShare, kLowBytes);
+}
 
 void look_at_files(const Examined& member, std::vector<Finding>& findings) {
   const contract::NodeReport& report = member.report;
@@ -48,12 +53,11 @@ void look_at_disk(const Examined& member, bool is_full, std::vector<Finding>& fi
                         "file_system", member.node,
                         "the data directory on node " + member.node + " " + risk->text, risk->remedy, ""});
   }
-  if (is_full || !member.disk ||
-      member.disk->free_bytes >= std::min(kLowShare * member.disk->size_bytes, kLowBytes))
-    return;
+  if (is_full || !is_disk_nearly_full(member.report)) return;
+  const int64_t free_bytes = std::max<int64_t>(member.report.disk_free_bytes.value_or(0), 0);
   findings.push_back({Severity::kWarning, "disk_fills", member.node,
-                      "the disk on node " + member.node + " is nearly full: " +
-                          mebibytes(static_cast<uint64_t>(std::max(member.disk->free_bytes, 0.0))) + " free",
+                      "the disk on node " + member.node +
+                          " is nearly full: " + mebibytes(static_cast<uint64_t>(free_bytes)) + " free",
                       kMakeRoom, ""});
 }
 
@@ -61,8 +65,9 @@ void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>
   const bool is_archived =
       std::ranges::any_of(examined, [](const Examined& member) { return !member.report.uploads.empty(); });
   for (const Examined& member : examined) {
+    const std::string& problem = member.report.backup_problem;
     // An alarm concerns the whole cluster, and has a finding of its own.
-    if (member.backup_problem.empty() || member.backup_problem == member.report.archive_alarm) continue;
+    if (problem.empty() || problem == member.report.archive_alarm) continue;
     if (!is_archived && !member.report.backup_advice.empty()) {
       findings.push_back({Severity::kCritical, "no_archive", member.node,
                           "keys are not being backed up: Litestream copies only the database, and on node " +
@@ -73,7 +78,7 @@ void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>
       continue;
     }
     findings.push_back({Severity::kWarning, "backup", member.node,
-                        "off-site backups on node " + member.node + " are failing: " + member.backup_problem,
+                        "off-site backups on node " + member.node + " are failing: " + problem,
                         "fix the problem on the node's host, then run `patronusctl backup status` to check "
                         "that each target is up to date",
                         ""});
@@ -111,7 +116,7 @@ void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>
   auto voters = examined | std::views::filter([](const Examined& member) {
                   return !member.node.empty() && !member.report.replica;
                 });
-  const auto has_none = [](const Examined& member) { return member.has_backups == false; };
+  const auto has_none = [](const Examined& member) { return member.report.has_backups == false; };
   if (voters.empty() || !std::ranges::all_of(voters, has_none) || std::ranges::none_of(examined, serves))
     return;
   findings.push_back(

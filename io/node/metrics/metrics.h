@@ -85,11 +85,13 @@ struct ProcessFigures {
   std::vector<std::pair<std::string, double>> certificates_end;  // expiry times by name, in Unix seconds
   // The common name and the expiry of the first CA to expire in their chains.
   std::optional<std::pair<std::string, double>> authority_end;
-  Index authority_step;  // these five are as in contract::NodeReport
+  Index authority_step;  // these seven are as in contract::NodeReport
   std::string authority_problem;
   std::string lost_files;
   std::string rebuilt_files;
   std::vector<std::string> missing_files;
+  std::optional<contract::Restarts> restarts;
+  std::map<std::string, std::string> errors;
   std::optional<double> revocations_end;  // when the revocation list must be updated, in Unix seconds
   double tls_failures = 0;
   struct PeerKey {

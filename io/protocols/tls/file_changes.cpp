@@ -34,7 +34,7 @@ bool FileChanges::look(int64_t now, AskedBy asked) {
   asked_ = asked;
   seen_ = stamps();
   const bool is_known_bad = seen_ == bad_ && complained_ && now < try_again_;
-  if (seen_ == in_use_ || (is_known_bad && asked == AskedBy::kTimer)) return false;
+  if ((seen_ == in_use_ && !complained_) || (is_known_bad && asked == AskedBy::kTimer)) return false;
   try_again_ = now + kTryAgainSeconds;
   return true;
 }

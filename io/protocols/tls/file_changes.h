@@ -25,7 +25,8 @@ class FileChanges {
   // True if the files differ from those at begin() or the last taken(). Compares device, inode, size and
   // times, including the inode's change time, since a corrected permission changes nothing else. Files that
   // were refused are checked again every minute even if they don't change: a certificate may become valid
-  // meanwhile. `now` is in Unix seconds. After true, call either taken() or refused().
+  // meanwhile. Also true once if the files in use come back after a reported problem, so that the caller
+  // learns of its end. `now` is in Unix seconds. After true, call either taken() or refused().
   [[nodiscard]] bool look(int64_t now, AskedBy asked = AskedBy::kTimer);
   // The files that look() saw are good and in use now.
   void taken();

@@ -68,7 +68,7 @@ std::optional<RevocationWatch::Found> RevocationWatch::remind(int64_t now) {
   return Found{nullptr,
                files_.lists.text() + " expired on " + rfc3339_seconds(in_use_->next_update()) +
                    " but is still enforced; sign a new CRL with patronusctl tls crl --dir DIR",
-               true};
+               true, true};
 }
 
 }  // namespace patronus::tls

@@ -26,6 +26,7 @@ class RevocationWatch {
     std::shared_ptr<const RevocationLists> fresh;  // use these lists from now on
     std::string line;                              // to log
     bool is_error = false;
+    bool is_reminder = false;  // the lists in use have expired; no file was rejected
   };
 
   explicit RevocationWatch(RevocationFiles files);

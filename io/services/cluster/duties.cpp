@@ -1,10 +1,13 @@
 // The background work of a cluster member: records its own key, zone and addresses in the state, sends its
 // report to the other nodes, and records findings and alarms as events.
 #include <algorithm>
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "core/node/member_reports.h"
 #include "core/node/node.h"
 #include "io/base/limits.h"
 #include "io/contract/codec.h"
@@ -62,11 +65,41 @@ void record_events(ClusterService& node, events::Recorder& recorder, DutyHost& h
   if (is_current) keep_drain_mark(node, host, now);
 }
 
-void share_report(ClusterService& node, DutyHost& host, Now now) {
-  if (now.mono < node.next_report || node.core.raft().log().configuration().empty()) return;
-  std::string report = contract::to_json(own_report(node, now));
-  if (report.size() > limits::kNodeReportBytesMax || host.send_to_all(NodeReport{std::move(report)}))
+// Sends this node's report at each interval. It also sends one as soon as a link comes up or a component
+// recovers, so that the other nodes' findings about a node that has just started are current.
+class ReportSender {
+ public:
+  void step(ClusterService& node, DutyHost& host, Now now) {
+    if (!is_due(node, now) || node.core.raft().log().configuration().empty()) return;
+    const contract::NodeReport report = own_report(node, now);
+    std::string text = contract::to_json(report);
+    if (text.size() <= limits::kNodeReportBytesMax && !host.send_to_all(NodeReport{std::move(text)})) return;
     node.next_report = now.mono + limits::kNodeReportInterval;
+    failing_ = std::ranges::count(report.components, false, &ComponentView::ok);
+  }
+
+ private:
+  bool is_due(const ClusterService& node, Now now) {
+    const size_t links = node.core.context().links.size();
+    if (std::exchange(links_, links) < links || now.mono >= node.next_report) return true;
+    return failing_ > 0 &&
+           std::ranges::count(components_of(node.core, now), false, &ComponentView::ok) < failing_;
+  }
+
+  size_t links_ = 0;
+  ptrdiff_t failing_ = 0;  // components in the last report
+};
+
+// A learner sends no reports until it has the configuration, which may follow a large snapshot.
+void expect_reports(ClusterService& node, Now now) {
+  const Raft& raft = node.core.raft();
+  std::vector<NodeId> senders;
+  for (const MemberView& view : member_views(raft, now)) {
+    const Member* member = raft.log().configuration().find(view.id);
+    if (view.healthy && view.id != node.self && member != nullptr && member->votes())
+      senders.push_back(view.id);
+  }
+  node.reports.expect_from(senders, now.mono);
 }
 
 }  // namespace
@@ -85,7 +118,9 @@ void add_duties(ClusterService& node, Duties& duties) {
   duties.add([&node, recorder = events::Recorder()](DutyHost& host, Now now) mutable {
     record_events(node, recorder, host, now);
   });
-  duties.add([&node](DutyHost& host, Now now) { share_report(node, host, now); });
+  duties.add(
+      [&node, sender = ReportSender()](DutyHost& host, Now now) mutable { sender.step(node, host, now); });
+  duties.every(limits::kNodeReportInterval, [&node](DutyHost&, Now now) { expect_reports(node, now); });
 }
 
 }  // namespace patronus::api

@@ -68,6 +68,16 @@ std::optional<std::string> HistoryWorker::take_notice() {
   return std::exchange(notice_, std::nullopt);
 }
 
+std::string HistoryWorker::failure() {
+  const std::lock_guard lock(mutex_);
+  return failure_;
+}
+
+void HistoryWorker::set_failure(std::string text) {
+  const std::lock_guard lock(mutex_);
+  failure_ = std::move(text);
+}
+
 void HistoryWorker::run() {
   // On Linux this concerns only the calling thread. The event loop and the log's thread come first.
   (void)::setpriority(PRIO_PROCESS, 0, kNiceness);
@@ -115,6 +125,7 @@ void HistoryWorker::flush(int64_t now) {
   if (const auto failed = file_->write(records, may_thin ? &retention_ : nullptr, now).failure())
     return fail(*failed);
   complaint_.clear();
+  set_failure("");
 }
 
 bool HistoryWorker::open() {
@@ -131,8 +142,10 @@ bool HistoryWorker::open() {
 }
 
 void HistoryWorker::fail(const Error& error) {
-  if (error.kind != ErrorKind::kCorrupt)
+  if (error.kind != ErrorKind::kCorrupt) {
+    set_failure(error.message);
     return complain("can't write the node's history to " + path_ + ": " + error.message);
+  }
   file_.reset();
   HistoryFile::remove(path_);
   complain("the node's history in " + path_ + " was corrupt (" + error.message + "); starting a new history");

@@ -42,6 +42,8 @@ class HistoryWorker {
   [[nodiscard]] std::optional<history::Answer> take_answer();
   // What an operator should know, such as that the file was damaged; each only when it begins.
   [[nodiscard]] std::optional<std::string> take_notice();
+  // Why the history can't be written, unless the disk is low on space; empty once a write has succeeded.
+  [[nodiscard]] std::string failure();
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -51,6 +53,7 @@ class HistoryWorker {
   [[nodiscard]] bool open();
   void fail(const Error& error);
   void complain(std::string text);
+  void set_failure(std::string text);
   [[nodiscard]] history::Answer answer(history::Query&& query);
   [[nodiscard]] std::vector<history::Point> points_of(const std::string& track, const history::Query& query);
 
@@ -68,6 +71,7 @@ class HistoryWorker {
   std::deque<history::Query> queries_;
   std::deque<history::Answer> answers_;
   std::optional<std::string> notice_;
+  std::string failure_;
   bool stopping_ = false;
 
   // Used only by the worker's thread.

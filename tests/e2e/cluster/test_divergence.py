@@ -76,8 +76,8 @@ class Divergence(Ctl):
             wait_for("it to refuse clients", lambda: node.get("app", "key").status == 503)
             operator = self.operator(cluster)
             self.assertIn("state differs", self.ok(self.ctl(operator, "status"), DEGRADED))
-            doctor = self.ctl(operator, "doctor").stdout
-            self.assertIn(f"node reinit {node}", doctor)
+            doctor = wait_for("the node's report to reach doctor", lambda: (
+                f"node reinit {node}" in (output := self.ctl(operator, "doctor").stdout) and output))
             self.assertFalse((node.data / "aside-2").exists())
             self.ok(self.ctl(operator, "node", "reinit", node.name))
             wait_for("the true value", lambda: node.get("app", "key").body == b"true value")

@@ -96,6 +96,11 @@ def power_lost(truth: Truth, roles: Roles) -> Iterator[None]:
         truth.site.machines[roles.leader].switch_on()
 
 
+def crashes(role: str, seconds: int) -> Cause:
+    loop = f"while sleep {seconds}; do systemctl kill --signal=KILL patronusd; done"
+    return run(role, f"systemd-run --quiet --unit=crashes sh -c '{loop}'", "systemctl stop crashes")
+
+
 @contextlib.contextmanager
 def receiver_fails(truth: Truth, roles: Roles) -> Iterator[None]:
     """A short fault gives the cluster something to send."""
@@ -247,6 +252,8 @@ HARMLESS = [
     Situation("nothing is wrong", together(), fails_nodes=True),
     Situation("a planned restart of the leader", together(run("leader", "systemctl restart patronusd"), settled)),
     Situation("a rolling upgrade", restarted_in_turn),
+    Situation("three planned restarts of a node", together(*[run("holder", "systemctl restart patronusd"), settled] * 3)),
+    Situation("doctor has only the address of the load balancers", together(), through_balancer=True),
     Situation("a transfer of leadership", run("third", "patronusctl leader transfer --yes"), afterwards=probes_are_no_errors),
     Situation("a busy leader", writes(20_000, 16)),
     Situation("the nodes are 50 to 100 ms apart", together(distant("leader"), distant("third"), writes(1_000, 4))),
@@ -299,6 +306,11 @@ FAULTS = [
               alerts=finding("slow_disk"), open_items="nodes"),
     Situation("the leader's disk is full", full_disk, "disk_full", ("{leader}",), also={"no_spare", "not_ready"},
               alerts={"DiskFull", *NO_SPARE}, may_alert={"NodeLags", "NodeNotReady"}, open_items="nodes"),
+    Situation("a disk is full, and doctor has only the address of the load balancers", full_disk, "disk_full", ("{leader}",),
+              also={"no_spare", "not_ready"}, alerts={"DiskFull", *NO_SPARE}, may_alert={"NodeLags", "NodeNotReady"}, open_items="nodes",
+              through_balancer=True),
+    Situation("a node crashes every 8 seconds", crashes("holder", 8), "restarts", ("{holder}",), also={"silent", "no_spare", "not_ready"},
+              alerts=finding("restarts"), may_alert={"NodeNotReady", *NODE_DOWN}),
     Situation("the bucket is emptied", deleted_from_bucket("*"), "archive_alarm", ("has lost data",),
               alerts={"BackupFails", *finding("archive_alarm")},
               afterwards=archive_is_whole_again),

@@ -52,6 +52,7 @@ class Situation:
     is_served: Optional[bool] = True  # None: that depends on chance
     notifies: bool = True
     fails_nodes: bool = False  # the observer stops each node in turn
+    through_balancer: bool = False  # doctor gets only the name that clients use, and can't verify the nodes' own certificates
     afterwards: Optional[Callable[[Truth, Roles], None]] = None  # checks the cluster's own reaction
 
 
@@ -121,7 +122,11 @@ class Truth:
 
     def disagreements(self, situation: Situation, roles: Roles) -> Iterator[str]:
         """Each report that doesn't say what the situation demands."""
-        code, doctor = self.ctl("doctor")
+        one_address = f" --endpoint https://{HOST} --ca /etc/ssl/certs/ca-certificates.crt --token {self.token}"
+        code, doctor = self.ctl("doctor" + one_address * situation.through_balancer)
+        if doctor is None:
+            yield f"doctor fails with {code}"
+            return
         page = self.ask(self.operator, "GET", "/api/v1/cluster/findings")
         sources = {"doctor": doctor["findings"]}
         if page.status:

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import json
 import shlex
+import socket
 from typing import Any
 
 from case import main
 from certificates import patronusctl
 from cluster import ADMIN, ENDLESS_REQUESTS, PASSWORD, SHORT_TIMEOUT, Cluster, Node
+from full_disk import SmallDisk
 from operators import DEGRADED, NO_QUORUM, NOT_ALLOWED, OK, Ctl, Operator
+from ports import Ports
 from proxy import Mode
 from waiting import wait_for
 
@@ -102,6 +105,61 @@ class Doctor(Ctl):
             other.start()
             cluster.wait_ready()
             self.saw(done.stdout.splitlines()[0])
+
+    def test_one_address_shows_the_disks_of_all_nodes(self) -> None:
+        """As behind a load balancer, the addresses that the nodes advertise are closed to the operator."""
+        ports = Ports()
+        self.addCleanup(ports.release)
+        cluster = Cluster()
+        for node in cluster.nodes:
+            node.environment["PATRONUS_ADVERTISE_ADDR"] = f"127.0.0.1:{ports.take()}"
+        entry, _, filled = cluster.nodes
+        disk = SmallDisk(filled, 96)
+        self.addCleanup(disk.remove)
+        with cluster.start():
+            me = self.operator(cluster)
+            doctor = ("doctor", "-o", "json", *me.flags([entry]))
+            report = self.shown(me.run(*doctor, PATRONUS_TOKEN=str(entry.token)))
+            self.assertEqual((report["findings"], report["nodes_examined"]), ([], 3))
+            disk.fill()
+            wait_for("the nodes to find it", lambda: self._findings(entry))
+            found = self.shown(me.run(*doctor, PATRONUS_TOKEN=str(entry.token)), DEGRADED)["findings"]
+            self.assertIn((found[0]["code"], found[0]["node"]), {("disk_fills", filled.name), ("disk_full", filled.name)})
+            disk.make_room()
+
+    def test_repeated_crashes_are_a_finding_and_planned_restarts_are_not(self) -> None:
+        with Cluster().start() as cluster:
+            me, node = self.operator(cluster), cluster.followers()[0]
+            restarts = ("warning", "restarts", node.name, None)
+            for _ in range(3):
+                self.assertNotIn(restarts, self._findings(node))
+                node.kill()
+                node.start()
+                cluster.wait_ready()
+            wait_for("all nodes to find it", lambda: all(restarts in self._findings(other) for other in cluster.nodes))
+            node.kill()
+            for other in cluster.others(node):
+                output = self.ok(me.run("doctor", *me.flags([other]), PATRONUS_TOKEN=str(other.token)), DEGRADED)
+                self.assertIn(f"node {node} keeps crashing", output)
+            for _ in range(3):
+                node.start()
+                cluster.wait_ready()
+                self.assertEqual(node.terminate(), 0)
+            node.start()
+            cluster.wait_ready()
+            self.assertNotIn(restarts, self._findings(node))
+            wait_for("the others to agree", lambda: not any(self._findings(other) for other in cluster.others(node)))
+
+    def test_an_error_that_lasts_is_a_finding(self) -> None:
+        with Cluster(1, tls=True).start() as cluster:
+            node = cluster.nodes[0]
+            failed = ("warning", "listener_failed", node.name, None)
+            me = self.operator(cluster)
+            with socket.create_server(("127.0.0.1", 0)) as occupied:
+                self.ok(me.run("config", "set", "redis_listener", str(occupied.getsockname()[1]), *me.flags(),
+                               PATRONUS_TOKEN=str(node.token)))
+                wait_for("the finding", lambda: failed in self._findings(node))
+            wait_for("the port to open", lambda: failed not in self._findings(node))
 
     def expire(self, me: Operator) -> None:
         me.session.write_text(json.dumps({**json.loads(me.session.read_text()), "expires_at": 1}))

@@ -282,6 +282,9 @@ void Server::refresh_figures() {
   figures.lost_files = lost_files_;
   figures.rebuilt_files = rebuilt_files_;
   figures.missing_files = missing_files_;
+  figures.restarts = findings::repeated_restarts(starts_ms_, now().wall.unix_ms);
+  errors_.set(findings::kHistoryFailing, history_->failure(), monotonic());
+  figures.errors = errors_.lasting(monotonic());
   // This machine's clock may be wrong. An empty node knows no better.
   if (const Node& node = driver_->node(); node.raft().log().last_index())
     streams_->set_cluster_time(node.cluster_stamp(now()).wall_ms / 1000);
@@ -380,6 +383,9 @@ void Server::on_transfers_done() {
     if (auto* read = std::get_if<SnapshotWorker::Read>(&*done)) {
       driver_->part_read(read->wanted, std::move(read->bytes));
     } else if (auto* kept = std::get_if<PartWritten>(&*done)) {
+      // Each attempt writes some parts before it fails, so a written part doesn't end the error.
+      if (!kept->failure.empty())
+        errors_.note_failure(findings::kSnapshotFailing, kept->failure, monotonic());
       driver_->part_kept(std::move(*kept));
     } else if (auto* entries = std::get_if<LogRead>(&*done)) {
       driver_->log_read(std::move(*entries));

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "io/contract/cluster/authority_change.h"
+#include "io/contract/findings/failures.h"
 #include "io/contract/settings/config.h"
 #include "io/programs/driver/driver.h"
 #include "io/programs/uv/archive_workers.h"
@@ -16,6 +17,7 @@
 #include "io/programs/uv/certificate_reloader.h"
 #include "io/programs/uv/certificates.h"
 #include "io/programs/uv/commit_writer.h"
+#include "io/programs/uv/lasting_errors.h"
 #include "io/programs/uv/loop.h"
 #include "io/programs/uv/net/address_book.h"
 #include "io/programs/uv/net/tls_streams.h"
@@ -51,6 +53,8 @@ class Server final : private Ports, private TlsStreams::Listener {
 
   // SIGHUP reads the settings from there again. Call it before run().
   void watch_settings(SettingSources sources);
+  // The times of the node's starts since its last planned stop, in Unix ms. Call it before run().
+  void set_starts(std::vector<int64_t> starts_ms) { starts_ms_ = std::move(starts_ms); }
   // Runs until a signal or an error. Returns the process's exit code.
   int run();
   // After run(): whether the process must start again, with a received state or an empty data directory.
@@ -203,6 +207,9 @@ class Server final : private Ports, private TlsStreams::Listener {
   std::vector<std::string> missing_files_;
   Index authority_step_;  // these two as well
   std::string authority_problem_;
+  std::vector<int64_t> starts_ms_;
+  LastingErrors errors_;
+  bool checkpoint_ends_ = false;  // the latest piece is its checkpoint's last
   std::string failed_write_;  // while the files were lost
   Loop loop_;
   Watchdog watchdog_;

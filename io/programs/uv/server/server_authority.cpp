@@ -82,8 +82,10 @@ void Server::follow_authority() {
   const Node& node = driver_->node();
   // A node that replays its log must not take steps that are long past.
   const auto change = node.vouches(now()) ? api::unfinished_authority_change(node.store()) : std::nullopt;
-  if (!change || change->revision == authority_step_) return;
+  if (!change || change->revision == authority_step_)
+    return errors_.set(findings::kAuthorityStalled, "", monotonic());
   const Result<> updated = update_tls_files(*change);
+  errors_.set(findings::kAuthorityStalled, updated.message(), monotonic());
   if (std::exchange(authority_problem_, updated.message()) != authority_problem_ && !updated.ok())
     log_line(LogLevel::kError, "certificate", "can't follow the CA replacement: " + authority_problem_);
   if (updated.ok() && uses_tls_files()) authority_step_ = change->revision;

@@ -80,7 +80,8 @@ void Server::switch_listeners() {
 
 // A cluster-wide setting must not stop all nodes, so a port that is in use causes a retry and not an exit.
 void Server::switch_listener(ListenPort listen_port, SwitchedListener& listener, const std::string& setting) {
-  if (!listener.is_switched || listener.wanted_port == listener.open_port) return;
+  if (!listener.is_switched || listener.wanted_port == listener.open_port)
+    return errors_.set(findings::kListenerFailed, "", monotonic(), setting);
   needs_flush_ = true;
   if (listener.open_port != 0) {
     log_line(LogLevel::kInfo, "listen",
@@ -96,6 +97,7 @@ void Server::switch_listener(ListenPort listen_port, SwitchedListener& listener,
       listen_port == ListenPort::kRedis ? !address.is_loopback() : config_.https_tls.has_value();
   if (const auto error = streams_->listen(listen_port, address, secure).failure()) {
     streams_->stop_listening(listen_port);
+    errors_.set(findings::kListenerFailed, setting + ": " + error->message, monotonic(), setting);
     if (std::exchange(listener.error, error->message) != error->message)
       log_line(LogLevel::kError, "listen", setting + ": " + error->message + "; retrying every second");
     return;

@@ -64,6 +64,9 @@ std::pair<LogLevel, std::string_view> event_of(NoticeKind kind) {
 void Server::log(const Notice& notice) {
   const auto [level, event] = event_of(notice.kind);
   log_line(level, event, notice.text, notice.x_request_id);
+  if (notice.kind == NoticeKind::kNameFault)
+    errors_.set(findings::kPeersUnresolved, notice.text, monotonic());
+  if (notice.kind == NoticeKind::kName) errors_.set(findings::kPeersUnresolved, "", monotonic());
 }
 
 }  // namespace patronus::uv

@@ -30,8 +30,9 @@ void Server::use_certificate(LoadedCertificate&& one, const std::string& variabl
                  " has expired but remains in use because no other certificate is available; issue a new one "
                  "with patronusctl tls renew --dir DIR --node ID");
   }
-  reloader_->add(std::move(one.watch), [this, take](const tls::CertificateWatch::Found& found) {
+  reloader_->add(std::move(one.watch), [this, take, variable](const tls::CertificateWatch::Found& found) {
     log_line(found.is_error ? LogLevel::kError : LogLevel::kInfo, "certificate", found.line);
+    errors_.set(findings::kCertificateRejected, found.fresh ? "" : found.line, monotonic(), variable);
     if (!found.fresh) return;
     (streams_.get()->*take)(found.fresh);
     warn_of_own_revocation();
@@ -42,6 +43,8 @@ void Server::use_revocations(LoadedRevocations&& revocations) {
   take_revocations(revocations.lists);
   reloader_->add(std::move(revocations.watch), [this](const tls::RevocationWatch::Found& found) {
     log_line(found.is_error ? LogLevel::kError : LogLevel::kInfo, "revocation", found.line);
+    if (!found.is_reminder)
+      errors_.set(findings::kRevocationsRejected, found.fresh ? "" : found.line, monotonic());
     if (found.fresh) take_revocations(found.fresh);
   });
 }
@@ -57,12 +60,13 @@ void Server::warn_of_own_revocation() {
   const TlsStreams::Revocations& lists = streams_->revocations();
   const TlsStreams::Context& own = streams_->peers();
   const std::optional<int64_t> at = lists && own ? lists->revoked_at(own->certificate()) : std::nullopt;
-  if (!at) return;
-  log_line(
-      LogLevel::kError, "revocation",
+  if (!at) return errors_.set(findings::kCertificateRevoked, "", monotonic());
+  const std::string message =
       "this node's certificate in " + config_.peer_tls->certificate.variable + " was revoked on " +
-          rfc3339_seconds(*at) +
-          " and is rejected by other nodes; issue a new one with patronusctl tls renew --dir DIR --node ID");
+      rfc3339_seconds(*at) +
+      " and is rejected by other nodes; issue a new one with patronusctl tls renew --dir DIR --node ID";
+  log_line(LogLevel::kError, "revocation", message);
+  errors_.set(findings::kCertificateRevoked, message, monotonic());
 }
 
 void Server::add_tls_figures(ProcessFigures& figures) const {

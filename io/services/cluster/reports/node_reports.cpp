@@ -1,5 +1,6 @@
 #include "io/services/cluster/reports/node_reports.h"
 
+#include <chrono>
 #include <utility>
 
 #include "io/base/json/json.h"
@@ -11,29 +12,21 @@
 namespace patronus::api {
 namespace {
 
-// What the report of a node says, as of `now_s`.
-findings::Examined examined(const NodeId& id, const contract::NodeReport& report, int64_t now_s) {
-  findings::Examined one;
-  one.node = id;
-  one.report = report;
-  one.certificate_days =
-      findings::days_until_first({report.certificate_ends.begin(), report.certificate_ends.end()}, now_s);
-  if (report.revocations_end)
-    one.revocations_days = findings::days_until_first({static_cast<double>(*report.revocations_end)}, now_s);
-  if (report.disk_free_bytes && report.disk_size_bytes)
-    one.disk = findings::DiskRoom{static_cast<double>(*report.disk_free_bytes),
-                                  static_cast<double>(*report.disk_size_bytes)};
-  one.backup_problem = report.backup_problem;
-  one.has_backups = report.has_backups;
-  return one;
-}
+constexpr size_t kMissedReportsMax = 4;
+constexpr Duration kRestartsKept = std::chrono::hours(1);  // then the node is down, and no longer restarting
 
 }  // namespace
 
 void NodeReports::heard(const NodeId& from, const std::string& report, Instant now) {
-  std::erase_if(heard_, [&](const auto& one) { return now - one.second.at > limits::kNodeReportValid; });
-  if (report.starts_with('{') && !json::validate(report, {.bytes_max = report.size()}))
-    heard_[from] = {report, now};
+  std::erase_if(heard_, [&](const auto& entry) {
+    return now - entry.second.at > (entry.second.restarts ? kRestartsKept : limits::kNodeReportValid);
+  });
+  if (!report.starts_with('{') || json::validate(report, {.bytes_max = report.size()})) return;
+  Heard& latest = heard_[from] = {report, now, std::nullopt};
+  // The search spares nearly all reports the parsing.
+  if (report.contains(R"("restarts":)"))
+    latest.restarts = contract::from_json<contract::NodeReport>(report).restarts;
+  missed_.erase(from);
 }
 
 ReportsById NodeReports::valid(Instant now) const {
@@ -47,23 +40,50 @@ ReportsById NodeReports::valid(Instant now) const {
   return reports;
 }
 
-std::string NodeReports::as_sent(const NodeId& id, Instant now) const {
+const NodeReports::Heard* NodeReports::valid_of(const NodeId& id, Instant now) const {
   const auto heard = heard_.find(id);
-  if (heard == heard_.end() || now - heard->second.at > limits::kNodeReportValid) return "null";
-  return heard->second.report;
+  return heard == heard_.end() || now - heard->second.at > limits::kNodeReportValid ? nullptr
+                                                                                    : &heard->second;
+}
+
+std::string NodeReports::as_sent(const NodeId& id, Instant now) const {
+  const Heard* heard = valid_of(id, now);
+  return heard == nullptr ? "null" : heard->report;
+}
+
+std::optional<contract::Restarts> NodeReports::restarts_of(const NodeId& id, Instant now) const {
+  const auto heard = heard_.find(id);
+  if (heard == heard_.end() || now - heard->second.at > kRestartsKept) return std::nullopt;
+  return heard->second.restarts;
+}
+
+void NodeReports::expect_from(const std::vector<NodeId>& senders, Instant now) {
+  if (now < next_count_) return;
+  next_count_ = now + limits::kNodeReportInterval;
+  std::map<NodeId, size_t> before = std::exchange(missed_, {});
+  for (const NodeId& id : senders) {
+    if (valid_of(id, now) == nullptr) missed_[id] = before[id] + 1;
+  }
+}
+
+bool NodeReports::is_missing(const NodeId& id) const {
+  const auto missed = missed_.find(id);
+  return missed != missed_.end() && missed->second > kMissedReportsMax;
 }
 
 std::vector<findings::Finding> findings_in(const NodeId& self, const contract::ClusterStatus& status,
                                            const ReportsById& reports, int64_t now_ms) {
   std::vector<findings::Examined> all;
   for (const auto& [id, report] : reports) {
-    findings::Examined& one = all.emplace_back(examined(id, report, now_ms / 1000));
-    if (id == self) one.status = status;
+    findings::Examined& entry = all.emplace_back();
+    entry.node = id;
+    entry.report = report;
+    if (id == self) entry.status = status;
     // What a node said last, before it fell silent, isn't true any more.
     const contract::NodeView* listed = status.node(id);
-    if (id == self || listed == nullptr || listed->healthy) one.ready = report.components;
+    if (id != self && listed != nullptr && !listed->healthy) entry.report.components.clear();
   }
-  return findings::find(all);
+  return findings::find(all, now_ms / 1000);
 }
 
 }  // namespace patronus::api

@@ -41,6 +41,8 @@ void add_machine(contract::NodeReport& report, const ProcessFigures& stats, int6
   report.lost_files = stats.lost_files;
   report.rebuilt_files = stats.rebuilt_files;
   report.missing_files = stats.missing_files;
+  report.restarts = stats.restarts;
+  report.errors = stats.errors;
   if (stats.revocations_end) report.revocations_end = std::llround(*stats.revocations_end);
   if (stats.disk) {
     report.disk_free_bytes = std::llround(stats.disk->free_bytes);
@@ -129,6 +131,12 @@ ReportsById reports_with_replicas(const ClusterService& node, Now now) {
 std::vector<NodeView> all_nodes(const ClusterService& node, const Status& status, Now now) {
   std::vector<NodeView> nodes = status.nodes;
   nodes.insert(nodes.end(), status.replicas.begin(), status.replicas.end());
+  for (NodeView& view : nodes) {
+    if (view.state == "expected") continue;
+    view.restarts = view.id == node.self ? node.control.process_figures().restarts
+                                         : node.reports.restarts_of(view.id, now.mono);
+    view.report_missing = view.healthy && node.reports.is_missing(view.id);
+  }
   if (status.replicas.empty() && std::ranges::none_of(nodes, &NodeView::is_canary)) return nodes;
   const ReportsById reports = reports_with_replicas(node, now);
   for (NodeView& view : nodes) {

@@ -9,7 +9,10 @@ export const manual_link = (path, text, about) => h("a", { href: manual_address(
 
 /** The first row that matches a finding's code applies. @type {[RegExp, string][]} */
 const FINDINGS = [
-  [/^(silent|unreachable|no_spare|degraded|not_examined)$/, "reference/runbooks#a-node-is-down"],
+  [/^(silent|unreachable|no_spare|degraded)$/, "reference/runbooks#a-node-is-down"],
+  [/^restarts$/, "reference/runbooks#a-node-keeps-crashing"],
+  [/^(listener_failed|peers_unresolved|authority_stalled|certificate_revoked|\w+_rejected|(checkpoint|snapshot|history)_failing)$/,
+    "reference/runbooks#a-node-reports-an-error"],
   [/^no_quorum$/, "reference/runbooks#writes-are-unavailable"],
   [/^(not_ready|impaired|clock|no_vote)$/, "reference/runbooks#a-node-is-not-ready"],
   [/^(no_cluster|expected)$/, "reference/runbooks#a-node-doesnt-join"],
@@ -22,7 +25,7 @@ const FINDINGS = [
   [/drain/, "reference/operating#drain"],
   [/^same_id$/, "reference/operating#cloned-machines"],
   [/_voters?$/, "guides/add-or-remove-a-node"],
-  [/^(link_|slow_)/, "reference/network-checks#links-between-nodes"],
+  [/^(link_|slow_|report_missing)/, "reference/network-checks#links-between-nodes"],
   [/^(acme_|shared_certificate_)/, "reference/load-balancer#certificate"],
   [/balancer|^virtual_address_|^vrrp_/, "reference/load-balancer"],
   [/^(certificate_|revocations_)/, "reference/security#renew-a-certificate"],

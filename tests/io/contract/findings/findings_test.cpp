@@ -15,6 +15,16 @@
 namespace patronus::findings::findings_test {
 namespace {
 
+constexpr int64_t kDay = 86'400;
+
+// At Unix time 0.
+std::vector<Finding> find(const std::vector<Examined>& examined) { return findings::find(examined, 0); }
+
+void set_free_permille(Examined& examined, int64_t permille) {
+  examined.report.disk_free_bytes = permille;
+  examined.report.disk_size_bytes = 1000;
+}
+
 picojson::value parsed(const std::string& text) {
   picojson::value value;
   EXPECT_EQ(picojson::parse(value, text), "");
@@ -37,7 +47,7 @@ Examined node(const std::string& id, const std::string& members, const std::stri
   one.status = contract::from_json<contract::ClusterStatus>(
       parsed(R"({"cluster_id":"c1","leader":"n1","healthy":true,"quorum":2,"failure_tolerance":1,"nodes":[)" +
              members + "]" + more + "}"));
-  one.ready = components(R"({"components":[{"name":"wal","ok":true,"reason":""}]})");
+  one.report.components = components(R"({"components":[{"name":"wal","ok":true,"reason":""}]})");
   return one;
 }
 const std::string kThree = member("n1") + "," + member("n2") + "," + member("n3");
@@ -58,7 +68,7 @@ testing::AssertionResult finds(const std::vector<Finding>& findings, Severity se
 TEST(Findings, BlameTheNetworkIfASilentNodeResponds) {
   const std::string members = member("n1") + "," + member("n2") + "," + member("n3", R"(,"healthy":false)");
   Examined cut_off = node("n3", kThree, R"(,"leader":null,"healthy":false)");
-  cut_off.ready =
+  cut_off.report.components =
       components(R"({"components":[{"name":"database","ok":false,"reason":"is being populated"}]})");
   const std::vector<Finding> found = find({node("n1", members), cut_off});
   EXPECT_TRUE(finds(found, Severity::kWarning, "n3 is running, but is unreachable", "firewalls"));
@@ -127,8 +137,9 @@ TEST(Findings, SayWhatHelpsAgainstTheLossOfAZone) {
 TEST(Findings, SayWhatBecomesOfANodeWhoseStateDiffers) {
   const auto with = [](const std::string& code, const std::string& tolerated = "false") {
     Examined one = node("n2", kThree);
-    one.ready = components(R"({"components":[{"name":"state","ok":false,"reason":"it differs","code":")" +
-                           code + R"(","tolerated":)" + tolerated + "}]}");
+    one.report.components =
+        components(R"({"components":[{"name":"state","ok":false,"reason":"it differs","code":")" + code +
+                   R"(","tolerated":)" + tolerated + "}]}");
     return find({node("n1", kThree), one});
   };
   EXPECT_TRUE(
@@ -214,9 +225,9 @@ TEST(Findings, NamesAQuotaThatFillsUp) {
 
 TEST(Findings, WarnsIfNoNodeHasBackups) {
   std::vector<Examined> all{node("n1", kThree), node("n2", kThree)};
-  all[0].has_backups = false;
+  all[0].report.has_backups = false;
   EXPECT_TRUE(find(all).empty()) << "the other one may have them";
-  all[1].has_backups = false;
+  all[1].report.has_backups = false;
   EXPECT_TRUE(finds(find(all), Severity::kWarning, "no backups are configured", "patronusctl backup set"));
   all[0].report.replica = all[1].report.replica = true;
   EXPECT_TRUE(find(all).empty()) << "replicas never archive";
@@ -262,8 +273,9 @@ TEST(Findings, WarnsOfFileSystems) {
 
 TEST(Findings, NamesANodeWhoseClockIsWrong) {
   Examined one = node("n1", kThree);
-  one.ready = components(R"({"components":[{"name":"clock","ok":false,"tolerated":true,)"
-                         R"("reason":"this machine's clock is 864000 s ahead of the cluster's time"}]})");
+  one.report.components =
+      components(R"({"components":[{"name":"clock","ok":false,"tolerated":true,)"
+                 R"("reason":"this machine's clock is 864000 s ahead of the cluster's time"}]})");
   EXPECT_TRUE(
       finds(find({one}), Severity::kWarning, "node n1: this machine's clock is 864000 s ahead", "chrony"));
 }
@@ -306,7 +318,8 @@ TEST(Findings, TwoClustersAreNamed) {
 
 TEST(Findings, ANodeThatIsNotReadySaysWhy) {
   Examined one = node("n1", kThree);
-  one.ready = components(R"({"components":[{"name":"wal","ok":false,"reason":"a write takes long"}]})");
+  one.report.components =
+      components(R"({"components":[{"name":"wal","ok":false,"reason":"a write takes long"}]})");
   EXPECT_TRUE(finds(find({one}), Severity::kWarning,
                     "n1 is not ready and receives no traffic from load balancers: wal: a write takes long",
                     "the node's disk is slow"));
@@ -314,11 +327,11 @@ TEST(Findings, ANodeThatIsNotReadySaysWhy) {
 
 TEST(Findings, CertificatesThatEnd) {
   Examined one = node("n1", kThree);
-  one.certificate_days = 30;
+  one.report.certificate_ends = {30 * kDay};
   EXPECT_TRUE(find({one}).empty());
-  one.certificate_days = 1;
+  one.report.certificate_ends = {kDay};
   EXPECT_TRUE(finds(find({one}), Severity::kWarning, "expires in 1 day", "tls renew --node n1"));
-  one.certificate_days = -1;
+  one.report.certificate_ends = {-kDay};
   EXPECT_TRUE(finds(find({one}), Severity::kWarning, "has expired", "tls renew --node n1"));
 }
 
@@ -349,8 +362,7 @@ TEST(Findings, HowManyFailuresAreBorne) {
 
 using Codes = std::set<std::string>;  // severity, code and node
 
-Codes codes_of(const std::vector<Examined>& all) {
-  const std::vector<Finding> found = find(all);
+Codes codes_in(const std::vector<Finding>& found) {
   EXPECT_TRUE(std::ranges::is_sorted(found, std::greater(), &Finding::severity));
   Codes codes;
   for (const Finding& one : found) {
@@ -360,6 +372,8 @@ Codes codes_of(const std::vector<Examined>& all) {
   }
   return codes;
 }
+
+Codes codes_of(const std::vector<Examined>& all) { return codes_in(find(all)); }
 
 // Only the leader n2 knows `of_n3` so far. All nodes report `of_cluster`.
 std::vector<Examined> cluster(const std::string& of_n3 = "", const std::string& of_cluster = "") {
@@ -411,23 +425,24 @@ std::vector<contract::ComponentReport> failing(const std::string& name,
 TEST(FindingCodes, OfWhatNodesSayAboutThemselves) {
   using All = std::vector<Examined>;
   const std::pair<void (*)(All&), Codes> cases[] = {
-      {[](All& all) { all[0].certificate_days = 22; }, {}},
-      {[](All& all) { all[0].certificate_days = 21; }, {"warning certificate_expires n1"}},
-      {[](All& all) { all[0].certificate_days = 0; }, {"warning certificate_expires n1"}},
-      {[](All& all) { all[0].certificate_days = -1; }, {"warning certificate_expired n1"}},
-      {[](All& all) { all[0].revocations_days = all[1].revocations_days = 21; },
+      {[](All& all) { all[0].report.certificate_ends = {22 * kDay}; }, {}},
+      {[](All& all) { all[0].report.certificate_ends = {21 * kDay}; }, {"warning certificate_expires n1"}},
+      {[](All& all) { all[0].report.certificate_ends = {0}; }, {"warning certificate_expires n1"}},
+      {[](All& all) { all[0].report.certificate_ends = {-kDay}; }, {"warning certificate_expired n1"}},
+      {[](All& all) { all[0].report.revocations_end = all[1].report.revocations_end = 21 * kDay; },
        {"warning revocations_expire"}},
-      {[](All& all) { all[0].ready = failing("wal", "false"); }, {"warning not_ready n1"}},
-      {[](All& all) { all[0].ready = failing("wal"); }, {"warning impaired n1"}},
-      {[](All& all) { all[0].ready = failing("clock"); }, {"warning clock n1"}},
-      {[](All& all) { all[0].ready = all[1].ready = failing("identity"); }, {"warning same_id"}},
-      {[](All& all) { all[0].disk = DiskRoom{99, 1000}; }, {"warning disk_fills n1"}},
-      {[](All& all) { all[0].disk = DiskRoom{100, 1000}; }, {}},
-      {[](All& all) { all[0].backup_problem = "old"; }, {"warning backup n1"}},
-      {[](All& all) { all[0].backup_problem = all[0].report.backup_advice = "denied"; },
+      {[](All& all) { all[0].report.components = failing("wal", "false"); }, {"warning not_ready n1"}},
+      {[](All& all) { all[0].report.components = failing("wal"); }, {"warning impaired n1"}},
+      {[](All& all) { all[0].report.components = failing("clock"); }, {"warning clock n1"}},
+      {[](All& all) { all[0].report.components = all[1].report.components = failing("identity"); },
+       {"warning same_id"}},
+      {[](All& all) { set_free_permille(all[0], 99); }, {"warning disk_fills n1"}},
+      {[](All& all) { set_free_permille(all[0], 100); }, {}},
+      {[](All& all) { all[0].report.backup_problem = "old"; }, {"warning backup n1"}},
+      {[](All& all) { all[0].report.backup_problem = all[0].report.backup_advice = "denied"; },
        {"critical no_archive n1"}},
       {[](All& all) {
-         all[0].backup_problem = all[0].report.backup_advice = "denied";
+         all[0].report.backup_problem = all[0].report.backup_advice = "denied";
          all[1].report.uploads.emplace_back();
        },
        {"warning backup n1"}}};
@@ -437,7 +452,7 @@ TEST(FindingCodes, OfWhatNodesSayAboutThemselves) {
     EXPECT_EQ(codes_of(all), codes);
   }
   All full = cluster(R"(,"log_room":"none")");
-  full[2].disk = DiskRoom{0, 1000};
+  set_free_permille(full[2], 0);
   EXPECT_EQ(codes_of(full), Codes{"warning disk_full n3"}) << "it is not also said to fill up";
 }
 
@@ -455,8 +470,80 @@ TEST(FindingCodes, OfANodeThatDoesNotAnswer) {
   EXPECT_EQ(with(R"(,"healthy":false)", true), Codes{"warning certificate_expired n3"});
 }
 
+TEST(FindingCodes, OfANodeThatKeepsCrashing) {
+  const std::string restarts = R"(,"restarts":{"count":4,"period_seconds":25})";
+  const std::string down = restarts + R"(,"healthy":false)";
+  EXPECT_EQ(codes_of(cluster(restarts)), Codes{"warning restarts n3"});
+  EXPECT_EQ(codes_of(cluster(down)), (Codes{"warning restarts n3", "warning silent n3"}));
+  EXPECT_EQ(find(cluster(down)).front().code, "restarts") << "the cause comes first";
+  EXPECT_TRUE(finds(find(cluster(restarts)), Severity::kWarning, "4 times within 25s", "journalctl"));
+}
+
+TEST(FindingCodes, OfAHealthyNodeWithoutAReport) {
+  EXPECT_EQ(codes_of(cluster(R"(,"report_missing":true)")), Codes{"warning report_missing n3"});
+  EXPECT_EQ(codes_of(cluster(R"(,"report_missing":true,"healthy":false)")), Codes{"warning silent n3"});
+}
+
+TEST(FindingCodes, OfLastingErrors) {
+  std::vector<Examined> all = cluster();
+  all[0].report.errors = {{"checkpoint_failing", "no space"}, {"of_a_later_release", "details"}};
+  EXPECT_EQ(codes_of(all), (Codes{"warning checkpoint_failing n1", "warning of_a_later_release n1"}));
+  set_free_permille(all[0], 1);
+  EXPECT_EQ(codes_of(all), (Codes{"warning disk_fills n1", "warning of_a_later_release n1"}));
+}
+
+// ---- What doctor adds to the findings that the nodes have gathered.
+
+Codes with_view_of(const std::vector<Examined>& client, const std::vector<Examined>& nodes) {
+  return codes_in(with_client_view(find(nodes), client, 0));
+}
+
+TEST(ClientView, OneAddressShowsTheProblemsOfAllNodes) {
+  std::vector<Examined> nodes = cluster();
+  EXPECT_EQ(with_view_of({nodes[0]}, nodes), Codes{});
+  set_free_permille(nodes[0], 1);
+  set_free_permille(nodes[2], 1);
+  EXPECT_EQ(with_view_of({nodes[0]}, nodes), (Codes{"warning disk_fills n1", "warning disk_fills n3"}));
+  EXPECT_EQ(with_client_view(find(nodes), nodes, 0).size(), 2U) << "nothing is listed twice";
+}
+
+TEST(ClientView, AddsProblemsOfEndpoints) {
+  const std::vector<Examined> nodes = cluster();
+  Examined gone;
+  gone.place = "https://elsewhere";
+  EXPECT_EQ(with_view_of({nodes[0], gone}, nodes), Codes{"warning unreachable"});
+  EXPECT_EQ(with_view_of({nodes[1], cluster("", R"(,"cluster_id":"c2")")[0]}, nodes),
+            Codes{"critical several_clusters"});
+}
+
+TEST(ClientView, ExplainsWhyANodeIsSilent) {
+  std::vector<Examined> client = cluster(R"(,"healthy":false)");
+  const std::vector<Examined> nodes{client[1]};
+  set_free_permille(client[2], 1);
+  EXPECT_EQ(with_view_of(client, nodes), (Codes{"warning silent n3", "warning disk_fills n3"}));
+  const std::vector<Finding> found = with_client_view(find(nodes), client, 0);
+  EXPECT_TRUE(finds(found, Severity::kWarning, "n3 is running", "firewalls"));
+  EXPECT_EQ(found.size(), 2U);
+  client[2] = {};
+  client[2].member = "n3";
+  client[2].certificate_expired = true;
+  EXPECT_EQ(with_view_of(client, nodes), Codes{"warning certificate_expired n3"});
+}
+
+TEST(ClientView, PrefersANodeWithALeaderToOneThatIsCutOff) {
+  const std::vector<Examined> client{node("n3", kThree, R"(,"leader":null,"healthy":false)"),
+                                     node("n2", kThree)};
+  EXPECT_EQ(best_informed(client), &client[1]);
+}
+
+TEST(ClientView, WithoutAMajorityEachNodeSpeaksForItself) {
+  std::vector<Examined> client = cluster("", R"(,"healthy":false)");
+  const std::vector<Examined> nodes{client[1]};
+  set_free_permille(client[0], 1);
+  EXPECT_EQ(with_view_of(client, nodes), (Codes{"critical no_quorum", "warning disk_fills n1"}));
+}
+
 TEST(Findings, CountWholeDaysUntilTheFirstExpiry) {
-  constexpr int64_t kDay = 86'400;
   const std::vector<double> ends{9.0 * kDay, std::numeric_limits<double>::infinity(), 5.0 * kDay, 7.0 * kDay};
   EXPECT_EQ(days_until_first(ends, 2 * kDay), 3);
   EXPECT_EQ(days_until_first(ends, 2 * kDay + 1), 2);

@@ -4,8 +4,10 @@
 
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "io/base/json/json.h"
 #include "io/base/json/members.h"
@@ -37,16 +39,54 @@ TEST(NodeReports, TheLatestOfEachNodeCountsForAWhile) {
   EXPECT_EQ(valid_at(end + half + Duration{1}), "d3");
 }
 
+TEST(NodeReports, RestartsOutlastTheReportUntilANewerOneLacksThem) {
+  NodeReports reports;
+  const Instant later = Instant{} + 3 * limits::kNodeReportValid;
+  reports.heard("b", R"({"restarts":{"count":3,"period_seconds":16}})", {});
+  reports.heard("c", "{}", later);
+  EXPECT_FALSE(reports.valid(later).contains("b"));
+  EXPECT_EQ(reports.restarts_of("b", later).value_or(contract::Restarts{}).count, 3U);
+  EXPECT_FALSE(reports.restarts_of("b", later + std::chrono::hours(1)));
+  reports.heard("b", "{}", later);
+  EXPECT_FALSE(reports.restarts_of("b", later));
+}
+
+TEST(NodeReports, AReportIsMissingOnlyAfterSeveralIntervals) {
+  NodeReports reports;
+  Instant now;
+  const auto expect_for = [&](int intervals, const std::vector<NodeId>& senders) {
+    for (int i = 0; i < intervals; ++i) {
+      now = now + limits::kNodeReportInterval;
+      reports.heard("c", "{}", now);
+      reports.expect_from(senders, now);
+      reports.expect_from(senders, now);
+    }
+  };
+  expect_for(10, {"c"});
+  expect_for(4, {"b", "c"});
+  EXPECT_FALSE(reports.is_missing("b")) << "it has only just started";
+  expect_for(1, {"b", "c"});
+  EXPECT_TRUE(reports.is_missing("b"));
+  EXPECT_FALSE(reports.is_missing("c"));
+  reports.heard("b", "{}", now);
+  EXPECT_FALSE(reports.is_missing("b"));
+}
+
 constexpr int64_t kNowSeconds = 1'800'000'000;
 constexpr double kGib = 1 << 30;
 
 double in_days(double days) { return kNowSeconds + days * 86'400; }
 
+struct DiskSpace {
+  double free_bytes = 0;
+  double size_bytes = 0;
+};
+
 struct OwnHealth {
   std::vector<ComponentView> components;
   std::vector<double> certificate_ends;
   std::optional<double> revocations_end{};
-  findings::DiskRoom disk{kGib, kGib};
+  DiskSpace disk{kGib, kGib};
   std::string backup_problem{};
 };
 
@@ -100,8 +140,8 @@ TEST(NodeReports, EveryNodeFindsTheProblemsOfEveryNode) {
       {{{}, {in_days(0.1)}}, {{"certificate_expires b", "expires within a day"}}},
       {{{}, {in_days(-3), in_days(90)}}, {{"certificate_expired b", "has expired"}}},
       {{{}, {}, in_days(20)}, {{"revocations_expire -", " b"}}},
-      {{{}, {}, {}, findings::DiskRoom{11 * kGib, 1'000 * kGib}}, {}},
-      {{{}, {}, {}, findings::DiskRoom{9 * kGib, 1'000 * kGib}}, {{"disk_fills b", "9216 MiB"}}},
+      {{{}, {}, {}, DiskSpace{11 * kGib, 1'000 * kGib}}, {}},
+      {{{}, {}, {}, DiskSpace{9 * kGib, 1'000 * kGib}}, {{"disk_fills b", "9216 MiB"}}},
       {{{}, {}, {}, {}, "no bucket"}, {{"backup b", "no bucket"}}}};
   for (const auto& [health, expected] : cases) {
     for (const char* self : {"a", "b"}) expect_found(self, health, expected);

@@ -1,4 +1,4 @@
-// patronusctl doctor: asks all nodes that it finds, and prints problems and remedies.
+// patronusctl doctor: prints the findings that the nodes have gathered, and adds what only this machine sees.
 #include "io/base/values/url.h"
 #include "io/programs/patronusctl/certificates/cluster_secret.h"
 #include "io/programs/patronusctl/client/commands.h"
@@ -40,63 +40,46 @@ struct DoctorReport {
   bool FIELD(in_full);
 };
 
-// The values of a metric in a node's metrics, with any labels.
-std::vector<double> values_of(const std::string& metrics, const std::string& name) {
-  std::vector<double> values;
-  const std::string line = "\n" + name;
-  for (size_t at = metrics.find(line); at != std::string::npos; at = metrics.find(line, at + 1)) {
-    const size_t end = metrics.find('\n', at + 1);
-    const size_t value = metrics.rfind(' ', end);
-    const char after = metrics[at + line.size()];
-    if (end == std::string::npos || (after != ' ' && after != '{')) continue;
-    values.push_back(std::strtod(metrics.c_str() + value, nullptr));
-  }
-  return values;
-}
-
-void add_figures(const std::string& metrics, Examined& one) {
-  const int64_t now = std::time(nullptr);
-  one.certificate_days =
-      findings::days_until_first(values_of(metrics, "patronus_cert_not_after_timestamp_seconds"), now);
-  one.revocations_days =
-      findings::days_until_first(values_of(metrics, "patronus_crl_next_update_timestamp_seconds"), now);
-  const std::vector<double> free = values_of(metrics, "patronus_disk_free_bytes");
-  const std::vector<double> size = values_of(metrics, "patronus_disk_size_bytes");
-  if (!free.empty() && !size.empty()) one.disk = findings::DiskRoom{free.front(), size.front()};
-}
-
 // Asks a single endpoint, with the credentials that `cluster` has found.
 Examined examine(const std::string& endpoint, const Connection& connection, const Cluster& cluster) {
-  Examined one;
-  one.place = endpoint;
+  Examined result;
+  result.place = endpoint;
   Cluster there(connection);
   const std::string address = Url(endpoint).authority;
-  const auto ask = [&]<typename Response>(const Request<Response, contract::Nothing>& request) {
-    return Answer<Response>(there.ask_node(address, cluster.diagnostic(request)));
+  const auto ask = [&](const Question& request) {
+    return there.ask_node(address, cluster.diagnostic(request));
   };
-  HttpReply status = there.ask_node(address, cluster.diagnostic(to(contract::kGetStatus)));
+  HttpReply status = ask(to(contract::kGetStatus));
   // If the token is refused or can't be checked, get the public status.
   if (status.status != 0 && status.status != 200)
     status = there.ask_node(address, to(contract::kGetStatus).without_token());
-  one.node = std::string(status.header("x-patronus-node"));
-  if (status.status == 0 || one.node.empty()) {
-    one.node.clear();
-    one.error = status.status == 0 ? status.error : "the server at this address is not a Patronus node";
+  result.node = std::string(status.header("x-patronus-node"));
+  if (status.status == 0 || result.node.empty()) {
+    result.node.clear();
+    result.error = status.status == 0 ? status.error : "the server at this address is not a Patronus node";
     // The finding begins in the same way.
     const std::string begin = endpoint + " is unreachable: ";
-    if (one.error.starts_with(begin)) one.error.erase(0, begin.size());
-    one.certificate_expired = status.certificate_expired;
-    return one;
+    if (result.error.starts_with(begin)) result.error.erase(0, begin.size());
+    result.certificate_expired = status.certificate_expired;
+    return result;
   }
-  one.status = contract::from_json<contract::ClusterStatus>(status.body);
-  // A node that isn't ready answers with an error, which has the components too.
-  const auto ready = ask(to(contract::kGetReady).query("verbose", "1"));
-  one.ready = contract::from_json<contract::Readiness>(ready.body).components;
-  add_figures(ask(to(contract::kGetMetrics)).body, one);
-  one.report = ask(to(contract::kGetNode, one.node)).result.report.value_or(contract::NodeReport());
-  one.has_backups = one.report.has_backups;
-  one.backup_problem = one.report.backup_problem;
-  return one;
+  result.status = contract::from_json<contract::ClusterStatus>(status.body);
+  if (const Answer<contract::NodeWithReport> node(ask(to(contract::kGetNode, result.node)));
+      node.result.report) {
+    result.report = *node.result.report;
+    return result;
+  }
+  // The health check needs no login. A node that isn't ready returns an error, which has the components too.
+  const auto ready = contract::from_json<contract::Readiness>(ask(to(contract::kGetReady)).body);
+  // A load balancer may have chosen another node for this request.
+  if (ready.node == result.node) result.report.components = ready.components;
+  return result;
+}
+
+// Blank if no node has returned its complete status.
+contract::ClusterStatus status_of_best(const std::vector<Examined>& examined) {
+  const Examined* source = findings::best_informed(examined);
+  return source != nullptr && source->status ? *source->status : contract::ClusterStatus{};
 }
 
 // Asks all at once, so that several silent nodes take no longer than one.
@@ -114,8 +97,10 @@ std::vector<Examined> examine_at_once(const std::vector<std::string>& endpoints,
   return all;
 }
 
-// Asks the configured endpoints, and then the other nodes that these name.
-std::vector<Examined> examine_all(Cluster& cluster, const Connection& given) {
+// Asks the configured endpoints, and then the other nodes that these name. Unless `includes_covered`, it
+// skips the nodes that the cluster's findings cover: behind a load balancer, their addresses may be
+// unreachable.
+std::vector<Examined> examine_all(Cluster& cluster, const Connection& given, bool includes_covered) {
   (void)status_of(cluster);  // finds credentials, and renews the session if necessary
   Connection connection = given;
   connection.ca = cluster.ca();
@@ -137,8 +122,10 @@ std::vector<Examined> examine_all(Cluster& cluster, const Connection& given) {
       if (!node.address.empty()) members.emplace(cluster.endpoint_at(node.address), node.id);
     }
   }
+  const contract::ClusterStatus status = status_of_best(all);
   std::vector<std::string> others;
   for (const auto& [endpoint, id] : members) {
+    if (!includes_covered && findings::is_covered(status, id)) continue;
     const bool was_asked =
         std::any_of(all.begin(), all.end(), [&](const Examined& one) { return one.place == endpoint; });
     if (!was_asked && !seen.contains(id)) others.push_back(endpoint);
@@ -205,31 +192,22 @@ std::string as_typed(const std::string& text, const Connection& connection, cons
   return typed + text.substr(from);
 }
 
-// The nodes work out the alarms of the network themselves.
-std::vector<Finding> alarms_of(Cluster& cluster) {
-  const HttpReply reply = cluster.ask_diagnostic(to(findings::kGetFindings));
-  std::vector<Finding> alarms = Answer<findings::FindingList>(reply).result.findings;
-  std::erase_if(alarms, [](const Finding& one) { return one.alarm.empty(); });
-  return alarms;
+// The findings of the whole cluster, from `source` or, if that node has just failed, from another one.
+Answer<findings::FindingList> gather_findings(Cluster& cluster, const Examined& source) {
+  const auto request = to(findings::kGetFindings);
+  HttpReply reply = cluster.ask_node(Url(source.place).authority, cluster.diagnostic(request));
+  if (!is_success(reply)) reply = cluster.ask_diagnostic(request);
+  return Answer<findings::FindingList>(std::move(reply));
 }
 
-// Voters that work, but that this machine doesn't reach.
-void add_unexamined(const std::vector<Examined>& examined, std::vector<Finding>& found) {
-  std::set<std::string> named;
-  for (const Examined& one : examined) named.insert({one.node, one.member});
-  for (const Examined& one : examined) {
-    if (!one.status) continue;
-    for (const contract::NodeView& node : one.status->nodes) {
-      const std::string& id = node.id;
-      if (!node.healthy || !node.voter || !named.insert(id).second) continue;
-      found.push_back(
-          {Severity::kOk, "not_examined", id,
-           "node " + id + " is unreachable at " + node.address +
-               ", so its disk, certificates and backups were not checked",
-           "`patronusctl api GET /api/v1/cluster/findings` shows what it has reported to the other nodes",
-           ""});
-    }
-  }
+// The endpoints that were contacted, and the other nodes that the cluster's findings cover.
+size_t count_examined(const std::vector<Examined>& examined, const contract::ClusterStatus& status) {
+  const auto is_further = [&](const contract::NodeView& node) {
+    return findings::is_covered(status, node.id) &&
+           !std::ranges::contains(examined, node.id, &Examined::node) &&
+           !std::ranges::contains(examined, node.id, &Examined::member);
+  };
+  return examined.size() + static_cast<size_t>(std::ranges::count_if(status.nodes, is_further));
 }
 
 // Other nodes see only that this machine's node is silent.
@@ -242,12 +220,9 @@ void add_changed_address(std::vector<Finding>& found) {
   found.insert(found.begin(), *moved);
 }
 
-void add_closed_peer_ports(const std::vector<Examined>& examined, std::vector<Finding>& found) {
-  const auto leader = std::ranges::find_if(examined, [](const Examined& one) {
-    return one.status && one.status->is_complete() && one.status->leader == one.node;
-  });
-  if (leader == examined.end()) return;
-  for (Finding& closed : closed_peer_ports(NodePlace().config_file(), *leader->status))
+void add_closed_peer_ports(const contract::ClusterStatus& status, std::vector<Finding>& found) {
+  if (!status.healthy) return;
+  for (Finding& closed : closed_peer_ports(NodePlace().config_file(), status))
     found.push_back(std::move(closed));
 }
 
@@ -262,15 +237,21 @@ int doctor(Cluster& cluster, const Connection& connection, const DoctorOptions& 
   if (options.for_production)
     return check_production(cluster,
                             [&](const std::string& text) { return as_typed(text, connection, cluster); });
-  const std::vector<Examined> examined = examine_all(cluster, connection);
-  const bool in_full = std::any_of(examined.begin(), examined.end(), [](const Examined& one) {
-    return one.status && one.status->is_complete();
-  });
-  const std::vector<Finding> alarms = in_full ? alarms_of(cluster) : std::vector<Finding>();
-  std::vector<Finding> found = findings::with_alarms(findings::find(examined), alarms);
-  add_unexamined(examined, found);
+  const std::vector<Examined> examined = examine_all(cluster, connection, !options.bundle.empty());
+  const contract::ClusterStatus status = status_of_best(examined);
+  const bool in_full = status.is_complete();
+  std::vector<Finding> found;
+  if (const Examined* source = findings::best_informed(examined)) {
+    Answer<findings::FindingList> gathered = gather_findings(cluster, *source);
+    // With a majority, most nodes were not contacted, so nothing would be known about them.
+    if (!is_success(gathered) && status.healthy) return explain(gathered);
+    found = std::move(gathered.result.findings);
+  }
+  found = findings::with_client_view(std::move(found), examined, std::time(nullptr));
+  const bool has_alarms =
+      std::ranges::any_of(found, [](const Finding& finding) { return !finding.alarm.empty(); });
   add_changed_address(found);
-  add_closed_peer_ports(examined, found);
+  add_closed_peer_ports(status, found);
   if (!options.bundle.empty()) write_bundle(options.bundle, cluster, examined, found);
   for (Finding& finding : found) {
     finding.remedy = as_typed(finding.remedy, connection, cluster);
@@ -280,7 +261,8 @@ int doctor(Cluster& cluster, const Connection& connection, const DoctorOptions& 
   for (const Finding& finding : found) worst = std::max(worst, finding.severity);
   const bool answers =
       std::any_of(examined.begin(), examined.end(), [](const Examined& one) { return !one.node.empty(); });
-  cluster.printer().result(contract::to_json(DoctorReport{found, examined.size(), in_full}), [&] {
+  const DoctorReport report{found, count_examined(examined, status), in_full};
+  cluster.printer().result(contract::to_json(report), [&] {
     for (const Finding& finding : found) {
       print_line((finding.severity == Severity::kOk && finding.alarm.empty() ? "- " : "! ") + finding.text);
       // The command has a line of its own, to copy it.
@@ -292,15 +274,12 @@ int doctor(Cluster& cluster, const Connection& connection, const DoctorOptions& 
       }
     }
     // A zone that the cluster can't lose is a finding.
-    const auto safe = std::ranges::find_if(examined, [](const Examined& one) {
-      return one.status && one.status->leader == one.node && one.status->zone_tolerance > 0U;
-    });
-    if (safe != examined.end()) print_line(findings::zone_sentence(*safe->status));
+    if (status.healthy && status.zone_tolerance > 0U) print_line(findings::zone_sentence(status));
     const bool can_log_in = std::ranges::any_of(
         examined, [](const Examined& one) { return one.status && accepts_logins(*one.status); });
     if (!in_full && answers)
       print_line("not logged in, so only limited information is available; " + how_to_see_more(can_log_in));
-    else if (worst == Severity::kOk && !alarms.empty())
+    else if (worst == Severity::kOk && has_alarms)
       print_line("the cluster is healthy, but there are active network alarms");
     else if (worst == Severity::kOk)
       print_line(found.empty() ? "all checks passed" : "no problems found");
