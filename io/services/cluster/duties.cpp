@@ -1,6 +1,7 @@
 // The background work of a cluster member: records its own key, zone and addresses in the state, sends its
 // report to the other nodes, and records findings and alarms as events.
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -48,7 +49,28 @@ void keep_placement(ClusterService& node, DutyHost& host) {
   host.write_if_any(std::move(change));
 }
 
-void record_events(ClusterService& node, events::Recorder& recorder, DutyHost& host, Now now) {
+// The leader's reports count too, so that a broken link between two followers doesn't look like an absence.
+events::LastContacts last_contacts(const Node& node, bool hears_leader, Now now) {
+  const Raft& raft = node.raft();
+  events::LastContacts contacts;
+  if (!node.context().is_member()) return contacts;
+  for (const Member& member : raft.log().configuration().members) {
+    if (member.id != raft.self()) contacts[member.id] = node.link_probes().last_response(member);
+  }
+  if (!hears_leader) return contacts;
+  const Instant reported_at = raft.is_leader() ? now.mono : raft.last_leader_contact();
+  for (const MemberView& view : member_views(raft, now)) {
+    const auto contact = contacts.find(view.id);
+    if (contact == contacts.end() || !view.healthy) continue;
+    const int64_t age_ms = std::clamp<int64_t>(view.last_contact_ms, 0, in_ms(raft.contact_timeout()));
+    const Instant heard = reported_at - std::chrono::milliseconds(age_ms);
+    contact->second = std::max(contact->second.value_or(heard), heard);
+  }
+  return contacts;
+}
+
+void record_events(ClusterService& node, DutyHost& host, Now now) {
+  events::Recorder& recorder = node.recorder;
   if (!recorder.is_due(now.mono)) return;
   const Raft& raft = node.core.raft();
   const Store& store = node.core.store();
@@ -60,8 +82,13 @@ void record_events(ClusterService& node, events::Recorder& recorder, DutyHost& h
       .contact_timeout = raft.contact_timeout(),
       .is_current = is_current,
       .leads = raft.is_leader(),
-      .silence = raft.is_leader() ? Duration{} : now.mono - raft.last_leader_contact()};
+      .silence = raft.is_leader() ? Duration{} : now.mono - raft.last_leader_contact(),
+      .leader_term = raft.leader().empty() ? Term{} : raft.term(),
+      .members = last_contacts(node.core, is_current && !raft.leader().empty(), now)};
   host.write_if_any(recorder.look(self, scanner_of(node, now)));
+  // If the query is refused, the estimate is only less precise.
+  if (std::optional<history::Query> query = recorder.outages().take_query())
+    (void)node.ports.query_history(std::move(*query));
   if (is_current) keep_drain_mark(node, host, now);
 }
 
@@ -115,9 +142,7 @@ void add_duties(ClusterService& node, Duties& duties) {
   duties.every(limits::kKeyCheckInterval, [&node](DutyHost& host, Now) { keep_placement(node, host); });
   duties.every(limits::kKeyCheckInterval,
                [&node](DutyHost& host, Now now) { host.write_if_any(missing_capacity(node, now)); });
-  duties.add([&node, recorder = events::Recorder()](DutyHost& host, Now now) mutable {
-    record_events(node, recorder, host, now);
-  });
+  duties.add([&node](DutyHost& host, Now now) { record_events(node, host, now); });
   duties.add(
       [&node, sender = ReportSender()](DutyHost& host, Now now) mutable { sender.step(node, host, now); });
   duties.every(limits::kNodeReportInterval, [&node](DutyHost&, Now now) { expect_reports(node, now); });
