@@ -27,7 +27,7 @@ GET namespaces?limit=1000; PUT namespaces/{namespace} grants; GET namespaces/{na
 POST namespaces/{namespace}/etcd etcd_leases; GET namespaces/{namespace}/etcd?limit=1000
 GET applications?limit=1000; POST applications application; GET applications/{name}; PUT applications/{name} login_rules
 GET activity; GET applications/{name}/activity; GET applications/{name}/clients?limit=1000; GET applications/{name}/slow
-GET applications/{name}/access?limit=1000; GET users/{id}/access?limit=1000; GET auth/personal-tokens
+GET activity/errors; GET applications/{name}/access?limit=1000; GET users/{id}/access?limit=1000; GET auth/personal-tokens
 POST auth/personal-tokens personal_token; DELETE auth/personal-tokens/{id} new_personal_token
 GET applications/{name}/keys; POST applications/{name}/rotate; POST applications/{name}/adopt; DELETE applications/{name} new
 GET sites?limit=1000&sort=name; GET sites/export; GET sites/{id}; GET sites/{id}/probe-key; POST sites site; PUT sites/{id} site

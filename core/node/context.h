@@ -83,6 +83,7 @@ struct NodeContext {
   NodeId known_leader;
   Term known_term;
   Instant leader_known_since;
+  Duration leader_round_trip{};  // as link probes have measured it lately; 0 if they have not
   Index last_member_op;  // the last membership change that this node appended as leader
   Instant next_resignation;
   std::optional<Instant> diverged_since;  // its state differs from the majority's

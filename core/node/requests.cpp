@@ -91,6 +91,7 @@ void Requests::on_read(Now now, ClientRead& event, Effects& out) {
   // The history helps to find out what is wrong.
   const bool is_refused = node_.refuses_clients(now) && !std::holds_alternative<HistoryQuery>(event.query);
   if (lacks_leader || is_refused) return refuse_read(event.request, ReadFailure::kNoLeader, Index{}, out);
+  event.replicates_since = now.mono;
   reads_.add(std::move(event));
 }
 
@@ -192,6 +193,8 @@ void Requests::applied(const Entry& entry, Applied&& applied, Effects& out) {
     applied.result.outcome = Outcome::kNoLeader;
   if (applied.result.outcome == Outcome::kKeyCapReached)
     applied.result.number = static_cast<uint64_t>(store_.response_wait_ms());
+  applied.result.delays = times_.delays_of(entry.index, waiting->sent_at,
+                                           raft_.is_leader() ? Duration{} : node_.leader_round_trip);
   out.emplace_back(Reply{waiting->request, std::move(applied.result), PersistId{}});
   writes_->resolve(applied.origin->sequence);
 }
@@ -328,11 +331,13 @@ void Requests::serve_reads(Now now, Effects& out) {
 void Requests::serve_read(Now now, ClientRead&& read, Effects& out) {
   if (read.request == kRefresh) return bounded_.refresh_ends(true);
   if (is_held(read)) {
+    read.replicates_since.reset();
     if (held_reads_.size() < limits::kReadsInFlightMax) return held_reads_.push_back(std::move(read));
     return refuse_read(read.request, ReadFailure::kBusy, store_.applied(), out);
   }
   ReadResult result = answer(read.query);
   result.lease_ms = raft_.lease_ms(now);
+  result.delays.replication = now.mono - read.replicates_since.value_or(now.mono);
   if (read.consistency == Consistency::kStale) {
     if (const std::optional<Instant> as_of = fresh_as_of()) result.staleness = now.mono - *as_of;
   }
@@ -355,6 +360,7 @@ void Requests::retry_and_expire(Now now, Effects& out) {
   report_delays(now, out);
   retry_lost(now, out);
   expire(now, out);
+  times_.follow(raft_, store_.applied(), now.mono);
 }
 
 void Requests::retry_lost(Now now, Effects& out) {

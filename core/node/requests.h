@@ -11,6 +11,7 @@
 #include "core/node/context.h"
 #include "core/node/reconfiguration.h"
 #include "core/node/requests/bounded_reads.h"
+#include "core/node/requests/entry_times.h"
 #include "core/node/requests/forwarder.h"
 #include "core/node/requests/pending_reads.h"
 #include "core/node/requests/pending_writes.h"
@@ -46,6 +47,7 @@ class Requests : public Duty {
 
   // Sends pending requests to a new leader, and asks the leader for read indexes.
   void step(Now now, Effects& out) {
+    times_.follow(raft_, store_.applied(), now.mono);
     follow_leader(now, out);
     keep_fresh(now);
     ask_for_indexes(now, out);
@@ -116,6 +118,7 @@ class Requests : public Duty {
   Incarnation origin_;  // of the pending writes
   PendingReads reads_;
   BoundedReads bounded_;
+  EntryTimes times_;
   std::vector<ClientRead> held_reads_;  // they are ready, but their namespace is held
   Instant next_held_check_;
   uint64_t releases_ = 0;         // Store::releases() when those and the writes were last looked at

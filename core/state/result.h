@@ -11,6 +11,7 @@
 #include "core/base/archive.h"
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
+#include "core/base/time.h"
 #include "core/base/types.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/unit_result.h"
@@ -149,6 +150,15 @@ struct FlushedNamespace {
   friend bool operator==(const FlushedNamespace&, const FlushedNamespace&) = default;
 };
 
+// How long a request has waited for its node's disk, and for other nodes. Like MeasuredWork, it is only for
+// statistics, so comparisons ignore it.
+struct Delays {
+  Duration disk{};
+  Duration replication{};
+
+  friend bool operator==(const Delays&, const Delays&) { return true; }
+};
+
 struct WriteResult {
   Outcome outcome = Outcome::kOk;
   Index revision;  // index of the entry that applied it
@@ -168,6 +178,7 @@ struct WriteResult {
   std::vector<redis::UnitResult> units;  // of a RedisOp, for those that were done; never encoded either
   bool maybe_applied = false;  // For a failure: the write may still be applied later. Never encoded.
   MeasuredWork work = {};      // of its entry
+  Delays delays = {};          // set by the node that waits for the result
   // Of a RedisOp, from protocol::kExactAudit on: what FLUSHDB and FLUSHALL have deleted. Never encoded.
   std::vector<FlushedNamespace> flushed = {};
 

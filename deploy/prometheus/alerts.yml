@@ -294,7 +294,7 @@ groups:
 
       # Redis clients leave the last 32nd to others.
       - alert: QuotaFull
-        expr: max(cluster_state_size_bytes / patronus_state_quota_bytes) > 31 / 32
+        expr: max(cluster_state_size_bytes / patronus_state_quota_bytes) > 31 / 32 or max(patronus_finding{code="quota_full"})
         for: 1m
         labels:
           severity: critical

@@ -131,7 +131,8 @@ void Execution::check_scope(int64_t id, bool ends) const {
 void Execution::audit_if_forced(int64_t id, std::string action, std::string object) {
   const auto token = state.tokens.find(credential.principal);
   const bool is_program = token != state.tokens.end() && is_limited(token->second.fields);
-  if (state.is_closed && !is_program && state.leases.at(id).creator != credential.principal)
+  const bool is_by_hand = token == state.tokens.end() && action == "lock.release";
+  if (state.is_closed && !is_program && (is_by_hand || state.leases.at(id).creator != credential.principal))
     audit(std::move(action), std::move(object), beginning_with("held by "));
 }
 

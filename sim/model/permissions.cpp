@@ -82,7 +82,7 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "GET",    "/api/v1/audit /api/v1/users/{id}/access /api/v1/applications/{name}/access"},
 
     // Applications. A token that is limited to namespaces may also read its own.
-    {kViewer,   kAll,       "GET",    "/api/v1/applications /api/v1/activity"},
+    {kViewer,   kAll,       "GET",    "/api/v1/applications /api/v1/activity /api/v1/activity/errors"},
     {kViewer,   kUnlimited, "GET",    "/api/v1/applications/{name}/activity"},
     // These are also for users who may read its namespace, and a token must be able to.
     {kViewer,   kUnlimited, "GET",    "/api/v1/applications/{name}/clients /api/v1/applications/{name}/slow"},

@@ -17,6 +17,7 @@ inline constexpr Duration kLinkSilenceMin = std::chrono::seconds(5);
 // A probe has stalled if it took this much longer than the fastest one. TCP needs 200 ms to repeat a segment.
 inline constexpr Duration kLinkStall = std::chrono::milliseconds(150);
 inline constexpr size_t kLinkSamples = 30;
+inline constexpr size_t kRecentLinkSamples = 5;
 inline constexpr size_t kLinkStallsSlow = 5;   // this many stalled samples make a link slow
 inline constexpr size_t kLinkStallsClear = 1;  // a slow link recovers with at most this many
 

@@ -22,6 +22,13 @@ void LinkMeter::responded(Instant sent, Instant now) {
   is_slow_ = is_slow_ ? stalls() > limits::kLinkStallsClear : stalls() >= limits::kLinkStallsSlow;
 }
 
+Duration LinkMeter::recent_round_trip() const {
+  Duration fastest = count_ == 0 ? Duration{} : Duration::max();
+  for (size_t age = 1; age <= std::min(count_, limits::kRecentLinkSamples); ++age)
+    fastest = std::min(fastest, samples_.at((count_ - age) % samples_.size()));
+  return fastest;
+}
+
 size_t LinkMeter::stalls() const {
   return static_cast<size_t>(std::ranges::count_if(
       samples_, [&](Duration sample) { return sample - fastest_ > limits::kLinkStall; }));

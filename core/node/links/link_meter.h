@@ -26,6 +26,8 @@ class LinkMeter {
   [[nodiscard]] LinkState state(Instant now, Duration silence) const;
   [[nodiscard]] LinkReport report(const NodeId& peer, Instant now, Duration silence) const;
   [[nodiscard]] std::optional<Instant> last_response() const { return responded_at_; }
+  // The fastest of the latest few probes, which leaves out the time that a busy peer adds to some.
+  [[nodiscard]] Duration recent_round_trip() const;
 
  private:
   [[nodiscard]] size_t stalls() const;

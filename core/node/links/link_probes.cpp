@@ -54,6 +54,7 @@ void LinkProbes::on_response(Now now, const PeerMessage& event, const LinkProbeR
   LinkMeter& meter = found->second;
   const LinkState before = meter.state(now.mono, silence());
   meter.responded(Instant{response.sent_ns}, now.mono);
+  if (event.from == raft_.leader()) node_.leader_round_trip = meter.recent_round_trip();
   if (meter.state(now.mono, silence()) != before) probe_soon();
 }
 

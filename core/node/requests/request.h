@@ -37,6 +37,7 @@ struct ReadResult {
   std::optional<Record> record;
   int64_t lease_ms = 0;  // the cluster's lease time, by which the record may expire
   History history;
+  Delays delays = {};
 };
 
 // How leadership changed, or why it did not.
@@ -69,6 +70,7 @@ struct ClientRead {
   // Of a stale read: it must show everything that was committed longer ago. If this node's state may be
   // older, the node asks the leader, and fails with kTooStale unless that helps soon.
   std::optional<Duration> max_staleness = std::nullopt;
+  std::optional<Instant> replicates_since = std::nullopt;  // set while it waits for the leader and the log
 };
 // A request for another leader: the target, or the most suitable node if it is empty.
 struct ClientTransfer {

@@ -124,10 +124,10 @@ Audited audit_config(std::string_view key, std::string_view value) {
   return audit_settings(deserialized<ClusterSettings>(value).value_or(ClusterSettings{}));
 }
 
-// Returns "held by NAME" if somebody else has created the lease, and nullopt otherwise.
-std::optional<std::string> other_holder(LeaseId id, const Authority& caller, const StateView& state) {
+// Returns "held by NAME", or nullopt if the lease is that of the user `except`.
+std::optional<std::string> holder_of(LeaseId id, std::string_view except, const StateView& state) {
   const std::optional<LeaseView> lease = state.leases().lease(id);
-  if (!lease || !lease->scope || lease->scope->creator == caller.user) return std::nullopt;
+  if (!lease || !lease->scope || lease->scope->creator == except) return std::nullopt;
   const std::string name = principal_name(state, lease->scope->creator);
   return "held by " + (name.empty() ? lease->scope->creator : name);
 }
@@ -141,7 +141,7 @@ Audited audit_forced_end(const LeaseOp& op, const Authority& caller, const State
   const std::optional<Principal> who = state.principal(caller.user, caller.session.empty());
   if (!who || who->is_limited()) return std::nullopt;
   if (revocation != nullptr) {
-    const std::optional<std::string> holder = other_holder(revocation->id, caller, state);
+    const std::optional<std::string> holder = holder_of(revocation->id, caller.user, state);
     if (!holder) return std::nullopt;
     return audited(
         "lease.revoke", to_hex(revocation->id.value),
@@ -150,7 +150,10 @@ Audited audit_forced_end(const LeaseOp& op, const Authority& caller, const State
   const std::optional<KeyView> entry = state.get(kLockNamespace, place_key(release->lock, release->token));
   // An entry that expires by itself belongs to a client that only waits for the lock.
   if (!entry || entry->expires_lease_ms != 0) return std::nullopt;
-  const std::optional<std::string> holder = other_holder(entry->lease, caller, state);
+  // A person who doesn't name the lease intervenes by hand, even if the holder runs under their account.
+  const bool is_by_hand = !caller.session.empty() && !release->lease;
+  const std::optional<std::string> holder =
+      holder_of(entry->lease, is_by_hand ? std::string_view() : caller.user, state);
   if (!holder) return std::nullopt;
   return audited("lock.release", release->lock,
                  *holder + "; fencing token " + std::to_string(release->token.value));

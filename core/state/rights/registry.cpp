@@ -34,6 +34,11 @@ bool role_permits(const Principal& who, Action action) {
 }  // namespace
 
 void Registry::note(std::string_view ns, std::string_view key, std::optional<std::string_view> value) {
+  if (const ApiToken* deleted = ns == kApiTokenNamespace && !value ? token(key) : nullptr) {
+    constexpr size_t kDeletedTokensKept = 256;
+    if (deleted_tokens_.size() == kDeletedTokensKept) deleted_tokens_.pop_front();
+    deleted_tokens_.emplace_back(key, application_of(*deleted));
+  }
   if (ns == kApiTokenNamespace) follow(tokens_, key, value);
   if (ns == kClosureNamespace) follow(closures_, key, value);
   if (ns == kGroupNamespace) follow(groups_, key, value);
@@ -52,6 +57,12 @@ void Registry::note(std::string_view ns, std::string_view key, std::optional<std
   if (key != kClusterSettingsKey) return;
   cluster_settings_ = deserialized<ClusterSettings>(value.value_or("")).value_or(ClusterSettings{});
   quota_ = quota_set_in(cluster_settings_);
+}
+
+std::string_view Registry::application_of_deleted(std::string_view id) const {
+  const auto found =
+      std::ranges::find_if(deleted_tokens_, [&](const auto& entry) { return entry.first == id; });
+  return found == deleted_tokens_.end() ? std::string_view() : found->second;
 }
 
 std::optional<size_t> quota_set_in(const ClusterSettings& settings) {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -12,6 +13,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/state/accounts/api_token.h"
@@ -97,6 +99,9 @@ class Registry {
 
   // Null if there is none. Valid until the next entry.
   [[nodiscard]] const ApiToken* token(std::string_view id) const;
+  // The application of a token that was deleted; empty if this process doesn't remember one. It is only for
+  // diagnosis, since it differs between processes.
+  [[nodiscard]] std::string_view application_of_deleted(std::string_view id) const;
   [[nodiscard]] const Group* group(std::string_view name) const;
   // The namespace's effective settings: its own, those inherited from its application, or the defaults. The
   // quota is never inherited; see budget_of().
@@ -169,6 +174,7 @@ class Registry {
                                           const NamespaceSettings& settings);
 
   ByName<ApiToken> tokens_;
+  std::deque<std::pair<std::string, std::string>> deleted_tokens_;  // ids and applications, the oldest first
   ByName<Group> groups_;
   ByName<NamespaceSettings> settings_;
   ByName<Closure> closures_;

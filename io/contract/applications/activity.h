@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/types.h"
+#include "io/contract/cluster/experience.h"
 #include "io/contract/route.h"
 
 namespace patronus::contract {
@@ -81,6 +82,8 @@ struct ApplicationActivity : Gathered {
   std::string FIELD(name);
   uint64_t FIELD(window_seconds);
   ActivityFigures FIELD(recent, "The same figures as in the summary of all applications.");
+  std::optional<LatencySplit> FIELD(
+      latency, kOptional, "Where the time of the requests in that window went. Omitted if there were none.");
   uint64_t FIELD(bucket_seconds);
   std::vector<ActivityBucket> FIELD(
       buckets, "The last 15 minutes without gaps, oldest first. The last bucket is incomplete.");
@@ -141,7 +144,29 @@ struct SlowCommands : Gathered {
   std::vector<SlowCommand> FIELD(items, "Newest first.");
 };
 
+struct RecentError {
+  BODY("RecentError");
+  std::string FIELD(application, "For a token without an application, its name with the prefix `token:`.");
+  std::string FIELD(protocol, one_of("http redis etcd"));
+  std::string FIELD(command, "A Redis command, or the name of an operation.");
+  std::string FIELD(code, "The error's code, such as WRONGTYPE or quota_exceeded.");
+  std::string FIELD(reason, "An explanation that contains no key, value or token. May be empty.");
+  std::string FIELD(address, "The client's address, without the port. Empty if it had disconnected.");
+  bool FIELD(unverified, "True if the client only gave the application's name, so it may be a stranger.");
+  uint64_t FIELD(count);
+  Time FIELD(last_at);
+};
+
+struct RecentErrors : Gathered {
+  BODY("RecentErrors", extends<Gathered>());
+  std::vector<RecentError> FIELD(
+      items,
+      "Errors that have occurred in the last 24 hours: the most recent first, and unverified ones last.");
+};
+
 constexpr Route<ActivitySummary> kGetActivity{"/api/v1/activity"};
+// Takes ?application=.
+constexpr Route<RecentErrors> kGetRecentErrors{"/api/v1/activity/errors"};
 constexpr Route<ApplicationActivity> kGetApplicationActivity{"/api/v1/applications/{name}/activity"};
 // Takes ?limit=, from 1 to 1000; the default is 200.
 constexpr Route<ApplicationClients> kGetApplicationClients{"/api/v1/applications/{name}/clients"};

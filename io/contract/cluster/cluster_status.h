@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "io/contract/cluster/experience.h"
 #include "io/contract/cluster/network.h"
 #include "io/contract/cluster/nodes.h"
 #include "io/contract/cluster/open_access.h"
@@ -135,6 +136,7 @@ struct ClusterStatus : PublicStatus {
   bool FIELD(notifications_unconfirmed, kOptional,
              "True if the cluster was restored or forked and notifications to its previous targets are "
              "suspended; otherwise omitted.");
+  ClientExperience FIELD(clients, kLater, "What the clients of all nodes have experienced lately.");
   std::vector<NodeView> FIELD(nodes, kDefaulted);
   std::vector<NodeLinks> FIELD(network, kOptional,
                                "The link matrix, excluding members for which this node has no measurements.");

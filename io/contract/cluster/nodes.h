@@ -56,7 +56,8 @@ struct NodeView {
              "True if the node and another running member can't reach each other; otherwise omitted.");
   bool FIELD(slow_network, kOptional, "True if all of the node's links are slow; otherwise omitted.");
   bool FIELD(slow_disk, kOptional,
-             "True if the node's log write latency has been 250 ms or more for 10 s; otherwise omitted.");
+             "True if the node's log writes have taken 250 ms or more for 10 s, or take 40 ms or more while "
+             "clients' writes are slow; otherwise omitted.");
   std::optional<Restarts> FIELD(restarts, kOptional,
                                 "Present only while the node keeps crashing, whether it is up or down.");
   bool FIELD(

@@ -9,6 +9,7 @@
 #include "core/base/types.h"
 #include "core/node/health/health.h"
 #include "io/contract/cluster/balancer_views.h"
+#include "io/contract/cluster/experience.h"
 #include "io/contract/route.h"
 
 namespace patronus::contract {
@@ -135,6 +136,7 @@ struct NodeReport : ShortReport {
   std::map<std::string, std::string> FIELD(
       errors, kOptional, "Errors that persist until an operator acts, keyed by the code of their finding.");
   std::optional<NodeTraffic> FIELD(traffic, kOptional);
+  ClientExperience FIELD(clients, kLater, "What the node's own clients have experienced lately.");
   bool FIELD(has_retired_secret, kOptional);
   bool FIELD_AS("first_node", is_first_node, kOptional,
                 "True if the node has the PATRONUS_NODE_CA file, as the machine that created the CA does; "

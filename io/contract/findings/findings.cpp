@@ -83,6 +83,7 @@ class Diagnosis {
       look_at_missing_reports(*status_, findings_);
       look_at_outlook();
       look_at_quota(*status_, findings_);
+      look_at_clients(*status_, findings_);
       look_at_memory(examined_, *status_, findings_);
       look_at_namespaces(*status_, findings_);
       look_at_removed_nodes(*status_, findings_);

@@ -69,6 +69,10 @@ void look_at_authorities(const std::vector<Examined>& examined, std::vector<Find
 void look_at_revocations(const std::vector<Examined>& examined, int64_t now_s,
                          std::vector<Finding>& findings);
 
+// ---- experience.cpp: what clients have experienced, except for the cluster's quota and slow disks.
+
+void look_at_clients(const contract::ClusterStatus& status, std::vector<Finding>& findings);
+
 // ---- exports.cpp: exports to PostgreSQL that have stopped.
 
 void look_at_exports(const contract::ClusterStatus& status, std::vector<Finding>& findings);
@@ -96,6 +100,12 @@ void look_at_network(const contract::ClusterStatus& status, std::vector<Finding>
 // ---- notifications.cpp: targets that get no notifications.
 
 void look_at_notifications(const contract::ClusterStatus& status, std::vector<Finding>& findings);
+
+// ---- quotas.cpp
+
+// The command that sets the quota of an application or namespace to twice these bytes.
+[[nodiscard]] std::string command_to_raise_quota(bool is_application, const std::string& name,
+                                                 uint64_t bytes);
 
 // ---- resources.cpp: what a node needs of its machine, and the quota.
 

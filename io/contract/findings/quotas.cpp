@@ -32,15 +32,12 @@ void look_at_near_quota(const contract::NearQuota& space, bool is_application,
                         std::vector<Finding>& findings) {
   const auto& [name, bytes, quota] = space;
   if (quota == 0) return;
-  const uint64_t doubled_mib = (2 * std::max(bytes, quota) + limits::kMiB - 1) / limits::kMiB;
-  const uint64_t higher = std::min<uint64_t>(doubled_mib * limits::kMiB, limits::kQuotaBytesMax);
-  const std::string option = "--quota " + format_size(higher);
   findings.push_back(finding_of(
       Severity::kWarning, is_application ? "application_fills" : "namespace_fills", "",
       (is_application ? "application " : "namespace ") + name + " is using " + rounded_size(bytes) +
           " of its " + rounded_size(quota) + " quota; writes that exceed the quota are rejected",
       {"delete unneeded keys, enable eviction for a cache with --eviction oldest, or raise the quota",
-       set_command(is_application ? "app" : "namespace", name, option)}));
+       command_to_raise_quota(is_application, name, std::max(bytes, quota))}));
   findings.back().subject = {
       is_application ? contract::SubjectKind::kApplication : contract::SubjectKind::kNamespace, name};
 }
@@ -67,6 +64,12 @@ std::optional<Finding> memory_pressure(const std::string& node, uint64_t limit,
 }
 
 }  // namespace
+
+std::string command_to_raise_quota(bool is_application, const std::string& name, uint64_t bytes) {
+  const uint64_t doubled_mib = (2 * bytes + limits::kMiB - 1) / limits::kMiB;
+  const uint64_t higher = std::min<uint64_t>(doubled_mib * limits::kMiB, limits::kQuotaBytesMax);
+  return set_command(is_application ? "app" : "namespace", name, "--quota " + format_size(higher));
+}
 
 std::optional<NodeMemory> memory_in(const contract::NodeReport& report) {
   if (report.memory_bytes == 0) return std::nullopt;

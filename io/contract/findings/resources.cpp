@@ -134,17 +134,21 @@ bool is_quota_full(uint64_t state_bytes, uint64_t quota_bytes) {
 void look_at_quota(const contract::ClusterStatus& status, std::vector<Finding>& findings) {
   const std::optional<uint64_t> used = status.state_bytes;
   const std::optional<uint64_t> most = status.state_quota_bytes;
-  if (!used || !most || !is_quota_near(*used, *most)) return;
-  const bool is_full = is_quota_full(*used, *most);
+  const contract::RefusedWrites* refused = status.clients.refused_by_cluster();
+  if (!used || !most || (refused == nullptr && !is_quota_near(*used, *most))) return;
+  const bool is_full = refused != nullptr || is_quota_full(*used, *most);
+  const std::string effect =
+      refused != nullptr ? ", and has refused " + plural(refused->count, "write") + " for lack of space"
+      : is_full          ? ", so writes that need more space are rejected"
+                         : "";
   const std::string raise = status.configured_quota_bytes
                                 ? "add memory to the nodes, which is what limits the quota"
                                 : "raise the quota with `patronusctl config set quota_bytes SIZE`";
-  findings.push_back(
-      finding_of(is_full ? Severity::kWarning : Severity::kOk, is_full ? "quota_full" : "quota_fills", "",
-                 "the cluster is using " + mebibytes(*used) + " of its " + mebibytes(*most) +
-                     (is_full ? " quota, so writes that need more space are rejected" : " quota"),
-                 {"delete unneeded keys, set a TTL on them, or " + raise + ". To list the namespaces, run",
-                  "patronusctl namespace list"}));
+  findings.push_back(finding_of(
+      is_full ? Severity::kWarning : Severity::kOk, is_full ? "quota_full" : "quota_fills", "",
+      "the cluster is using " + mebibytes(*used) + " of its " + mebibytes(*most) + " quota" + effect,
+      {"delete unneeded keys, set a TTL on them, or " + raise + ". To list the namespaces, run",
+       "patronusctl namespace list"}));
 }
 
 }  // namespace patronus::findings

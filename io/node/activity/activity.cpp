@@ -41,14 +41,19 @@ Activity::Activity(Gateway& gateway, Now now, Relay relay)
       period_ends_(end_of_first_period(now)),
       id_prefix_(id_prefix_of(gateway.self(), now)) {}
 
-std::shared_ptr<Ledger> Activity::ledger_of(const Caller& program) {
-  const std::string_view application = gateway_.application_of(program.user);
+std::shared_ptr<Ledger>& Activity::ledger_named(std::string_view application) {
   auto at = ledgers_.find(application);
   if (at == ledgers_.end())
     at = ledgers_.emplace(application, std::make_shared<Ledger>(std::string(application))).first;
-  if (at->second->token == program.user) return at->second;
-  follow_state(at->second);
-  Ledger& ledger = *at->second;
+  return at->second;
+}
+
+std::shared_ptr<Ledger> Activity::ledger_of(const Caller& program) {
+  const std::string_view application = gateway_.application_of(program.user);
+  std::shared_ptr<Ledger>& current = ledger_named(application);
+  if (current->token == program.user) return current;
+  follow_state(current);
+  Ledger& ledger = *current;
   const ApiToken& token = gateway_.token_of(program);
   ledger.token = program.user;
   if (application == program.user) ledger.label = "token:" + token.name;
@@ -61,7 +66,48 @@ std::shared_ptr<Ledger> Activity::ledger_of(const Caller& program) {
     own(redis_database(token.redis_namespace, database));
   if (!token.etcd_namespace.empty()) own(token.etcd_namespace);
   if (application != program.user) own(ledger.name);
-  return at->second;
+  return current;
+}
+
+void Activity::count_refused_login(const WrongCredentials& credentials, Failure failure, Now now) {
+  const Registry& registry = gateway_.store().registry();
+  std::shared_ptr<Ledger> ledger;
+  if (const ApiToken* token = registry.token(credentials.token_id)) {
+    ledger = ledger_of({.user = credentials.token_id, .session = {}});
+    const bool is_old = !is_usable(*token, gateway_.cluster_stamp(now));
+    failure.sender = is_old ? Sender::kOldToken : Sender::kClient;
+    failure.reason = !is_old                 ? std::string_view(credentials.reason)
+                     : token->is_suspended() ? "the token is suspended"
+                                             : "the token has expired or was replaced";
+  } else {
+    const std::string_view former = registry.application_of_deleted(credentials.token_id);
+    const std::string_view application = former.empty() ? credentials.name : former;
+    if (registry.application(application) == nullptr) return;
+    follow_state(ledger_named(application));
+    ledger = ledger_named(application);
+    failure.sender = former.empty() ? Sender::kStranger : Sender::kOldToken;
+    failure.reason = former.empty() ? "the token is unknown" : "the token was replaced or revoked";
+  }
+  ledger->errors.add(failure, now);
+  if (failure.sender == Sender::kStranger) return;
+  ledger->count({.protocol = failure.protocol, .command = failure.command, .has_failed = true});
+  if (!log_ || now.mono < ledger->next_old_token_notice) return;
+  ledger->next_old_token_notice = now.mono + limits::kOldTokenLogPause;
+  log_("refused a client of " + ledger->label + " at " + std::string(failure.host) + ": " +
+       std::string(failure.reason) + "; see patronusctl app errors");
+}
+
+contract::ClientExperience Activity::experience(Instant now) const {
+  contract::ClientExperience all = writes_.experience(now);
+  const StateView& store = gateway_.store();
+  store.meter().add(ledgers_.size() * limits::kLookedKeyWork);
+  for (const auto& [name, ledger] : ledgers_) {
+    const uint64_t uses = ledger->errors.old_token_uses(now);
+    if (uses == 0 || all.old_tokens.size() == limits::kNamespacesInStatusMax) continue;
+    if (store.registry().application(name) != nullptr || store.api_token(ledger->token) != nullptr)
+      all.old_tokens.push_back({ledger->label, uses});
+  }
+  return all;
 }
 
 void Activity::follow_state(std::shared_ptr<Ledger>& ledger) {
@@ -116,6 +162,7 @@ void Activity::end_periods(Instant now) {
       work += ledger->last(1).work;
       ledger->end_period();
     }
+    writes_.end_period();
     past_work_.push_front(work);
     if (past_work_.size() == limits::kActivityPeriods) past_work_.pop_back();
   }
@@ -155,7 +202,9 @@ Report Activity::report(const Query& query, const NodeId& asker, Now now) {
   gateway_.meter().add(limits::kRequestWork);
   if (query.topic == Topic::kSummary) report.summary = summary();
   if (query.topic == Topic::kHistory) report_history(ledger, report);
-  if (query.topic >= Topic::kRedisInfo && redis_part_) redis_part_(query, asker, ledger, report.redis, now);
+  if (gateway_.store().version() >= protocol::kErrorReports)
+    report_diagnosis(ledger, query, now.mono, report);
+  if (query.is_for_redis() && redis_part_) redis_part_(query, asker, ledger, report.redis, now);
   if (ledger == nullptr) return report;
   if (query.topic == Topic::kClients) report_clients(*ledger, query.limit, now.mono, report);
   if (query.topic == Topic::kSlow) report.slow.assign(ledger->slow().begin(), ledger->slow().end());
@@ -186,6 +235,23 @@ void Activity::report_history(const Ledger* ledger, Report& report) const {
   report.periods = ledger->periods();
   report.commands = ledger->commands();
   report.keys = ledger->keys.counts();
+}
+
+// Fills the part of a report that earlier releases can't read.
+void Activity::report_diagnosis(const Ledger* ledger, const Query& query, Instant now, Report& report) const {
+  if (query.topic == Topic::kErrors) {
+    for (const auto& [name, other] : ledgers_) {
+      if (query.application.empty() || other.get() == ledger)
+        other->errors.append_to(report.errors, other->label, now);
+    }
+    gateway_.meter().add((ledgers_.size() + report.errors.size()) * limits::kRedisChangeWork);
+    keep_latest(report.errors);
+  } else if (ledger != nullptr && query.topic == Topic::kHistory) {
+    report.recent_times = ledger->times.recent();
+  } else if (ledger != nullptr && query.topic == Topic::kRedisInfo) {
+    for (const auto& [code, count] : ledger->errors.redis_codes())
+      report.errors.push_back({.code = code, .count = count});
+  }
 }
 
 void Activity::report_clients(const Ledger& ledger, size_t limit, Instant now, Report& report) const {

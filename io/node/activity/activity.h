@@ -16,6 +16,7 @@
 
 #include "io/node/activity/gatherer.h"
 #include "io/node/activity/ledger.h"
+#include "io/node/activity/write_stats.h"
 #include "io/node/gateway/caller.h"
 #include "io/node/gateway/gateway.h"
 
@@ -36,11 +37,18 @@ class Activity final : private Gatherer::Host {
   Activity& operator=(const Activity&) = delete;
 
   void set_redis_part(RedisPart part) { redis_part_ = std::move(part); }
+  void set_log(std::function<void(std::string&& line)> log) { log_ = std::move(log); }
 
   // Finds or creates the ledger of the caller's application. The caller must be an API token that was just
   // identified.
   [[nodiscard]] std::shared_ptr<Ledger> ledger_of(const Caller& program);
   [[nodiscard]] const Ledgers& ledgers() const { return ledgers_; }
+  // Counts a refused login for the application whose token or name it has used, if there is one. `failure`
+  // needs no reason and no sender, and its command must be in a static table.
+  void count_refused_login(const WrongCredentials& credentials, Failure failure, Now now);
+  [[nodiscard]] WriteStats& writes() { return writes_; }
+  [[nodiscard]] const WriteStats& writes() const { return writes_; }
+  [[nodiscard]] contract::ClientExperience experience(Instant now) const;
   // A cluster-wide id for the connection. It has 53 bits, so JavaScript can represent it exactly.
   [[nodiscard]] uint64_t client_id(uint64_t conn) const { return id_prefix_ | (conn & UINT32_MAX); }
   // A slow log entry in which only the id and the time are set.
@@ -62,17 +70,21 @@ class Activity final : private Gatherer::Host {
   [[nodiscard]] Duration in_period(Instant now) const override;
   [[nodiscard]] uint64_t random_word() override { return gateway_.random_word(); }
 
+  [[nodiscard]] std::shared_ptr<Ledger>& ledger_named(std::string_view application);
   void end_periods(Instant now);
   // Brings the ledger up to date with the state, or replaces it if its application was removed.
   void follow_state(std::shared_ptr<Ledger>& ledger);
   [[nodiscard]] std::vector<SummaryRow> summary();
   void report_history(const Ledger* ledger, Report& report) const;
+  void report_diagnosis(const Ledger* ledger, const Query& query, Instant now, Report& report) const;
   void report_clients(const Ledger& ledger, size_t limit, Instant now, Report& report) const;
   void report_redis_counts(const Ledger& ledger, Instant now, Report& report) const;
 
   Gateway& gateway_;
   Relay relay_;
   RedisPart redis_part_;
+  std::function<void(std::string&& line)> log_;
+  WriteStats writes_{gateway_.store()};
   Gatherer gatherer_{*this};
   Ledgers ledgers_;
   std::deque<uint64_t> past_work_;  // the work of all applications in each past period, newest first

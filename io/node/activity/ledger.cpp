@@ -88,6 +88,7 @@ void Ledger::count(const Served& request) {
   ++present_.latencies[bucket];
   present_.longest_ns = std::max(present_.longest_ns, ns);
   command.latency_ns += ns;
+  times.present().count(*request.latency, request.delays, request.work);
 }
 
 void Ledger::note_slow(const Served& request, SlowEntry&& entry, const Client* client) {
@@ -116,6 +117,7 @@ void Ledger::note_evictions(uint64_t all) {
 
 void Ledger::end_period() {
   keys.end_period();
+  times.end_period();
   const Period ended = present();
   present_ = {};
   ended_.append(ended);

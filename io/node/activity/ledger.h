@@ -18,6 +18,7 @@
 #include "core/base/time.h"
 #include "core/base/work.h"
 #include "io/base/values/address.h"
+#include "io/node/activity/error_log.h"
 #include "io/node/activity/limits.h"
 #include "io/node/activity/report.h"
 
@@ -59,6 +60,7 @@ struct Served {
   std::string_view command;  // must point into a static table: counts are keyed by its address
   bool has_failed = false;
   std::optional<Duration> latency = {};  // nullopt if the request blocks by design, or needs no other node
+  Delays delays = {};
   Work work = 0;
   size_t bytes_in = 0;
   size_t bytes_out = 0;
@@ -107,6 +109,9 @@ class Ledger {
   std::vector<std::string> spaces;  // the namespaces that its tokens own
   bool is_retired = false;  // the application was removed; only old connections and requests use this ledger
   BusyKeys keys;
+  ErrorLog errors;
+  RecentTimes times;
+  Instant next_old_token_notice;
   uint64_t accepted_redis = 0;  // Redis connections accepted
   uint64_t refused = 0;         // connections of any protocol refused because of a limit
 

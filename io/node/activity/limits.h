@@ -33,6 +33,24 @@ inline constexpr size_t kShownClientsDefault = 200;
 inline constexpr size_t kShownSources = 20;
 inline constexpr size_t kReportedSources = 100;  // client hosts in one node's report
 
+// Distinct errors that a node keeps for an application: of its clients, and of each kind of refused login.
+inline constexpr size_t kErrorsKept = 32;
+inline constexpr size_t kRefusedLoginsKept = 8;
+inline constexpr size_t kErrorsShown = 1'000;  // in a node's report, and in the merged list of all nodes
+inline constexpr std::chrono::hours kErrorAgeMax{24};
+inline constexpr std::chrono::minutes kOldTokenShown{10};  // after its last use
+inline constexpr std::chrono::minutes kOldTokenLogPause{1};
+
+// Writes are slow if most of them take this long, in consecutive periods that have enough writes together.
+inline constexpr std::chrono::milliseconds kSlowLatency{50};
+inline constexpr size_t kSlowPeriodsMin = 2;
+inline constexpr size_t kSlowWritesMin = 10;
+inline constexpr std::chrono::milliseconds kNoticeableSync{40};  // a disk this slow is then blamed
+
+// A refused write is reported for at least the first of these times, and for the second if no space is freed.
+inline constexpr std::chrono::seconds kRefusalShownMin{10};
+inline constexpr std::chrono::minutes kRefusalShown{15};
+
 inline constexpr size_t kMeasuredApplications = 100;  // applications with their own series in /metrics
 
 // Queries to other nodes. kGatherPatience is the timeout for their reports.

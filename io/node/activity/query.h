@@ -16,7 +16,7 @@ enum class Topic : uint8_t {
   kClients,
   kSlow,
   kResetSlow,  // of Redis commands
-  // The Redis server fills the reports for the following topics.
+  // The Redis server fills the reports for these topics.
   kRedisInfo,
   kRedisList,
   kRedisKill,
@@ -25,6 +25,8 @@ enum class Topic : uint8_t {
   kRedisEndRedirect,  // the client stops redirecting
   kRedisTargets,      // which targets still receive invalidations
   kRedisCursor,       // the position of a SCAN cursor
+  // From protocol::kErrorReports on.
+  kErrors,  // of all applications, if the query names none
 };
 
 // CLIENT TRACKING with REDIRECT to a client at another node (io/services/redis/redirects.cpp).
@@ -57,11 +59,14 @@ struct Query {
   uint64_t client = 0;                      // the id of the client that has sent CLIENT KILL or TRACKING
   Redirect redirect = {};
 
+  [[nodiscard]] bool is_for_redis() const {
+    return topic >= Topic::kRedisInfo && topic <= Topic::kRedisCursor;
+  }
   [[nodiscard]] bool changes_nodes() const {
     return topic == Topic::kResetSlow || topic == Topic::kRedisKill || topic == Topic::kRedisRedirect;
   }
   void serialize(auto& ar) {
-    ar(topic, Topic::kRedisCursor);
+    ar(topic, Topic::kErrors);
     ar(application, limits::kAccountIdBytesMax);
     ar(limit);
     ar(arguments, kArgumentsMax, 4, kArgumentBytesMax);

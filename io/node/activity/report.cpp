@@ -1,8 +1,11 @@
 #include "io/node/activity/report.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <numeric>
+#include <tuple>
+#include <type_traits>
 
 namespace patronus::activity {
 namespace {
@@ -87,6 +90,31 @@ std::vector<std::pair<const NodeId*, const SlowEntry*>> Gathered::slow() const {
   }
   std::ranges::stable_sort(all, std::greater<>(), [](const auto& item) { return item.second->id; });
   all.resize(std::min(all.size(), limits::kSlowShown));
+  return all;
+}
+
+void keep_latest(std::vector<ErrorRow>& rows) {
+  std::ranges::stable_sort(rows, std::greater<>(), [](const ErrorRow& row) {
+    return std::pair(row.sender != Sender::kStranger, row.wall_ms);
+  });
+  rows.resize(std::min(rows.size(), limits::kErrorsShown));
+}
+
+std::vector<ErrorRow> Gathered::errors() const {
+  const auto identity = [](const ErrorRow& row) {
+    return std::tie(row.application, row.protocol, row.sender, row.command, row.code, row.reason, row.host);
+  };
+  std::vector<ErrorRow> all;
+  std::map<std::invoke_result_t<decltype(identity), const ErrorRow&>, size_t> positions;
+  for (const auto& [node, report] : reports) {
+    for (const ErrorRow& row : report.errors) {
+      const auto [position, is_new] = positions.try_emplace(identity(row), all.size());
+      ErrorRow& sum = is_new ? all.emplace_back(row) : all[position->second];
+      if (!is_new) sum.count += row.count;
+      sum.wall_ms = std::max(sum.wall_ms, row.wall_ms);
+    }
+  }
+  keep_latest(all);
   return all;
 }
 

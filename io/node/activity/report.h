@@ -12,9 +12,18 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/protocol.h"
 #include "core/base/types.h"
 #include "io/contract/limits.h"
 #include "io/node/activity/limits.h"
+#include "io/node/activity/times.h"
+
+namespace patronus::protocol {
+
+// Reports have errors and the split of latencies.
+inline constexpr Version kErrorReports = 5;
+
+}  // namespace patronus::protocol
 
 namespace patronus::activity {
 
@@ -151,6 +160,33 @@ struct SlowEntry {
   }
 };
 
+// Who has got an error: a client with a valid token, one with a token that is no longer valid, or somebody
+// who only gave the application's name.
+enum class Sender : uint8_t { kClient = 1, kOldToken, kStranger };
+
+struct ErrorRow {
+  std::string application = {};  // Ledger::label
+  Protocol protocol = Protocol::kRedis;
+  Sender sender = Sender::kClient;
+  std::string command = {};
+  std::string code = {};
+  std::string reason = {};
+  std::string host = {};
+  uint64_t count = 0;
+  int64_t wall_ms = 0;  // of the last one
+
+  void serialize(auto& ar) {
+    ar(protocol, Protocol::kEtcd);
+    ar(sender, Sender::kStranger);
+    for (std::string* text : {&application, &command, &code, &reason, &host}) ar(*text, kAny);
+    ar.short_number(count);
+    ar(wall_ms);
+  }
+};
+
+// Sorts the latest first, but those of strangers after all others, and keeps limits::kErrorsShown.
+void keep_latest(std::vector<ErrorRow>& rows);
+
 struct MonitorLine {
   int64_t wall_ms = 0;
   std::string ns;  // only callers who may read this namespace see the line
@@ -204,6 +240,9 @@ struct Report {
   std::vector<ClientRow> clients = {};
   std::vector<SlowEntry> slow = {};
   RedisReport redis = {};
+  // These two stay empty below protocol::kErrorReports.
+  std::vector<ErrorRow> errors = {};  // for kRedisInfo, only codes with their counts
+  Times recent_times = {};
 
   void serialize(auto& ar) {
     ar(summary, kAny, 16);
@@ -216,6 +255,9 @@ struct Report {
     ar(clients, limits::kShownClientsMax, 16);
     ar(slow, limits::kSlowKept, 16);
     ar(redis);
+    if (!ar.continues(!errors.empty() || recent_times.requests > 0)) return;
+    ar(errors, limits::kErrorsShown, 16);
+    ar(recent_times);
   }
 };
 
@@ -229,6 +271,8 @@ struct Gathered {
   [[nodiscard]] std::vector<CommandCount> commands() const;
   // The slow log entries of all nodes, newest first, each with its node; at most limits::kSlowShown.
   [[nodiscard]] std::vector<std::pair<const NodeId*, const SlowEntry*>> slow() const;
+  // The errors of all nodes, with equal ones added up, and sorted and limited by keep_latest().
+  [[nodiscard]] std::vector<ErrorRow> errors() const;
   [[nodiscard]] uint64_t sum(uint64_t RedisReport::* count) const;
 };
 

@@ -25,7 +25,32 @@ activity::Protocol protocol_of(const api::Operation& operation) {
 // A missing key, a lock that is taken and a comparison that fails are ordinary results.
 bool is_failure(int status) { return status >= 400 && status != 404 && status != 409 && status != 412; }
 
+// Errors that only etcd's API has are no Problem.
+std::string_view error_code_of(const http::Response& response) {
+  if (!response.problem.empty()) return response.problem;
+  switch (response.rpc.code) {
+    case grpc::Code::kOutOfRange:
+      return "out_of_range";
+    case grpc::Code::kPermissionDenied:
+      return "forbidden";
+    case grpc::Code::kUnimplemented:
+      return "unimplemented";
+    default:
+      return response.status < 500 ? "bad_request" : "unavailable";
+  }
+}
+
 }  // namespace
+
+void Dispatcher::count_refused_login(const Waiting& waiting, const api::Call& call,
+                                     const api::Problem& problem, Now now) {
+  if (!problem.credentials) return;
+  const api::Operation& operation = *waiting.target.operation;
+  const std::string host = node_.client_of(call.request, call.remote).address;
+  activity_.count_refused_login(
+      *problem.credentials,
+      {.protocol = protocol_of(operation), .command = operation.id, .code = problem.code, .host = host}, now);
+}
 
 void Dispatcher::begin_counting(Waiting& waiting, const api::Call& call, std::string_view application,
                                 Now now) {
@@ -69,6 +94,7 @@ void Dispatcher::end_counting(const Waiting& waiting, const http::Response& resp
       .command = operation.id,
       .has_failed = is_failure(response.status),
       .latency = counted.has_paused ? std::nullopt : std::optional(now.mono - waiting.began),
+      .delays = counted.delays,
       .work = counted.work + work,
       .bytes_in = counted.bytes_in,
       .bytes_out = response.body.size(),
@@ -78,6 +104,15 @@ void Dispatcher::end_counting(const Waiting& waiting, const http::Response& resp
   ledger.count(served);
   gateway_.charge(ledger.name, served.work, now);
   if (!counted.key.empty() && ledger.keys.wants_sample()) ledger.keys.add(counted.ns, counted.key);
+  if (served.has_failed) {
+    CallingClient* calling = client_of(waiting.conn);
+    ledger.errors.add({served.protocol,
+                       served.command,
+                       error_code_of(response),
+                       {},
+                       calling == nullptr ? std::string_view() : calling->figures().address.host},
+                      now);
+  }
   if (!served.is_slow()) return;
   activity::SlowEntry entry = activity_.new_slow_entry(now);
   entry.ns = counted.ns;

@@ -134,6 +134,7 @@ class Dispatcher final : private Gateway::Codec {
     std::string key = {};
     size_t bytes_in = 0;
     Work work = 0;
+    Delays delays = {};
     bool has_paused = false;
   };
   // A request that is not answered yet.
@@ -197,6 +198,8 @@ class Dispatcher final : private Gateway::Codec {
   // `call` has a caller.
   void begin_counting(Waiting& waiting, const api::Call& call, std::string_view application, Now now);
   static void note_place(Waiting& waiting, const api::Call& call, std::string_view ns);
+  void count_refused_login(const Waiting& waiting, const api::Call& call, const api::Problem& problem,
+                           Now now);
   // `work`: of the response.
   void end_counting(const Waiting& waiting, const http::Response& response, Work work, Now now);
 

@@ -140,6 +140,7 @@ void Dispatcher::run(Waiting&& waiting, api::Call&& call, Now now) {
   const Work work_before = gateway_.meter().done();
   api::Step step = subjects_.handle(operation, call, now);
   waiting.counted.work += gateway_.meter().done() - work_before;
+  if (call.unknown) count_refused_login(waiting, call, *call.unknown, now);
   if (!call.key.empty()) waiting.counted.key = std::move(call.key);
   // The handler checks further namespaces, such as that of a lock, and their grants may be new as well.
   if (const auto* problem = std::get_if<api::Problem>(&step); problem && problem->status == 403 &&
@@ -178,6 +179,7 @@ bool Dispatcher::admit(Waiting& waiting, api::Call& call, Now now) {
     who = api::without_factor(operation, waiting.caught_up || works_alone);
   if (auto* problem = std::get_if<api::Problem>(&who)) {
     if (is_required) {
+      count_refused_login(waiting, call, *problem, now);
       answer(waiting, *problem, now);
       return false;
     }

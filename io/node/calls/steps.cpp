@@ -292,6 +292,7 @@ void Dispatcher::finish(RequestId request, const Answer& core_answer, Now now) {
   Waiting* const waiting = &taken.mapped();
   gateway_.meter().add(limits::kRequestWork);
   const auto* read = std::get_if<ReadResult>(&core_answer);
+  if (read != nullptr) waiting->counted.delays.replication += read->delays.replication;
   if (waiting->replay) {
     replay_bytes_ -= waiting->replay->body().size();
     if (read == nullptr || read->failure) return answer(*waiting, api::cannot_vouch(), now);
@@ -329,7 +330,12 @@ void Dispatcher::finish(RequestId request, const Answer& core_answer, Now now) {
       },
       core_answer);
   waiting->counted.work += gateway_.meter().done() - work_before;
-  if (const auto* write = std::get_if<WriteResult>(&core_answer)) waiting->counted.work += write->work.value;
+  if (const auto* write = std::get_if<WriteResult>(&core_answer)) {
+    waiting->counted.work += write->work.value;
+    waiting->counted.delays.disk += write->delays.disk;
+    waiting->counted.delays.replication += write->delays.replication;
+    activity_.writes().count(*write, now.mono - waiting->write_began, now.mono);
+  }
   if (read != nullptr) {
     if (const auto* problem = std::get_if<api::Problem>(&step))
       step = api::problem_response(*problem, origin_of(*waiting));

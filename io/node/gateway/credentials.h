@@ -62,7 +62,9 @@ struct NotYet {
 // and must not be told that they are wrong.
 struct CannotVouch {};
 struct WrongCredentials {
-  std::string reason;  // the message for the user
+  std::string reason;         // the message for the user
+  std::string token_id = {};  // of the API token that the client has shown, whether or not it exists
+  std::string name = {};      // the user name that came with it
 };
 
 using Identification = std::variant<Nobody, Caller, NotYet, CannotVouch, WrongCredentials>;

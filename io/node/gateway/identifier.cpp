@@ -62,9 +62,9 @@ Identification Identifier::too_old(Now now) const {
   return NotYet{};
 }
 
-Identification Identifier::unknown(std::string reason, Now now) const {
+Identification Identifier::unknown(std::string reason, Now now, std::string token_id) const {
   if (!node_.vouches(now)) return CannotVouch{};
-  return WrongCredentials{std::move(reason)};
+  return WrongCredentials{std::move(reason), std::move(token_id)};
 }
 
 Result<const auth::Claims*, Identification> Identifier::verified(std::string_view token, Now now) {
@@ -147,18 +147,21 @@ Identification Identifier::identify_program(std::string id, Now now, bool stale_
   // Another node may have created it a moment ago.
   if ((known == nullptr || known->is_suspended()) && !stale_will_do) return NotYet{};
   if (known != nullptr && known->is_suspended())
-    return unknown("the token is suspended because the user who created it is disabled", now);
+    return unknown("the token is suspended because the user who created it is disabled", now, std::move(id));
   return unknown(known != nullptr ? "the token has expired; ask an administrator to create a new one"
                                   : "the token is unknown or was revoked",
-                 now);
+                 now, std::move(id));
 }
 
 Identification Identifier::identify(const shown::Password& password, Now now, bool stale_will_do) const {
-  if (!auth::is_api_token(password.secret)) return WrongCredentials{"the password is not a valid API token"};
-  Identification who = identify_program(auth::api_token_id(password.secret, crypto_), now, stale_will_do);
+  Identification who =
+      auth::is_api_token(password.secret)
+          ? identify_program(auth::api_token_id(password.secret, crypto_), now, stale_will_do)
+          : WrongCredentials{"the password is not a valid API token"};
+  if (auto* wrong = std::get_if<WrongCredentials>(&who)) wrong->name = password.name.value_or("");
   const auto* caller = std::get_if<Caller>(&who);
   if (caller != nullptr && password.name && *password.name != node_.store().api_token(caller->user)->name)
-    return WrongCredentials{"the user name does not match the token's name"};
+    return WrongCredentials{"the user name does not match the token's name", caller->user};
   return who;
 }
 

@@ -41,7 +41,7 @@ class Identifier {
   [[nodiscard]] Identification too_old(Now now) const;
   // The result for a token that isn't in this node's state. If that state may be old, as after a start, the
   // result is CannotVouch, so that the client tries another node instead of logging the user out.
-  [[nodiscard]] Identification unknown(std::string reason, Now now) const;
+  [[nodiscard]] Identification unknown(std::string reason, Now now, std::string token_id = {}) const;
 
   [[nodiscard]] bool needs_provider_login(const User& user, Now now) const;
 

@@ -20,7 +20,7 @@ namespace {
 Who who_of(Identification&& found) {
   if (auto* caller = std::get_if<Caller>(&found)) return std::move(*caller);
   if (const auto* not_yet = std::get_if<NotYet>(&found)) return *not_yet;
-  if (auto* wrong = std::get_if<WrongCredentials>(&found)) return unauthorized(std::move(wrong->reason));
+  if (auto* wrong = std::get_if<WrongCredentials>(&found)) return refused_login(std::move(*wrong));
   if (std::holds_alternative<CannotVouch>(found)) return cannot_vouch();
   return Nobody{};
 }
@@ -88,6 +88,12 @@ Problem cannot_vouch() {
 
 Problem unauthorized(std::string detail) {
   return Problem::unauthenticated("unauthorized", std::move(detail));
+}
+
+Problem refused_login(WrongCredentials&& credentials) {
+  Problem problem = unauthorized(credentials.reason);
+  problem.credentials = std::make_shared<const WrongCredentials>(std::move(credentials));
+  return problem;
 }
 
 Who without_factor(const Operation& operation, bool stale_will_do) {

@@ -51,6 +51,8 @@ using Who = std::variant<Nobody, Caller, NotYet, Problem>;
 // The answer of a node whose state is too old to check tokens. It must not say that a token is wrong.
 [[nodiscard]] Problem cannot_vouch();
 [[nodiscard]] Problem unauthorized(std::string detail);
+// The same, and the dispatcher counts it for the token's application.
+[[nodiscard]] Problem refused_login(WrongCredentials&& credentials);
 // Who a caller is that lacks a second factor, for an operation that doesn't precede it.
 [[nodiscard]] Who without_factor(const Operation& operation, bool stale_will_do);
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,6 +12,10 @@
 #include "core/base/result.h"
 #include "io/base/json/fields.h"
 #include "io/protocols/http/message.h"
+
+namespace patronus {
+struct WrongCredentials;
+}  // namespace patronus
 
 namespace patronus::api {
 
@@ -26,6 +31,7 @@ struct Problem {
   std::optional<int64_t> retry_after_seconds;  // else 1 for a 429, and for a 503 that may be retried
   std::vector<std::string> passkey_ids;        // that can complete a login
   std::string etag;                            // for a 412: the present one, if there is one
+  std::shared_ptr<const WrongCredentials> credentials;  // for a 401: what was refused; only for statistics
 
   Problem() = default;
 

@@ -67,6 +67,7 @@ Driver::Driver(DriverOptions options, Ports& ports)
     const Application* stored = node_.store().registry().application(name);
     return stored != nullptr ? stored->connections_max : std::nullopt;
   });
+  activity_.set_log([this](std::string&& line) { ports_.log({NoticeKind::kLoginFailed, std::move(line)}); });
   services_.cluster.activity = &activity_;
   services_.cluster.redis_address = redis_.address();
   services_.cluster.sentinel_address = redis_.sentinel_address();

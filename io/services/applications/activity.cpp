@@ -1,4 +1,4 @@
-// The routes that show the activity of applications: requests, clients and slow commands.
+// The routes that show the activity of applications: requests, errors, clients and slow commands.
 #include "io/contract/applications/activity.h"
 
 #include <algorithm>
@@ -17,6 +17,7 @@
 #include "io/node/activity/limits.h"
 #include "io/node/activity/report.h"
 #include "io/node/operations/call.h"
+#include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/view.h"
 #include "io/services/applications/catalogue.h"
@@ -142,6 +143,9 @@ contract::ApplicationActivity activity_body(const View& node, const Caller& call
   name_nodes(body, all);
   body.name = name;
   add_periods(body, all, now.wall.unix_ms);
+  activity::Times times;
+  for (const auto& [id, report] : all.reports) times.add(report.recent_times);
+  body.latency = times.means();
   for (const activity::CommandCount& count : all.commands()) {
     body.commands.push_back({std::string(protocol_name(count.protocol)), count.command, count.calls,
                              count.errors, ms_of(count.latency_ns)});
@@ -197,11 +201,35 @@ contract::SlowCommands slow_body(const View& node, const Caller& caller, const G
   return body;
 }
 
-// Viewing clients and slow commands requires the viewer role or higher, or read access to the application's
-// keys.
-std::optional<Problem> check_details(const View& node, const Caller& caller, const std::string& name) {
+// Viewing clients, errors and slow commands requires the viewer role or higher, or read access to the
+// application's keys.
+bool may_see_details(const View& node, const Caller& caller, const std::string& name) {
   const bool is_viewer = !caller.is_program() && includes(caller.role, UserRole::kViewer);
-  if (!may_see_application(node.state, caller, name) || (!is_viewer && !may_read(node, caller, name))) {
+  return may_see_application(node.state, caller, name) && (is_viewer || may_read(node, caller, name));
+}
+
+contract::RecentErrors errors_body(const View& node, const Caller& caller, const Gathered& all) {
+  contract::RecentErrors body;
+  name_nodes(body, all);
+  for (const auto& [id, report] : all.reports)
+    node.state.meter().add(report.errors.size() * limits::kRedisChangeWork);
+  for (const activity::ErrorRow& row : all.errors()) {
+    if (!may_see_details(node, caller, row.application)) continue;
+    body.items.push_back({row.application,
+                          std::string(protocol_name(row.protocol)),
+                          row.command,
+                          row.code,
+                          row.reason,
+                          row.host,
+                          row.sender == activity::Sender::kStranger,
+                          row.count,
+                          {row.wall_ms}});
+  }
+  return body;
+}
+
+std::optional<Problem> check_details(const View& node, const Caller& caller, const std::string& name) {
+  if (!may_see_details(node, caller, name)) {
     return Problem::forbidden("forbidden",
                               "viewing an application's clients and commands requires the viewer role or "
                               "read access to its namespace");
@@ -212,6 +240,17 @@ std::optional<Problem> check_details(const View& node, const Caller& caller, con
 Step get_activity(View& node, Call& call, Now) {
   return AskNodes{{Topic::kSummary}, [&node, caller = *call.caller](const Gathered& all, Now) -> Step {
                     return respond_with(summary_body(node, caller, all));
+                  }};
+}
+
+Step get_recent_errors(View& node, Call& call, Now) {
+  const std::string* name = call.request.param("application");
+  if (auto problem = name == nullptr ? std::nullopt : check_details(node, *call.caller, *name))
+    return *std::move(problem);
+  const std::string_view own = call.caller->is_confined ? node.gateway.application_of(call.caller->user) : "";
+  return AskNodes{{Topic::kErrors, name != nullptr ? *name : std::string(own)},
+                  [&node, caller = *call.caller](const Gathered& all, Now) -> Step {
+                    return respond_with(errors_body(node, caller, all));
                   }};
 }
 
@@ -258,6 +297,18 @@ const Operation kActivityOperations[] = {
      .programs = Programs::kAll,
      .results = {{200, "The active applications."}},
      .handler = get_activity},
+    {.route = contract::kGetRecentErrors,
+     .id = "recentErrors",
+     .summary = "List the recent errors and refused logins of applications, across all nodes",
+     .description = "A token sees only the applications whose namespace it may read.",
+     .need = Need::kViewer,
+     .programs = Programs::kAll,
+     .freshness = Freshness::kCaughtUp,
+     .since = protocol::kErrorReports,
+     .query = {{"application", kText, "List only this application's errors."}},
+     .results = {{200, "The errors."}},
+     .errors = {403, 404},
+     .handler = get_recent_errors},
     {.route = contract::kGetApplicationActivity,
      .id = "applicationActivity",
      .summary = "Get an application's requests over time and by command, and its busiest keys",

@@ -22,8 +22,8 @@ using prometheus::MetricType;
 
 class ApplicationFamilies {
  public:
-  // `name` gets the prefix "patronus_application_". A name that ends with "_total" is a counter, any other a
-  // gauge.
+  // `name` gets the prefix "patronus_application_", or "patronus_" if `application` is empty. A name that
+  // ends with "_total" is a counter, any other a gauge.
   void add(std::string_view name, const char* help, const std::string& application, auto value) {
     prometheus::ClientMetric& metric = add_series(
         name, help, name.ends_with("_total") ? MetricType::Counter : MetricType::Gauge, application);
@@ -44,15 +44,28 @@ class ApplicationFamilies {
     }
   }
 
+  // One counter for each part of the time.
+  void add_times(std::string_view name, const char* help, const std::string& application,
+                 const activity::Times& times) {
+    for (const auto& [part, ns] :
+         {std::pair("waiting", times.waiting_ns), std::pair("disk", times.disk_ns),
+          std::pair("replication", times.replication_ns), std::pair("execution", times.execution_ns)}) {
+      prometheus::ClientMetric& metric = add_series(name, help, MetricType::Counter, application);
+      metric.label.push_back({"part", part});
+      metric.counter.value = static_cast<double>(ns) / 1e9;
+    }
+  }
+
   [[nodiscard]] std::string text() const { return prometheus::TextSerializer().Serialize(all_); }
 
  private:
   prometheus::ClientMetric& add_series(std::string_view name, const char* help, MetricType type,
                                        const std::string& application) {
     const auto [at, is_new] = positions_.try_emplace(name, all_.size());
-    if (is_new) all_.push_back({"patronus_application_" + std::string(name), help, type, {}});
+    const std::string_view prefix = application.empty() ? "patronus_" : "patronus_application_";
+    if (is_new) all_.push_back({std::string(prefix).append(name), help, type, {}});
     prometheus::ClientMetric& metric = all_[at->second].metric.emplace_back();
-    metric.label = {{"application", application}};
+    if (!application.empty()) metric.label = {{"application", application}};
     return metric;
   }
 
@@ -77,6 +90,9 @@ void add_requests(ApplicationFamilies& out, const activity::Ledger& ledger) {
   out.add("refused_connections_total", "Connections rejected because a limit was reached", name,
           ledger.refused);
   out.add_latencies(name, all.latencies, ledger.latency_ns());
+  out.add_times("request_part_seconds_total",
+                "Time of non-blocking requests, split into waiting, disk, replication and execution", name,
+                ledger.times.since_start());
 }
 
 void add_busiest(ApplicationFamilies& out, const StateView& store,
@@ -115,9 +131,14 @@ void add_fullest(ApplicationFamilies& out, const StateView& store) {
 
 }  // namespace
 
-std::string application_metrics(const StateView& store, const activity::Activity::Ledgers& ledgers) {
+std::string application_metrics(const StateView& store, const activity::Activity& activity) {
   ApplicationFamilies out;
-  add_busiest(out, store, ledgers);
+  const activity::Times writes = activity.writes().since_start();
+  out.add("client_writes_total", "Writes of all clients at this node; a pipeline counts once", "",
+          writes.requests);
+  out.add_times("client_write_part_seconds_total",
+                "Time of those writes, split into waiting, disk, replication and execution", "", writes);
+  add_busiest(out, store, activity.ledgers());
   add_fullest(out, store);
   return out.text();
 }

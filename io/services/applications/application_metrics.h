@@ -9,8 +9,8 @@
 namespace patronus::api {
 
 // Returns Prometheus's text format: request metrics for the limits::kMeasuredApplications busiest
-// applications on this node, and size metrics for the same number of fullest applications.
-[[nodiscard]] std::string application_metrics(const StateView& store,
-                                              const activity::Activity::Ledgers& ledgers);
+// applications on this node, and size metrics for the same number of fullest applications. It also has
+// the time of all clients' writes.
+[[nodiscard]] std::string application_metrics(const StateView& store, const activity::Activity& activity);
 
 }  // namespace patronus::api

@@ -109,10 +109,14 @@ class ReportSender {
   bool is_due(const ClusterService& node, Now now) {
     const size_t links = node.core.context().links.size();
     if (std::exchange(links_, links) < links || now.mono >= node.next_report) return true;
-    return failing_ > 0 &&
-           std::ranges::count(components_of(node.core, now), false, &ComponentView::ok) < failing_;
+    if (failing_ == 0 || now.mono < next_check_) return false;
+    next_check_ = now.mono + kRecoveryCheckInterval;
+    return std::ranges::count(components_of(node.core, now), false, &ComponentView::ok) < failing_;
   }
 
+  static constexpr std::chrono::milliseconds kRecoveryCheckInterval{10};
+
+  Instant next_check_;
   size_t links_ = 0;
   ptrdiff_t failing_ = 0;  // components in the last report
 };

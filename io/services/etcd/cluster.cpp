@@ -28,7 +28,9 @@ api::Step authenticate(api::View& node, api::Call& call, Now now) {
   const auto [name, secret] = TRY(understand<Credentials>(call, [](const Message& in) {
     return Credentials{in.text({1, "name"}), std::string(trimmed(in.text({2, "password"})))};
   }));
-  if (!std::holds_alternative<Caller>(node.gateway.identify(shown::Password{name, secret}, now, true))) {
+  Identification who = node.gateway.identify(shown::Password{name, secret}, now, true);
+  if (auto* wrong = std::get_if<WrongCredentials>(&who)) call.unknown = api::refused_login(std::move(*wrong));
+  if (!std::holds_alternative<Caller>(who)) {
     return error_response(
         error(Code::kInvalidArgument, "authentication failed, invalid user ID or password"));
   }

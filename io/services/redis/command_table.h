@@ -72,7 +72,8 @@ CommandHandler get_master_address, get_run_id, list_masters, list_replicas, list
 CommandHandler answer_read_mode, describe_own_connection, get_client_id, get_client_name, set_client_library,
     set_client_name, set_client_switch, set_replies;
 // slow_log.cpp
-CommandHandler count_slow_entries, get_slow_entries, reset_slow_entries;
+CommandHandler count_slow_entries, get_latency_histograms, get_latest_latency, get_slow_entries,
+    reset_slow_entries;
 // tracking.cpp
 CommandHandler describe_tracking, get_redirect, set_caching, set_tracking;
 

@@ -158,6 +158,7 @@ struct Connection {
   size_t last_group_size = 0;                // to reserve capacity for the next group
   Instant repeats_since = Instant::never();  // since when the group is retried without progress
   int short_entries = 0;                     // consecutive log entries that didn't finish the group
+  Delays delays;                             // of the latest group
   Work uncharged = 0;                        // work of answered commands, for the next Gateway::charge()
 
   std::vector<Watched> watched;

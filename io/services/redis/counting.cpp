@@ -7,6 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
+#include "io/services/redis/error_kinds.h"
+
 namespace patronus::redis {
 namespace {
 
@@ -28,6 +31,16 @@ std::vector<std::string> slow_arguments(const Task& task) {
   return activity::shortened(Words(all).subspan(std::min(of_name, all.size())), activity::kSlowArguments);
 }
 
+// The name that an error about an unknown command quotes at the start of `rest`. It is empty unless it looks
+// like the name of a command, since a confused client may have sent a value or a token in its place.
+std::string quoted_name(std::string_view rest) {
+  constexpr size_t kNameBytesMax = 24;
+  const std::string name = ascii_lower(rest.substr(0, std::min(rest.find('\''), kNameBytesMax + 1)));
+  const bool is_name = name.size() <= kNameBytesMax && !name.starts_with("patronus") &&
+                       name.find_first_not_of("abcdefghijklmnopqrstuvwxyz._-") == std::string::npos;
+  return is_name ? name : std::string();
+}
+
 // For CLIENT REPLY. The confirmation of a subscription counts as a message, which the client always gets.
 void drop_reply(Connection& connection, std::string_view command, size_t reply_at) {
   if (!command.ends_with("subscribe") || connection.output[reply_at] == '-')
@@ -44,6 +57,8 @@ void CommandCounter::count(Connection& connection, const Task& task, size_t repl
                                 : info->is_internal() ? kConfigName
                                                       : info->name;
   const bool has_failed = cost.sent_bytes == 0 && connection.output[reply_at] == '-';
+  if (has_failed)
+    note_error(connection, task, name, std::string_view(connection.output).substr(reply_at + 1));
   if (connection.session.replies != Replies::kOn) drop_reply(connection, name, reply_at);
   uint64_t*& of_node = command_counts_[name.data()][has_failed ? 1 : 0];
   if (of_node == nullptr) of_node = &metrics_.redis_commands[{name, has_failed}];
@@ -61,6 +76,7 @@ void CommandCounter::count(Connection& connection, const Task& task, size_t repl
       .command = name,
       .has_failed = has_failed,
       .latency = is_timed ? std::optional(now_.mono - task.began) : std::nullopt,
+      .delays = connection.delays,
       .work = cost.work + limits::kRedisParsingWork + work_of_bytes(task.sent_bytes),
       .bytes_in = task.sent_bytes,
       .bytes_out = cost.sent_bytes + connection.output.size() - reply_at,
@@ -69,6 +85,28 @@ void CommandCounter::count(Connection& connection, const Task& task, size_t repl
   ledger->count(served);
   connection.uncharged += served.work;
   if (served.is_slow()) note_slow(connection, task, served);
+}
+
+void CommandCounter::note_error(const Connection& connection, const Task& task, std::string_view name,
+                                std::string_view reply) {
+  const ErrorKind kind = kind_of_error(reply);
+  const Session& session = connection.session;
+  activity::Failure failure{activity::Protocol::kRedis, name, kind.code(), kind.reason,
+                            connection.client.address.host};
+  if (!connection.client.ledger()) {
+    if (!session.lost_token.empty() && reply.starts_with(kNoAuthentication))
+      activity_.count_refused_login({"the token's role has changed", session.lost_token}, failure, now_);
+    return;
+  }
+  std::string command;
+  const bool is_script = task.info != nullptr && task.info->has(kRunsScripts);
+  if (!is_script && (kind.prefix == kUnknownCommand.prefix || kind.prefix == kUnknownSubcommand.prefix))
+    command = quoted_name(reply.substr(kind.prefix.size()));
+  if (!command.empty() && task.info != nullptr) command = std::string(name) + "|" + command;
+  if (!command.empty()) failure.command = command;
+  if (is_script && kind.reason.empty()) failure.reason = "the script failed, or returned an error";
+  connection.client.ledger()->errors.add(failure, now_);
+  if (reply.starts_with(kOutOfMemory)) activity_.writes().count_out_of_memory(session.ns(), now_.mono);
 }
 
 void CommandCounter::note_slow(const Connection& connection, const Task& task,

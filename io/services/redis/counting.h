@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 #include <unordered_map>
 
 #include "io/node/activity/activity.h"
@@ -23,6 +24,8 @@ class CommandCounter {
   void count(Connection& connection, const Task& task, size_t reply_at, const Cost& cost = {});
 
  private:
+  void note_error(const Connection& connection, const Task& task, std::string_view name,
+                  std::string_view reply);
   void note_slow(const Connection& connection, const Task& task, const activity::Served& served);
 
   activity::Activity& activity_;

@@ -138,6 +138,13 @@ Fields command_fields(const std::vector<activity::CommandCount>& commands) {
   return fields;
 }
 
+Fields error_fields(const activity::Gathered& all) {
+  Fields fields;
+  for (const activity::ErrorRow& row : all.errors())
+    fields.emplace_back("errorstat_" + row.code, "count=" + std::to_string(row.count));
+  return fields;
+}
+
 // `section` is in lower case.
 bool wants_section(Words args, std::string_view section) {
   const bool is_default = section != "commandstats";
@@ -194,7 +201,8 @@ void answer_info(const Asked& request) {
   const ServerView& server = request.server;
   const activity::Gathered none;
   const bool needs_nodes = wants_section(request.words, "clients") || wants_section(request.words, "stats") ||
-                           wants_section(request.words, "commandstats");
+                           wants_section(request.words, "commandstats") ||
+                           wants_section(request.words, "errorstats");
   const activity::Gathered* all = needs_nodes ? server.ask_nodes({activity::Topic::kRedisInfo}) : &none;
   if (all == nullptr) return;
   const std::vector<activity::CommandCount> commands = all->commands();
@@ -235,6 +243,7 @@ void answer_info(const Asked& request) {
       // Any node accepts any command.
       {"Replication", {{"role", "master"}, {"connected_slaves", "0"}}},
       {"Commandstats", command_fields(commands)},
+      {"Errorstats", error_fields(*all)},
       {"Cluster", {{"cluster_enabled", "0"}}},
       {"Keyspace", keyspace_fields(request)},
   };
@@ -252,6 +261,7 @@ void get_settings(const Asked& request) {
                 {"appendonly", "yes"},
                 {"cluster-enabled", "no"},
                 {"databases", std::to_string(limits::kRedisDatabases)},
+                {"latency-tracking", "no"},
                 {"lua-time-limit", std::to_string(in_ms(script_time))},
                 {"maxclients", std::to_string(clients_max(request))},
                 {"maxmemory", std::to_string(memory.most)},

@@ -223,8 +223,13 @@ void Server::finish(RequestId request, const Answer& answer, Now now) {
   one.is_busy = false;
   std::vector<Task> group = std::exchange(one.group, {});
   if (const auto* write = std::get_if<WriteResult>(&answer)) {
+    one.delays = write->delays;
+    // Staged and blocking commands take several entries, so their time says nothing about a write's.
+    if (const Task& first = group.front(); !first.is_staged && !first.blocks())
+      activity_.writes().count(*write, now.mono - first.began, now.mono);
     finish_writes(conn, one, std::move(group), *write, now);
   } else if (const auto* read = std::get_if<ReadResult>(&answer)) {
+    one.delays = read->delays;
     finish_reads(conn, one, std::move(group), *read, now);
   }
   clients_.touch(one);

@@ -29,6 +29,7 @@ struct Session {
   uint64_t id = 0;
   Caller caller = {};     // a program; without a user if the client is unknown
   std::string user = {};  // its token's name
+  std::string lost_token = {};  // the id of the token that has stopped working for this connection
   std::string first_namespace{kSharedNamespace};
   int protocol = 2;
   int64_t database = 0;

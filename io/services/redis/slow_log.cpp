@@ -1,4 +1,4 @@
-// SLOWLOG: the slow Redis commands of the caller's application at all nodes.
+// SLOWLOG and LATENCY: the slow Redis commands of the caller's application at all nodes.
 #include <algorithm>
 #include <cstdint>
 #include <iterator>
@@ -65,6 +65,23 @@ void count_slow_entries(const Asked& request) {
   if (const activity::Gathered* all = request.server.ask_nodes({activity::Topic::kSlow}))
     request.out.number(std::ssize(redis_entries(*all)));
 }
+
+// Of Redis's events, only "command" exists here.
+void get_latest_latency(const Asked& request) {
+  const activity::Gathered* all = request.server.ask_nodes({activity::Topic::kSlow});
+  if (all == nullptr) return;
+  const std::vector<const activity::SlowEntry*> entries = redis_entries(*all);
+  request.out.array(entries.empty() ? 0 : 1);
+  if (entries.empty()) return;
+  request.out.array(4);
+  request.out.text("command");
+  request.out.number(entries.front()->wall_ms / 1'000);
+  for (const activity::SlowEntry* entry :
+       {entries.front(), std::ranges::max(entries, {}, &activity::SlowEntry::work)})
+    request.out.number(static_cast<int64_t>(entry->work / kWorkPerMicrosecond / 1'000));
+}
+
+void get_latency_histograms(const Asked& request) { request.out.map(0); }
 
 void reset_slow_entries(const Asked& request) {
   if (refuse_unless_writer(request, "slowlog|reset")) return;

@@ -5,6 +5,7 @@
 
 #include "io/base/text.h"
 #include "io/node/operations/no_password.h"
+#include "io/services/redis/error_kinds.h"
 #include "io/services/redis/sentinel.h"
 #include "io/services/redis/sentinel_port.h"
 #include "io/services/redis/server.h"
@@ -59,6 +60,7 @@ void Server::understand(const Request& request, Conn& connection, Task& task, No
   if (session.is_known() && std::exchange(connection.confirmed, moment) != moment &&
       !gateway_.confirm(session.caller, now)) {
     connection.closes = connection.is_monitor;
+    session.lost_token = session.caller.user;
     log_out(connection);
   }
   const bool is_for_all = task.is(Handling::kGreet) || task.is(Handling::kQuit) ||
@@ -257,11 +259,20 @@ std::string_view Server::log_in(Conn& connection, Identification&& who, Now now)
   Session& session = connection.session;
   auto* caller = std::get_if<Caller>(&who);
   if (std::holds_alternative<CannotVouch>(who)) return connection.no_leader();
+  activity::Failure failure{
+      activity::Protocol::kRedis, "auth", "WRONGPASS", {}, connection.client.address.host};
+  if (const auto* wrong = std::get_if<WrongCredentials>(&who))
+    activity_.count_refused_login(*wrong, failure, now);
   if (caller == nullptr) return kWrongPassword;
   if (!table_.claim(connection.place, gateway_.application_of(caller->user))) {
     connection.closes = true;
-    ++activity_.ledger_of(*caller)->refused;
-    return "ERR max number of clients reached";
+    constexpr std::string_view kTooMany = "ERR max number of clients reached";
+    const std::shared_ptr<activity::Ledger> ledger = activity_.ledger_of(*caller);
+    ++ledger->refused;
+    failure.code = kind_of_error(kTooMany).code();
+    failure.reason = kind_of_error(kTooMany).reason;
+    ledger->errors.add(failure, now);
+    return kTooMany;
   }
   const ApiToken& token = gateway_.token_of(*caller);
   const std::string_view application =
@@ -271,6 +282,7 @@ std::string_view Server::log_in(Conn& connection, Identification&& who, Now now)
     channels_.end_subscriptions(connection.place.conn, connection, now);
   }
   session.caller = std::move(*caller);
+  session.lost_token.clear();
   connection.confirmed.reset();
   join_application(connection);
   session.user = token.name;

@@ -33,6 +33,7 @@ interface ApplicationData {
   application_activity: Api.ApplicationActivity;
   applications: Application[];
   clients: Api.ApplicationClients;
+  errors: Api.RecentErrors;
   slow: Api.SlowCommands;
   status: Api.ClusterStatus;
   survey: Api.KeySurvey;

@@ -82,7 +82,10 @@ TEST_P(AuditRecords, OnlyForcedEndsOfLocksAndLeasesAreRecorded) {
   upgrade();
   EXPECT_EQ(record_of(release_of_new_lock(worker), worker), "");
   EXPECT_EQ(record_of(release_of_new_lock(worker), rotated), "");
-  EXPECT_EQ(record_of(release_of_new_lock(root), root), "");
+  EXPECT_TRUE(record_of(release_of_new_lock(root), root).starts_with("root|lock.release|shop/job|"));
+  LeaseOp by_holder = release_of_new_lock(root);
+  std::get<ReleaseLockOp>(by_holder).lease = LeaseId{7};
+  EXPECT_EQ(record_of(by_holder, root), "");
   const std::string forced = record_of(release_of_new_lock(worker), root);
   EXPECT_EQ(forced,
             "root|lock.release|shop/job|held by worker; fencing token " + std::to_string(fencing_token_));

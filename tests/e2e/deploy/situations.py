@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import shutil
 import subprocess
 import threading
 from typing import Any, Callable, ContextManager, Iterator
 
-from client import state_path
+from client import Client, state_path
 from installation import HOST, NODES, VIRTUAL_ADDRESS
 from machines import OUTSIDE
 from manual import TOKEN
@@ -73,18 +74,72 @@ def after_clients_came(truth: Truth, roles: Roles) -> ContextManager[None]:
     return contextlib.nullcontext()
 
 
+def slow_syncs(milliseconds: int) -> Cause:
+    @contextlib.contextmanager
+    def delayed(truth: Truth, roles: Roles) -> Iterator[None]:
+        machine = truth.site.machines[roles.holder]
+        pid = truth.sh(roles.holder, "systemctl show --property=MainPID --value patronusd").strip()
+        truth.sh(roles.holder, "systemd-run --quiet --unit=slow-syncs strace -qq -f -o /dev/null -e trace=fdatasync "
+                               f"-e inject=fdatasync:delay_enter={milliseconds}000 -p {pid}")
+        try:
+            yield
+        finally:
+            machine.sh("systemctl stop slow-syncs")
+            for _ in range(10):
+                truth.can_write()
+    return delayed
+
+
 @contextlib.contextmanager
-def slow_syncs(truth: Truth, roles: Roles) -> Iterator[None]:
-    machine = truth.site.machines[roles.holder]
-    pid = truth.sh(roles.holder, "systemctl show --property=MainPID --value patronusd").strip()
-    truth.sh(roles.holder, "systemd-run --quiet --unit=slow-syncs strace -qq -f -o /dev/null -e trace=fdatasync "
-                           f"-e inject=fdatasync:delay_enter=500000 -p {pid}")
+def application(truth: Truth, roles: Roles, options: str = "") -> Iterator[Client]:
+    """Yields a client of a new application named shop."""
+    client = truth.client(roles.third)
+    client.token = json.loads(truth.sh(roles.third, f"patronusctl app add shop -o json {options}"))["token"]
     try:
-        yield
+        yield client
     finally:
-        machine.sh("systemctl stop slow-syncs")
-        for _ in range(10):
-            truth.can_write()
+        truth.sh(roles.third, "patronusctl app remove shop --yes")
+
+
+def write_until_refused(client: Client, size: int) -> None:
+    assert any(client.ask("PUT", state_path("shop", str(number)), bytes(size)).status == 507 for number in range(1_000))
+
+
+def refused_writes(options: str) -> Cause:
+    @contextlib.contextmanager
+    def refused(truth: Truth, roles: Roles) -> Iterator[None]:
+        with application(truth, roles, f"--quota 1MiB {options}") as client:
+            write_until_refused(client, 400_000)
+            yield
+    return refused
+
+
+@contextlib.contextmanager
+def redis_fills_the_cluster(truth: Truth, roles: Roles) -> Iterator[None]:
+    """The HTTP API runs Redis commands too, with the same share of the quota."""
+    with truth.changed(roles.third, "patronusctl config set quota_bytes 16MiB", "patronusctl config unset quota_bytes"), \
+            application(truth, roles) as client:
+        commands = (json.dumps({"command": ["SET", str(number), "v" * 100_000]}).encode() for number in range(1_000))
+        assert any(b"OOM" in client.ask("POST", "/api/v1/redis/shop/write", command).body for command in commands)
+        yield
+
+
+@contextlib.contextmanager
+def forgotten_worker(truth: Truth, roles: Roles) -> Iterator[None]:
+    with application(truth, roles) as client:
+        truth.sh(roles.third, "patronusctl app rotate shop --overlap 1s --yes")
+        wait_for("the overlap to end", lambda: client.ask("GET", state_path("shop", "key")).status == 401)
+        assert all(client.ask("GET", state_path("shop", "key")).status == 401 for _ in range(40))
+        yield
+
+
+@contextlib.contextmanager
+def stranger_guesses(truth: Truth, roles: Roles) -> Iterator[None]:
+    with application(truth, roles, "--etcd") as client:
+        client.token = None
+        guess = json.dumps({"name": "shop", "password": "patronus_guess"}).encode()
+        assert all(client.ask("POST", "/v3/auth/authenticate", guess).status == 400 for _ in range(40))
+        yield
 
 
 @contextlib.contextmanager
@@ -258,6 +313,7 @@ HARMLESS = [
     Situation("a busy leader", writes(20_000, 16)),
     Situation("the nodes are 50 to 100 ms apart", together(distant("leader"), distant("third"), writes(1_000, 4))),
     Situation("a link of 100 Mbit/s", together(limited("100mbit"), writes(1_000, 4))),
+    Situation("a stranger guesses the token of an application", stranger_guesses),
     Situation("a reload of HAProxy", run("holder", "systemctl reload haproxy")),
     Situation("a restart of an agent", run("holder", "systemctl restart patronus-agent")),
     Situation("a firewall admits only clients to port 443",
@@ -302,8 +358,16 @@ FAULTS = [
               afterwards=leader_has_moved),
     Situation("the leader's link loses 20 %", together(lossy_leader, writes(100, 2, "third")),
               "slow_network", ("{leader}",), alerts=finding("slow_network"), may_alert=LATE_SCRAPES, open_items="nodes"),
-    Situation("a node's syncs take half a second", together(slow_syncs, writes(100, 1)), "slow_disk", ("{holder}",),
+    Situation("a node's syncs take half a second", together(slow_syncs(500), writes(100, 1)), "slow_disk", ("{holder}",),
               alerts=finding("slow_disk"), open_items="nodes"),
+    Situation("the syncs of a node with clients take 80 ms", together(slow_syncs(80), writes(100, 1, "holder")), "slow_disk",
+              ("{holder}",), alerts=finding("slow_disk"), open_items="nodes"),
+    Situation("Redis commands fill the cluster", redis_fills_the_cluster, "quota_full", ("refused",), alerts={"QuotaFull"},
+              may_alert={"QuotaNearlyFull"}, is_degraded=True),
+    Situation("a cache can't evict", refused_writes("--eviction expiring"), "writes_refused", ("shop", "evict"),
+              alerts=finding("writes_refused")),
+    Situation("large writes fail at 76 % of a quota", refused_writes(""), "writes_refused", ("shop",), alerts=finding("writes_refused")),
+    Situation("a worker keeps its replaced token", forgotten_worker, "old_token", ("shop",), alerts=finding("old_token")),
     Situation("the leader's disk is full", full_disk, "disk_full", ("{leader}",), also={"no_spare", "not_ready"},
               alerts={"DiskFull", *NO_SPARE}, may_alert={"NodeLags", "NodeNotReady"}, open_items="nodes"),
     Situation("a disk is full, and doctor has only the address of the load balancers", full_disk, "disk_full", ("{leader}",),

@@ -50,6 +50,7 @@ class Situation:
     may_alert: set[str] = field(default_factory=set)
     open_items: str = ""  # of the checklist, with spaces between them
     is_served: Optional[bool] = True  # None: that depends on chance
+    is_degraded: bool = False  # although the checklist finds the nodes well
     notifies: bool = True
     fails_nodes: bool = False  # the observer stops each node in turn
     through_balancer: bool = False  # doctor gets only the name that clients use, and can't verify the nodes' own certificates
@@ -145,7 +146,7 @@ class Truth:
         if (firing := self.alerts()) - situation.may_alert != situation.alerts:
             yield f"the alerts are {sorted(firing)}"
         code, status = self.ctl("status")
-        if status is None or (code == 0) == ("nodes" in situation.open_items):
+        if status is None or (code == 0) == ("nodes" in situation.open_items or situation.is_degraded):
             yield f"status exits with {code}: {status}"
         elif status["healthy"]:
             items = (self.ctl("doctor --production")[1] or {"items": []})["items"]

@@ -86,6 +86,9 @@ class Tools(Ctl):
         wanted = {"redis_up": 1, "redis_keyspace_hits_total": 3, "redis_keyspace_misses_total": 6, 'redis_db_keys{db="db0"}': 3,
                   'redis_commands_total{cmd="set"}': 3, "redis_memory_max_bytes": 64 << 20, "redis_slowlog_length": 0}
         self.assertEqual({name: float(metrics.get(name, "nan")) for name in wanted}, wanted)
+        self.assertEqual(float(metrics["redis_exporter_last_scrape_error{err=\"\"}"]), 0)
+        errors = self.cluster.nodes[0].ask("GET", "/api/v1/activity/errors?application=shop").json()["items"]
+        self.assertEqual(errors, [])
         self.saw(f"the exporter has {len({name.split('{')[0] for name in metrics})} metrics")
 
     def bullmq(self):

@@ -19,7 +19,7 @@ FREE = {"kChunkRows", "kListBytesMax", "kListSkippedMax", "kLockWaitersShown", "
         "kKeptChangesMs", "kKeptEarlierChanges", "kKeptValuesShare", "kBytesMax", "kKeptChangeBytes",
         "kKeptChangesFreedAtOnce", "kUnusedKeyBytes", "kCarriedKeyBytes", "kTriedChangeBytes", "kMemoryOverheadBytes",
         "kRowKeyOverheadBytes", "kCountedNamespacesMax",
-        "kRowNumbersBytesMax", "kUsualNumbersBytes", "kHeightMax", "kStep", "kStepsWithoutIndex"}
+        "kRowNumbersBytesMax", "kUsualNumbersBytes", "kHeightMax", "kStep", "kStepsWithoutIndex", "kDeletedTokensKept"}
 # Releases pinned these, although they only said which nodes may get a message.
 FREE |= {"kLogReports", "kScriptTimes", "kLinkProbes"}
 NEVER_ENCODED = {"EditOutcome"}

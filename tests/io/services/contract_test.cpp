@@ -213,6 +213,7 @@ void Contract::check_application_objects() {
   check("application", "GET /api/v1/applications/job", 200);
   check("applicationKeys", "GET /api/v1/applications/job/keys", 200);
   check("activity", "GET /api/v1/activity", 200);
+  check("recentErrors", "GET /api/v1/activity/errors?application=job", 200);
   check("applicationActivity", "GET /api/v1/applications/job/activity", 200);
   check("applicationClients", "GET /api/v1/applications/job/clients", 200);
   check("slowCommands", "GET /api/v1/applications/job/slow", 200);

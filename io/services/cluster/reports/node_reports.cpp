@@ -57,6 +57,13 @@ std::optional<contract::Restarts> NodeReports::restarts_of(const NodeId& id, Ins
   return heard->second.restarts;
 }
 
+const contract::ClientExperience* NodeReports::clients_of(const NodeId& id, Instant now) const {
+  const Heard* heard = valid_of(id, now);
+  if (heard == nullptr) return nullptr;
+  if (!heard->clients) heard->clients = contract::from_json<contract::NodeReport>(heard->report).clients;
+  return &*heard->clients;
+}
+
 void NodeReports::expect_from(const std::vector<NodeId>& senders, Instant now) {
   if (now < next_count_) return;
   next_count_ = now + limits::kNodeReportInterval;

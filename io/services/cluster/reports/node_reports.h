@@ -26,6 +26,8 @@ class NodeReports {
   [[nodiscard]] std::string as_sent(const NodeId& id, Instant now) const;
   // From the node's latest report. They outlast it, since a node that keeps crashing is often down.
   [[nodiscard]] std::optional<contract::Restarts> restarts_of(const NodeId& id, Instant now) const;
+  // From the node's report, if that still counts; otherwise null. Valid until the next call of heard().
+  [[nodiscard]] const contract::ClientExperience* clients_of(const NodeId& id, Instant now) const;
 
   // Call this once per report interval, with the other nodes that should be sending reports.
   void expect_from(const std::vector<NodeId>& senders, Instant now);
@@ -38,6 +40,8 @@ class NodeReports {
     std::string report;  // as text, since most reports are never asked for
     Instant at;
     std::optional<contract::Restarts> restarts;
+    // Parsed once, since anybody can ask for the status that needs it.
+    mutable std::optional<contract::ClientExperience> clients = std::nullopt;
   };
   // Null unless the node's report still counts.
   const Heard* valid_of(const NodeId& id, Instant now) const;

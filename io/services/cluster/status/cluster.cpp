@@ -146,26 +146,37 @@ void add_network(contract::ClusterStatus& out, const LinkMatrix& links) {
   }
 }
 
-contract::PublicStatus public_status(const ClusterService& node, const Status& status) {
+// Also returns what clients have experienced, on which `degraded` depends.
+std::pair<contract::PublicStatus, contract::ClientExperience> public_status(const ClusterService& node,
+                                                                            const Status& status, Now now) {
+  std::vector<NodeView> nodes = status.nodes;
+  nodes.insert(nodes.end(), status.replicas.begin(), status.replicas.end());
+  contract::ClientExperience clients = gather_experience(node, nodes, now);
+  nodes.resize(status.nodes.size());
   const bool is_served = status.writes == WriteService::kServed;
-  return {.cluster_id = status.cluster_id ? status.cluster_id.hex() : "",
-          .leader = status.leader,
-          .healthy = is_served,
-          .degraded = !is_served || contract::are_degraded(status.nodes, status.failure_tolerance) ||
-                      findings::is_quota_full(status.state_bytes, status.state_quota_bytes),
-          .writes = status.writes,
-          .term = status.term,
-          .waits_for = status.waits_for,
-          .needs_admin = status.needs_admin,
-          // In these cases nobody can log in, and the login page shows commands.
-          .ctl_command = status.needs_admin || !is_served ? node.ctl_command : ""};
+  contract::PublicStatus known{
+      .cluster_id = status.cluster_id ? status.cluster_id.hex() : "",
+      .leader = status.leader,
+      .healthy = is_served,
+      .degraded = !is_served || contract::are_degraded(nodes, status.failure_tolerance) ||
+                  clients.refused_by_cluster() != nullptr ||
+                  findings::is_quota_full(status.state_bytes, status.state_quota_bytes),
+      .writes = status.writes,
+      .term = status.term,
+      .waits_for = status.waits_for,
+      .needs_admin = status.needs_admin,
+      // In these cases nobody can log in, and the login page shows commands.
+      .ctl_command = status.needs_admin || !is_served ? node.ctl_command : ""};
+  return {std::move(known), std::move(clients)};
 }
 
 }  // namespace
 
 contract::ClusterStatus status_without_advice(const ClusterService& node, Now now) {
   const Status status = node.control.node_status();
-  contract::ClusterStatus out{public_status(node, status)};
+  auto [known, clients] = public_status(node, status, now);
+  contract::ClusterStatus out{std::move(known)};
+  out.clients = std::move(clients);
   out.ctl_command = node.ctl_command;
   out.protocol = status.protocol;
   out.cluster_version = status.cluster_version;
@@ -207,7 +218,7 @@ Step get_status(ClusterService& node, Call& call, Now now) {
   if (call.unknown && call.unknown->status != 503) return *call.unknown;
   if (call.caller && includes(call.caller->role, UserRole::kViewer))
     return respond_with(complete_status(node, now));
-  return respond_with(public_status(node, node.control.node_status()));
+  return respond_with(public_status(node, node.control.node_status(), now).first);
 }
 
 // A leader that had just started didn't know how long there was none. The outage's event is more precise than
@@ -272,7 +283,7 @@ const Operation kClusterOperations[] = {
      .summary = "List cluster problems and suggested fixes",
      .description = "Any node can report on the whole cluster, even without a leader. Findings are sorted by "
                     "severity, most serious first; an empty list means the cluster is healthy. `patronusctl "
-                    "doctor` also queries every node directly, so it can detect unreachable nodes.",
+                    "doctor` prints this list, and adds the problems of its own endpoints.",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .since = protocol::kOldest,

@@ -15,6 +15,9 @@ namespace patronus::api {
 // The same, and for each replica that this node doesn't hear, the part of its report that the leader passes
 // on.
 [[nodiscard]] ReportsById reports_with_replicas(const ClusterService& node, Now now);
+// Adds up what the clients of these nodes have experienced, and marks the nodes whose disks slow them down.
+contract::ClientExperience gather_experience(const ClusterService& node, std::vector<NodeView>& nodes,
+                                             Now now);
 // The members and then the replicas, with what only their reports tell.
 [[nodiscard]] std::vector<NodeView> all_nodes(const ClusterService& node, const Status& status, Now now);
 // The complete status, without what only leads to advice and takes long to find.

@@ -106,7 +106,7 @@ Step get_metrics(ClusterService& node, Call&, Now now) {
       node.bundled.metrics_text(now) + balancer_metrics(node, now) +
       finding_metrics(
           findings_in(node.self, status_without_advice(node, now), all_reports(node, now), now.wall.unix_ms));
-  if (node.activity != nullptr) response.body += application_metrics(node.state, node.activity->ledgers());
+  if (node.activity != nullptr) response.body += application_metrics(node.state, *node.activity);
   return response;
 }
 

@@ -1,5 +1,6 @@
 // Builds the report that this node sends to the other nodes, and combines it with their reports.
 #include <algorithm>
+#include <chrono>
 #include <cmath>
 #include <utility>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "io/contract/codec.h"
 #include "io/contract/findings/findings.h"
 #include "io/contract/limits.h"
+#include "io/node/activity/activity.h"
 #include "io/services/backups/archiver.h"
 #include "io/services/cluster/enrolment/balancers.h"
 #include "io/services/cluster/service.h"
@@ -93,6 +95,7 @@ contract::NodeReport own_report(const ClusterService& node, Now now) {
     report.uptime_seconds =
         std::max<int64_t>(now.wall.unix_ms / 1000 - std::llround(stats.start_time_seconds), 0);
   report.traffic = traffic_of(node.metrics);
+  if (node.activity != nullptr) report.clients = node.activity->experience(now.mono);
   add_replicas(report, node, now);
   node.bundled.add_to_report(report);
   if (node.state.kv().count(kRedisAddressNamespace) > 0) {
@@ -128,6 +131,33 @@ ReportsById reports_with_replicas(const ClusterService& node, Now now) {
   return reports;
 }
 
+contract::ClientExperience gather_experience(const ClusterService& node, std::vector<NodeView>& nodes,
+                                             Now now) {
+  const auto own =
+      node.activity == nullptr ? contract::ClientExperience{} : node.activity->experience(now.mono);
+  const auto clients_of = [&](const NodeView& view) {
+    return view.id == node.self ? &own : node.reports.clients_of(view.id, now.mono);
+  };
+  contract::ClientExperience all;
+  bool waits_for_others = false;
+  for (const NodeView& view : nodes) {
+    const contract::ClientExperience* clients = clients_of(view);
+    if (clients == nullptr) continue;
+    all.add(*clients);
+    const auto& slow = clients->slow_writes;
+    waits_for_others = waits_for_others || (slow && 2 * slow->replication_ms > slow->total_ms());
+  }
+  if (!all.slow_writes) return all;
+  const LinkMatrix links = node.core.link_matrix(now);
+  for (NodeView& view : nodes) {
+    const LinkRow* row = links.row(view.id);
+    if (row == nullptr || std::chrono::microseconds(row->sync_us) < limits::kNoticeableSync) continue;
+    const contract::ClientExperience* clients = clients_of(view);
+    view.slow_disk = view.slow_disk || waits_for_others || (clients != nullptr && clients->slow_writes);
+  }
+  return all;
+}
+
 std::vector<NodeView> all_nodes(const ClusterService& node, const Status& status, Now now) {
   std::vector<NodeView> nodes = status.nodes;
   nodes.insert(nodes.end(), status.replicas.begin(), status.replicas.end());
@@ -137,6 +167,7 @@ std::vector<NodeView> all_nodes(const ClusterService& node, const Status& status
                                          : node.reports.restarts_of(view.id, now.mono);
     view.report_missing = view.healthy && node.reports.is_missing(view.id);
   }
+  (void)gather_experience(node, nodes, now);
   if (status.replicas.empty() && std::ranges::none_of(nodes, &NodeView::is_canary)) return nodes;
   const ReportsById reports = reports_with_replicas(node, now);
   for (NodeView& view : nodes) {

@@ -27,6 +27,8 @@ export function verdict(status) {
   const down = voters.filter(node => !node.healthy && !node.link_down).map(node => node.id);
   if (!status.healthy) return no_writes(status, voters, down);
   if (!status.nodes) return { kind: "ok", text: "Writes are available." };
+  if (status.clients?.refused_writes?.some(({ scope }) => scope === "cluster"))
+    return { kind: "warning", text: "The cluster's quota is full.", more: "Writes that need more space are refused." };
   const spare = status.failure_tolerance;
   if (voters.length === 1)
     return {

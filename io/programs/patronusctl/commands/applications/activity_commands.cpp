@@ -1,4 +1,4 @@
-// patronusctl app top, clients and slow: what applications do, over all nodes.
+// patronusctl app top, errors, clients and slow: what applications do, over all nodes.
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -94,6 +94,27 @@ int show_top(Cluster& cluster, const ActivityOptions& options) {
   });
 }
 
+int show_errors(Cluster& cluster, const ActivityOptions& options) {
+  auto request = to(contract::kGetRecentErrors);
+  if (!options.name.empty()) request.query("application", options.name);
+  const auto errors = call(cluster, request);
+  return cluster.printer().result(errors.body, [&] {
+    Table rows;
+    for (const contract::RecentError& error : errors->items) {
+      rows.push_back({error.application, shown(error.last_at), shown(error.count), shown(error.address),
+                      error.protocol + " " + error.command, error.code,
+                      shown(error.reason) + (error.unverified ? "; the client may be a stranger" : "")});
+    }
+    if (rows.empty()) {
+      print_line("no errors recorded in the last 24 hours");
+    } else {
+      print_table({"APPLICATION", "LAST", "COUNT", "CLIENT", "COMMAND", "CODE", "REASON"}, rows);
+    }
+    flush_output();
+    warn_of_missing_nodes(*errors);
+  });
+}
+
 int show_clients(Cluster& cluster, const ActivityOptions& options) {
   const auto clients =
       call(cluster, to(contract::kGetApplicationClients, options.name).query("limit", shown(options.limit)));
@@ -152,6 +173,9 @@ void add_app_activity_commands(const Verb& app) {
   const Option name("NAME", options.name);
   app.add("top", "Show each application's activity in the last minute. Refreshes continuously in a terminal.",
           {show_top, options}, {{"--once", options.is_once, "print all applications once and exit"}});
+  app.add("errors", "List the failed requests and refused logins of the last 24 hours, across all nodes.",
+          {show_errors, options},
+          {Option("NAME", options.name, "an application (default: all)").required(false)});
   app.add("clients", "List an application's connections across all nodes, oldest first.",
           {show_clients, options},
           {name, Option("--limit", options.limit, "maximum number of connections to list")

@@ -92,6 +92,8 @@ void add_activity_rows(const contract::ApplicationActivity& activity, Rows& rows
     rows.emplace_back("latency", "median " + one_decimal(*recent.latency_p50_ms) + " ms, 99th percentile " +
                                      one_decimal(*recent.latency_p99_ms) + " ms");
   }
+  if (activity.latency) rows.emplace_back("time per request", activity.latency->text());
+  if (recent.errors > 0) rows.emplace_back("errors", "see patronusctl app errors " + activity.name);
   rows.emplace_back("reads", counted(recent.hits, "hit") + ", " + shown(recent.misses) + " missed, " +
                                  counted(recent.evictions, "key") + " evicted");
   rows.emplace_back("clients", shown(recent.connections));

@@ -118,9 +118,14 @@ std::string verdict(const contract::ClusterStatus& status, int code) {
     return "the cluster serves no clients until its upgrade is finished; see patronusctl doctor";
   if (code == kNoQuorum)
     return "writes are unavailable because there is no leader with a quorum; see patronusctl doctor";
-  if (findings::is_quota_full(status.state_bytes.value_or(0), status.state_quota_bytes.value_or(0)))
+  if (status.clients.refused_by_cluster() != nullptr ||
+      findings::is_quota_full(status.state_bytes.value_or(0), status.state_quota_bytes.value_or(0)))
     return "the state quota is exhausted, so writes that need more space are rejected; see patronusctl "
            "doctor";
+  if (const auto crashing = std::ranges::find_if(
+          status.nodes, [](const contract::NodeView& node) { return node.restarts.has_value(); });
+      crashing != status.nodes.end() && code == kOk)
+    return "writes are available, but node " + crashing->id + " keeps crashing; see patronusctl doctor";
   const std::string spare = shown(status.failure_tolerance);
   if (!status.failure_tolerance)
     return code == kDegraded ? "writes are available, but the cluster is degraded" : "writes are available";
@@ -171,11 +176,16 @@ int show_status(Cluster& cluster) {
     rows.push_back({"quota", rounded_size(status.state_quota_bytes.value_or(0)) + " (limited by memory; " +
                                  rounded_size(*status.configured_quota_bytes) + " configured)"});
   }
+  if (status.clients.writes) rows.push_back({"writes", status.clients.writes->text()});
   print_rows(rows);
   print_line("");
   print_nodes(status.nodes);
   print_line("");
   print_line(verdict(status, code));
+  for (const contract::RefusedWrites& refused : status.clients.refused_writes) {
+    if (!refused.name.empty())
+      print_line("writes to " + refused.name + " are refused for lack of space; see patronusctl doctor");
+  }
   if (const std::string zones = findings::zone_sentence(status); !zones.empty()) print_line(zones);
   for (const contract::ExportStatus& one : status.exports) {
     print_line("the " + one.place + " was at revision " + shown(one.revision) + " as of " +

@@ -1,8 +1,8 @@
 // The Activity tab of an application: its warnings, statistics and charts.
 import { h } from "./view.js";
 import { app } from "./state.js";
-import { client_card, clients_at, command_card, command_text, key_cards, key_name, slow_card } from "./application_tables.js";
-import { certain, known, latency, memory_of, missing_note, number, path_of, signs_of, scan_interval, window_text } from "./application_list.js";
+import { client_card, clients_at, command_card, command_text, error_card, error_reason, key_cards, key_name, slow_card } from "./application_tables.js";
+import { certain, known, latency, memory_of, missing_note, number, path_of, signs_of, scan_interval, split_text, window_text } from "./application_list.js";
 import { plot_view } from "./plot.js";
 import { chosen_range } from "./range.js";
 import { bytes, card, count, icon, pending, sentence } from "./ui.js";
@@ -11,13 +11,15 @@ import { bytes, card, count, icon, pending, sentence } from "./ui.js";
 
 const BUCKETS_MIN = 30; // the minimum number of time buckets in a chart
 
-export const activity_needs = () =>
-  /** @type {[string, string, number][]} */ ([
+export const activity_needs = () => [
+  { name: "errors", path: `activity/errors?application=${encodeURIComponent(app.id)}`, every: 5, of: app.id },
+  ...(/** @type {[string, string, number][]} */ ([
     ["application_activity", "activity", 2],
     ["clients", "clients?limit=1000", 5],
     ["slow", "slow", 5],
     ["survey", "keys", scan_interval(known("application")?.usage.keys ?? 0)],
-  ]).map(([name, part, every]) => ({ name, path: `${path_of(app.id)}/${part}`, every, of: app.id }));
+  ]).map(([name, part, every]) => ({ name, path: `${path_of(app.id)}/${part}`, every, of: app.id }))),
+];
 
 /** @type {<Row>(rows: Row[] | undefined, member: NumberField<Row>) => Row | undefined} */
 const highest = (rows, member) => rows?.reduce((best, row) => (row[member] > best[member] ? row : best), rows[0]);
@@ -25,9 +27,9 @@ const highest = (rows, member) => rows?.reduce((best, row) => (row[member] > bes
 /** By a warning's code: explains the cause, if the loaded data show it. @type {Record<string, (application: Application, activity?: Api.ApplicationActivity) => unknown>} */
 const CAUSES = {
   full: application => `Writes are rejected once usage reaches ${bytes(application.usage.limit_bytes)}. Delete keys or increase the quota.`,
-  errors(_, activity) {
-    const worst = highest(activity?.commands, "errors");
-    return worst && worst.errors > 0 && ["Most errors come from ", h("code", {}, worst.command), "."];
+  errors() {
+    const last = known("errors")?.items.find(error => !error.unverified);
+    return last && ["The latest error is ", h("code", {}, last.code), " from ", h("code", {}, last.command), last.reason && `: ${error_reason(last)}`, "."];
   },
   slow(_, activity) {
     const worst = highest(known("slow")?.items.slice(0, activity?.recent.slow), "work_ms");
@@ -78,6 +80,7 @@ function figure_card(application, activity, figures) {
   return card(
     activity ? sentence(window_text(activity)) : "Now",
     h("dl", { class: "body figures" }, pairs.map(([name, value]) => h("div", {}, h("dt", { class: "soft small" }, name), h("dd", {}, value)))),
+    activity?.latency && h("span", { class: "soft small" }, `Requests take ${split_text(activity.latency)}`),
   );
 }
 
@@ -129,6 +132,7 @@ export function activity_view(application) {
     missing_note(activity, known("clients"), known("slow")),
     figure_card(application, activity, figures),
     pending("application_activity") ?? (activity && charts(application, activity)),
+    error_card(),
     client_card(),
     slow_card(),
     h("div", { class: "columns", key: "keys" }, key_cards(), command_card()),

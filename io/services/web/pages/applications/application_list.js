@@ -89,6 +89,12 @@ export function missing_note(...responses) {
 /** @type {(application: Application) => boolean} */
 const is_nearly_full = ({ usage, eviction }) => eviction === "none" && usage.counted_bytes > NEARLY_FULL * (usage.limit_bytes ?? Infinity);
 
+/** @type {(split: Api.LatencySplit) => string} */
+export function split_text({ waiting_ms, disk_ms, replication_ms, execution_ms }) {
+  const parts = Object.entries({ waiting: waiting_ms, disk: disk_ms, replication: replication_ms, execution: execution_ms });
+  return `${latency(waiting_ms + disk_ms + replication_ms + execution_ms)} on average: ${parts.map(([name, ms]) => `${latency(ms)} ${name}`).join(", ")}`;
+}
+
 /** The warnings for an application. @type {(application: Application, figures: Figures, key_scan?: ?Api.KeySurvey) => Sign[]} */
 export function signs_of(application, { requests = 0, requests_per_second = 0, errors = 0, slow = 0, largest_bytes = 0, connections = 0 }, key_scan) {
   const key_bytes = key_scan?.largest[0]?.bytes ?? 0;

@@ -1,4 +1,4 @@
-// The tables of one application's activity: clients, slow commands, keys and commands.
+// The tables of one application's activity: errors, clients, slow commands, keys and commands.
 import { h } from "./view.js";
 import { app, update } from "./state.js";
 import { known, latency, number } from "./application_list.js";
@@ -51,6 +51,20 @@ const figure = (name, member, text, classes = "tight", width = "112px") => ({
   view: row => (row[member] == null ? "–" : text(row[member])),
 });
 const seconds = (/** @type {number} */ value) => (value ? duration(value * 1000) : "0 s");
+
+// Errors.
+
+/** @type {(row: Api.RecentError) => string} */
+export const error_reason = row => [row.reason, row.unverified && "the client may be a stranger"].filter(Boolean).join("; ");
+/** @type {Column<Api.RecentError>[]} */
+const ERROR_COLUMNS = [
+  { name: "Error", value: row => row.code, view: row => [h("code", {}, row.code), " ", error_reason(row), under([row.command, ` from ${row.address}, `, ago(row.last_at)])] },
+  { name: "Command", class: "middle", width: "18%", value: row => row.command, view: row => h("code", {}, row.command) },
+  { name: "Client", class: "wide", width: "16%", value: row => row.address || null },
+  { name: "Last", class: "middle", width: "112px", value: row => row.last_at, view: row => ago(row.last_at) },
+  figure("Count", "count", number, "tight", "92px"),
+];
+export const error_card = () => table_card("Errors", "errors", known("errors")?.items, ERROR_COLUMNS, { none: "No errors recorded.", note: "last 24 hours" });
 
 // Clients.
 

@@ -4,7 +4,7 @@ import { app } from "./state.js";
 import { drill, drill_outcome, last_drill } from "./drill.js";
 import { transfer } from "./transfer.js";
 import { alarm_card, all_alarms, known_alarms } from "./alarms.js";
-import { application_card, list_needs } from "./application_list.js";
+import { application_card, list_needs, split_text } from "./application_list.js";
 import { arrow, named } from "./network.js";
 import { ask_nodes, read, who_answers } from "./api.js";
 import { chart_of, charts, past, range_buttons } from "./past.js";
@@ -125,7 +125,9 @@ function tiles() {
   const tile = (name, target, ...text) =>
     h("a", { key: name, href: `#/${target}` }, h("b", {}, name), h("span", {}, ...text));
   const parts = items => items.filter(Boolean).map((item, at) => [at ? " · " : "", item]);
+  const writes = app.data.status?.value?.clients?.writes;
   return [
+    writes && tile("Writes", "applications", split_text(writes)),
     counts &&
       tile(
         "Sites",
