@@ -57,6 +57,7 @@ struct UnitResult {
   bool is_too_much = false;   // too much work for one entry, so nothing was done
   MeasuredWork work = {};     // with the time of its scripts
   Footprint footprint = {};
+  bool is_over_quota = false;  // a quota has refused it; the reply alone may be a script's own text
 
   friend bool operator==(const UnitResult&, const UnitResult&) = default;
 };

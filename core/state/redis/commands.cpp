@@ -30,6 +30,13 @@ constexpr std::pair<std::string_view, std::string_view> kLeftOut[] = {
     {"commands for Redis's own operation; use patronusctl",
      " acl bgrewriteaof bgsave debug lastsave latency module monitor save shutdown slowlog swapdb "}};
 
+std::string_view family_left_out(const std::string& name) {
+  for (const auto& [what, names] : kLeftOut) {
+    if (!name.contains(' ') && names.contains(' ' + name + ' ')) return what;
+  }
+  return {};
+}
+
 const std::vector<const CommandInfo*>& by_name() {
   static const std::vector<const CommandInfo*> kAll = [] {
     std::vector<const CommandInfo*> all;
@@ -181,15 +188,14 @@ const CommandInfo* find_command(Words args) {
   return nullptr;
 }
 
+bool is_left_out(const std::string& name) { return !family_left_out(name).empty(); }
+
 std::string unknown_command(Words args, protocol::Version version) {
   const std::string name = ascii_lower(args[0].substr(0, kShownBytesMax));
   if (has_subcommands(name, version))
     return args.size() == 1 ? wrong_word_count(name) : unknown_subcommand(args);
   const std::string unknown = "ERR unknown command '" + std::string(args[0].substr(0, kShownBytesMax)) + "'";
-  for (const auto& [what, names] : kLeftOut) {
-    if (!name.contains(' ') && names.contains(' ' + name + ' '))
-      return unknown + ": Patronus doesn't support " + std::string(what);
-  }
+  if (is_left_out(name)) return unknown + ": Patronus doesn't support " + std::string(family_left_out(name));
   std::string arguments;
   for (size_t i = 1; i < args.size() && arguments.size() < kShownBytesMax; ++i)
     arguments += "'" + std::string(args[i].substr(0, kShownBytesMax - arguments.size())) + "' ";

@@ -74,6 +74,8 @@ struct Family {
 [[nodiscard]] const CommandInfo* find_command(Words args);
 // The error for an unknown command. It says if Redis has the command and Patronus doesn't support it.
 [[nodiscard]] std::string unknown_command(Words args, protocol::Version version = protocol::kNewest);
+// True for a command of Redis, in lower case, for which that error has an explanation.
+[[nodiscard]] bool is_left_out(const std::string& name);
 [[nodiscard]] std::string unknown_subcommand(Words args);
 [[nodiscard]] std::string wrong_word_count(std::string_view name);
 

@@ -263,7 +263,10 @@ bool LongUnit::evict_some(Transaction& keys) {
 WriteResult LongUnit::take_result() {
   if (!is_refused_ && unit().ran) reply_ = unit().ran->reply.view();
   const Work of_script = unit().ran ? unit().ran->took_us * kWorkPerMicrosecond : 0;
-  if (!reply_.empty()) result_.units.push_back({.reply = std::move(reply_), .work = {work_ + of_script}});
+  const bool is_over_quota = is_refused_ && reply_.starts_with("-OOM");
+  if (!reply_.empty())
+    result_.units.push_back(
+        {.reply = std::move(reply_), .work = {work_ + of_script}, .is_over_quota = is_over_quota});
   return std::move(result_);
 }
 

@@ -106,7 +106,7 @@ WriteResult EntryRun::run() {
     if (fits) {
       pass_notifications(changes_, keys_);
     } else {
-      ran.result = {.reply = {}, .work = ran.result.work};
+      ran.result = {.reply = {}, .work = ran.result.work, .is_over_quota = true};
       ReplyWriter(ran.result.reply, op_.protocol).error(kOutOfMemory);
     }
     changes_.roll_back({});

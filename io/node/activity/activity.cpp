@@ -162,7 +162,7 @@ void Activity::end_periods(Instant now) {
       work += ledger->last(1).work;
       ledger->end_period();
     }
-    writes_.end_period();
+    writes_.end_period(now);
     past_work_.push_front(work);
     if (past_work_.size() == limits::kActivityPeriods) past_work_.pop_back();
   }

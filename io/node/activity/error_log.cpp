@@ -31,6 +31,7 @@ void ErrorLog::add(const Failure& failure, Now now) {
                   .reason = std::string(failure.reason),
                   .host = std::string(failure.host)};
   }
+  if (now.mono - entry->at >= limits::kErrorAgeMax) entry->row.count = 0;
   ++entry->row.count;
   entry->row.wall_ms = now.wall.unix_ms;
   entry->at = now.mono;

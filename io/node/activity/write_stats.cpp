@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/state/quota.h"
-#include "io/contract/findings/quotas.h"
 #include "io/contract/limits.h"
 
 namespace patronus::activity {
@@ -21,7 +20,8 @@ void WriteStats::count(const WriteResult& result, Duration latency, Instant now)
   if (latency >= limits::kSlowLatency) ++slow_in_period_;
 }
 
-void WriteStats::end_period() {
+void WriteStats::end_period(Instant now) {
+  std::erase_if(shortages_, [&](const auto& entry) { return !lasts(entry.second, now); });
   const Times& ended = times_.present();
   if (2 * slow_in_period_ > ended.requests) {
     slowdown_ = {slowdown_.periods + 1, slowdown_.writes + ended.requests, ended};
@@ -69,7 +69,7 @@ bool WriteStats::lasts(const Shortage& shortage, Instant now) const {
   if (use.quota_bytes > then.quota_bytes || use.evicts != then.evicts || use.name != then.name) return false;
   if (now - shortage.at < limits::kRefusalShownMin) return true;
   const bool is_freed = use.bytes + use.quota_bytes / 100 < then.bytes;
-  const bool is_full = !use.evicts && findings::is_quota_near(use.bytes, use.quota_bytes);
+  const bool is_full = !use.evicts && use.bytes > use.quota_bytes - use.quota_bytes / 20;
   return !is_freed && (is_full || now - shortage.at < limits::kRefusalShown);
 }
 

@@ -25,7 +25,7 @@ class WriteStats {
   void count(const WriteResult& result, Duration latency, Instant now);
   // Counts a Redis command that has got OOM, which doesn't say whose quota it is.
   void count_out_of_memory(std::string_view ns, Instant now);
-  void end_period();
+  void end_period(Instant now);
 
   [[nodiscard]] Times since_start() const { return times_.since_start(); }
   [[nodiscard]] contract::ClientExperience experience(Instant now) const;

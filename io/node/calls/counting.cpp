@@ -22,13 +22,21 @@ activity::Protocol protocol_of(const api::Operation& operation) {
   return operation.path.starts_with("/v3/") ? activity::Protocol::kEtcd : activity::Protocol::kHttp;
 }
 
-// A missing key, a lock that is taken and a comparison that fails are ordinary results.
-bool is_failure(int status) { return status >= 400 && status != 404 && status != 409 && status != 412; }
+// A missing key, a lock that is taken and a comparison that fails are ordinary results. A lease or a lock
+// that the client has lost is not.
+bool is_failure(const http::Response& response) {
+  const int status = response.status;
+  if (status != 404 && status != 409 && status != 412) return status >= 400;
+  return response.rpc.code == grpc::Code::kNotFound || response.problem == "lease_not_found" ||
+         response.problem == "lock_not_held";
+}
 
 // Errors that only etcd's API has are no Problem.
 std::string_view error_code_of(const http::Response& response) {
   if (!response.problem.empty()) return response.problem;
   switch (response.rpc.code) {
+    case grpc::Code::kNotFound:
+      return "lease_not_found";
     case grpc::Code::kOutOfRange:
       return "out_of_range";
     case grpc::Code::kPermissionDenied:
@@ -50,6 +58,15 @@ void Dispatcher::count_refused_login(const Waiting& waiting, const api::Call& ca
   activity_.count_refused_login(
       *problem.credentials,
       {.protocol = protocol_of(operation), .command = operation.id, .code = problem.code, .host = host}, now);
+}
+
+void Dispatcher::count_missed_changes(ConnId conn, Now now) {
+  const activity::Client& client = client_of(conn)->figures();
+  if (!client.ledger()) return;
+  client.ledger()->errors.add(
+      {client.protocol, "watch", "compacted", "the history no longer has the changes that the watch needs",
+       client.address.host},
+      now);
 }
 
 void Dispatcher::begin_counting(Waiting& waiting, const api::Call& call, std::string_view application,
@@ -92,7 +109,7 @@ void Dispatcher::end_counting(const Waiting& waiting, const http::Response& resp
   const activity::Served served{
       .protocol = protocol_of(operation),
       .command = operation.id,
-      .has_failed = is_failure(response.status),
+      .has_failed = is_failure(response),
       .latency = counted.has_paused ? std::nullopt : std::optional(now.mono - waiting.began),
       .delays = counted.delays,
       .work = counted.work + work,

@@ -11,7 +11,9 @@ Dispatcher::Dispatcher(api::View& node, api::Subjects& subjects, ConnectionTable
       table_(table),
       activity_(activity),
       listener_(listener),
-      streams_(gateway_.meter(), [this](ConnId conn) { client_of(conn)->touch(); }) {}
+      streams_(
+          gateway_.meter(), [this](ConnId conn) { client_of(conn)->touch(); },
+          [this](ConnId conn, Now now) { count_missed_changes(conn, now); }) {}
 
 ConnId Dispatcher::attach(CallingClient& client) {
   attach(next_client_, client);

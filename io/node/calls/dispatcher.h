@@ -200,6 +200,7 @@ class Dispatcher final : private Gateway::Codec {
   static void note_place(Waiting& waiting, const api::Call& call, std::string_view ns);
   void count_refused_login(const Waiting& waiting, const api::Call& call, const api::Problem& problem,
                            Now now);
+  void count_missed_changes(ConnId conn, Now now);
   // `work`: of the response.
   void end_counting(const Waiting& waiting, const http::Response& response, Work work, Now now);
 

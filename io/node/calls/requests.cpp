@@ -106,8 +106,12 @@ void Dispatcher::run(Waiting&& waiting, api::Call&& call, Now now) {
                   now);
   }
   if (operation.need != api::Need::kNobody && !admit(waiting, call, now)) return;
-  if (const std::optional<NodeId> node = api::take_node(operation, call.request);
-      node && *node != node_.self && relays_.asker(call.conn) == nullptr && !MUTANT(kIgnoreNamedNode))
+  std::optional<NodeId> node = api::take_node(operation, call.request);
+  if (operation.needs_all_reports && gateway_.store().replicas().all().size() > 1 &&
+      gateway_.store().replicas().all().contains(node_.self) && gateway_.vouches(now) &&
+      !gateway_.leader().empty())
+    node = gateway_.leader();
+  if (node && *node != node_.self && relays_.asker(call.conn) == nullptr && !MUTANT(kIgnoreNamedNode))
     return relay(std::move(waiting), std::move(call), *node, now);
   if (const auto fault = api::parameter_fault(operation, call.request)) return answer(waiting, *fault, now);
   // The request may depend on a recent change that was made through another node, for example that the user

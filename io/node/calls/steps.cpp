@@ -335,6 +335,9 @@ void Dispatcher::finish(RequestId request, const Answer& core_answer, Now now) {
     waiting->counted.delays.disk += write->delays.disk;
     waiting->counted.delays.replication += write->delays.replication;
     activity_.writes().count(*write, now.mono - waiting->write_began, now.mono);
+    for (const redis::UnitResult& unit : write->units) {
+      if (unit.is_over_quota) activity_.writes().count_out_of_memory(waiting->written, now.mono);
+    }
   }
   if (read != nullptr) {
     if (const auto* problem = std::get_if<api::Problem>(&step))

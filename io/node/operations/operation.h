@@ -133,6 +133,7 @@ struct Operation {
   bool is_exact = false;  // other spellings and methods lead to the next template that matches
   bool ignores_query = route.translate != nullptr;  // unknown parameters are not refused
   bool is_diagnostic = false;                       // also takes the credentials of identify_in_outage()
+  bool needs_all_reports = false;  // a replica passes it to the leader, since it hears no other replica
   bool has_head = true;                             // for GET
   bool precedes_factor = false;  // also for a caller who still lacks a second factor that the role needs
   std::initializer_list<Parameter> query = {};

@@ -44,6 +44,9 @@ class Stream {
   [[nodiscard]] virtual grpc::Status ending() const {
     return {grpc::Code::kUnavailable, "this node closed the stream; try again"};
   }
+
+  // Set by turn() when it tells the client that a watch has missed changes. The caller resets it.
+  bool has_missed_changes = false;
 };
 
 }  // namespace patronus

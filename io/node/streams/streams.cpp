@@ -91,6 +91,7 @@ size_t Streams::take_turn(ConnId conn, Now now, bool drains) {
   const Stream::Next next = place.stream->turn(
       {now, limits::kStreamUnwrittenMax - unread, drains, place.outlet->is_input_done()}, out);
   place.outlet->set_stream_bytes(limits::kStreamBytes + place.stream->memory_bytes());
+  if (std::exchange(place.stream->has_missed_changes, false) && missed_) missed_(conn, now);
   if (!out.empty()) place.outlet->append(now.mono, out);
   if (next == Stream::Next::kEnd) place.outlet->finish(now.mono, place.stream->ending());
   if (!out.empty() || next == Stream::Next::kEnd) touch_(conn);

@@ -30,8 +30,11 @@ class Streams {
     std::string application;  // applications take turns
   };
 
-  // `touch` is called with each connection that has new output.
-  Streams(WorkMeter& meter, std::function<void(ConnId)> touch) : meter_(meter), touch_(std::move(touch)) {}
+  // `touch` is called with each connection that has new output, and `missed` if one of its watches has missed
+  // changes.
+  Streams(WorkMeter& meter, std::function<void(ConnId)> touch,
+          std::function<void(ConnId, Now)> missed = nullptr)
+      : meter_(meter), touch_(std::move(touch)), missed_(std::move(missed)) {}
 
   [[nodiscard]] size_t size() const { return places_.size(); }
   // The outlet has sent the beginning of a response with http::Response::streams. It must live until
@@ -69,6 +72,7 @@ class Streams {
   WorkMeter& meter_;
   TurnBudget budget_{meter_};
   std::function<void(ConnId)> touch_;
+  std::function<void(ConnId, Now)> missed_;
   // Ordered, because simulations are repeatable.
   std::map<ConnId, Place> places_;
   RoundRobin<ConnId> woken_;

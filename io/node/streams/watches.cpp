@@ -60,6 +60,7 @@ Stream::Next WatchStream::turn(const Turn& turn, std::string& out) {
   const ChangeLog& log = store_.change_log();
   if (const std::optional<Index> compacted = compacted_for(watched_, log)) {
     out = format_->compacted(*compacted);
+    has_missed_changes = true;
     return Next::kEnd;
   }
   const Index before = watched_.seen;

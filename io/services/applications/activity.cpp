@@ -214,7 +214,8 @@ contract::RecentErrors errors_body(const View& node, const Caller& caller, const
   for (const auto& [id, report] : all.reports)
     node.state.meter().add(report.errors.size() * limits::kRedisChangeWork);
   for (const activity::ErrorRow& row : all.errors()) {
-    if (!may_see_details(node, caller, row.application)) continue;
+    // A confined token has asked only about itself, and its row may have a label in place of a name.
+    if (!caller.is_confined && !may_see_details(node, caller, row.application)) continue;
     body.items.push_back({row.application,
                           std::string(protocol_name(row.protocol)),
                           row.command,

@@ -258,6 +258,7 @@ class WatchesOfClient final : public Stream {
     std::string part;
     const Next next = stream.turn(turn, part);
     out += part;
+    has_missed_changes = has_missed_changes || stream.has_missed_changes;
     if (next != Next::kEnd) due_.emplace(stream.deadline(), id);
     if (next == Next::kContinue) lagging_.insert(id);
     if (next != Next::kEnd) return;

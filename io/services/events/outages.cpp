@@ -60,7 +60,8 @@ bool OutageRecorder::examine(const RecordingNode& node, const LeaderChange& befo
   const bool is_witness = !change.leaderless_ms && contact != leader_contacts_.end();
   const int64_t witnessed_ms = is_witness ? ended_ms - node.wall_ms_at(contact->second) : 0;
   if (std::max(length_ms, witnessed_ms) < in_ms(shortest_outage(node.contact_timeout))) return true;
-  if (is_witness) length_ms = witnessed_ms;
+  // A witness that was cut off has missed the leader for longer than there was none.
+  if (is_witness) length_ms = std::min(witnessed_ms, length_ms + in_ms(node.contact_timeout));
   if (change.leaderless_ms || is_witness) {
     conclude_outage(node, before, change, ended_ms - length_ms, false, write);
     return true;

@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/text.h"
 #include "io/services/redis/error_kinds.h"
 
 namespace patronus::redis {
@@ -29,16 +28,6 @@ std::vector<std::string> slow_arguments(const Task& task) {
   // A subcommand is part of the name.
   const size_t of_name = task.unit.is_transaction ? 0 : !task.info->name.contains('|') ? 1 : 2;
   return activity::shortened(Words(all).subspan(std::min(of_name, all.size())), activity::kSlowArguments);
-}
-
-// The name that an error about an unknown command quotes at the start of `rest`. It is empty unless it looks
-// like the name of a command, since a confused client may have sent a value or a token in its place.
-std::string quoted_name(std::string_view rest) {
-  constexpr size_t kNameBytesMax = 24;
-  const std::string name = ascii_lower(rest.substr(0, std::min(rest.find('\''), kNameBytesMax + 1)));
-  const bool is_name = name.size() <= kNameBytesMax && !name.starts_with("patronus") &&
-                       name.find_first_not_of("abcdefghijklmnopqrstuvwxyz._-") == std::string::npos;
-  return is_name ? name : std::string();
 }
 
 // For CLIENT REPLY. The confirmation of a subscription counts as a message, which the client always gets.
@@ -98,15 +87,12 @@ void CommandCounter::note_error(const Connection& connection, const Task& task, 
       activity_.count_refused_login({"the token's role has changed", session.lost_token}, failure, now_);
     return;
   }
-  std::string command;
   const bool is_script = task.info != nullptr && task.info->has(kRunsScripts);
-  if (!is_script && (kind.prefix == kUnknownCommand.prefix || kind.prefix == kUnknownSubcommand.prefix))
-    command = quoted_name(reply.substr(kind.prefix.size()));
+  std::string command = is_script ? "" : unsupported_name(kind, reply);
   if (!command.empty() && task.info != nullptr) command = std::string(name) + "|" + command;
   if (!command.empty()) failure.command = command;
   if (is_script && kind.reason.empty()) failure.reason = "the script failed, or returned an error";
   connection.client.ledger()->errors.add(failure, now_);
-  if (reply.starts_with(kOutOfMemory)) activity_.writes().count_out_of_memory(session.ns(), now_.mono);
 }
 
 void CommandCounter::note_slow(const Connection& connection, const Task& task,

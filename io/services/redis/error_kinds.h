@@ -4,7 +4,11 @@
 
 #include <algorithm>
 #include <array>
+#include <string>
 #include <string_view>
+
+#include "core/base/text.h"
+#include "core/state/redis/commands.h"
 
 namespace patronus::redis {
 
@@ -63,6 +67,29 @@ inline constexpr auto kErrorKinds = std::to_array<ErrorKind>({
   const auto found = std::ranges::find_if(
       kErrorKinds, [&](const ErrorKind& kind) { return reply.starts_with(kind.prefix); });
   return found != kErrorKinds.end() ? *found : ErrorKind{"ERR", ""};
+}
+
+// Commands and subcommands of Redis, Valkey and their modules that nodes lack, besides those for which
+// unknown_command() has an explanation.
+inline constexpr std::string_view kOtherRedisNames =
+    " bf.add bf.exists bf.madd bf.mexists bf.reserve capa cf.add cf.exists commandlog delex delifeq digest "
+    "doctor ft._list "
+    "ft.aggregate ft.create ft.info ft.search getkeys getkeysandflags graph hgetdel hgetex history hsetex "
+    "json.arrappend "
+    "json.del json.get json.merge json.mget json.set lolwut maint_notifications malloc-stats msetex pause "
+    "purge reset "
+    "resetstat rewrite stats ts.add ts.create ts.range unblock unpause vadd vsim xackdel xdelex ";
+
+// The name of the unsupported command or subcommand that the reply is about. It is empty unless it is a known
+// name, since a client that omits a subcommand has a key in its place.
+[[nodiscard]] inline std::string unsupported_name(const ErrorKind& kind, std::string_view reply) {
+  constexpr size_t kNameBytesMax = 24;
+  if (kind.prefix != kUnknownCommand.prefix && kind.prefix != kUnknownSubcommand.prefix) return {};
+  reply.remove_prefix(kind.prefix.size());
+  const std::string name = ascii_lower(reply.substr(0, std::min(reply.find('\''), kNameBytesMax)));
+  const bool is_known =
+      is_left_out(name) || (!name.contains(' ') && kOtherRedisNames.contains(' ' + name + ' '));
+  return is_known ? name : std::string();
 }
 
 }  // namespace patronus::redis

@@ -290,6 +290,7 @@ void Server::finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& 
   // An error, such as that of a full quota, may have left it in the queues.
   if (one.blocked && task.unit.waiter && result.reply.starts_with('-'))
     holder_.end_wait(*task.unit.waiter, false);
+  if (result.is_over_quota) activity_.writes().count_out_of_memory(one.session.ns(), now.mono);
   if (result.is_held) one.undelivered.push_back(*task.unit.waiter);
   waits_.unblock(conn, one);
   const size_t reply_at = one.output.size();

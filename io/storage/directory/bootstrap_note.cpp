@@ -6,7 +6,6 @@
 #include "core/base/bytes.h"
 #include "core/base/crc32c.h"
 #include "core/raft/entry.h"
-#include "io/storage/directory/start_note.h"
 #include "io/storage/file.h"
 
 namespace patronus {
@@ -91,8 +90,7 @@ std::string data_in(const std::string& directory) {
        at.increment(error)) {
     std::string name = at->path().filename().string();
     const bool is_note = name == kFirstNode || name == kRestoring || name == kRestoringUnfinished;
-    const bool is_dispensable =
-        name.starts_with(kAddressFile) || name.starts_with(kOutageFile) || name.starts_with(kStartNoteName);
+    const bool is_dispensable = name.starts_with(kAddressFile) || name.starts_with(kOutageFile);
     if (name != "LOCK" && name != "lost+found" && !is_note && !is_dispensable) return name;
   }
   return "";

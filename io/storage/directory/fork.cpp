@@ -13,7 +13,6 @@
 #include "io/storage/directory/bootstrap_note.h"
 #include "io/storage/directory/data_directory.h"
 #include "io/storage/directory/skip_revisions.h"
-#include "io/storage/directory/start_note.h"
 #include "io/storage/limits.h"
 #include "io/storage/log/commit_note.h"
 
@@ -28,10 +27,10 @@ bool stays_with_original(std::string_view row) {
 }
 
 bool is_file_of_node(const std::string& name) {
-  constexpr std::array<std::string_view, 19> kPrefixes{
-      "dashboard.db", ".dashboard.db", "append-times-", "wal-",      "next.tmp",    "image.",     "artefact.",
-      "snapshot",     "history.db",    "aside-",        "rebuild",   "founds",      "first-node", "restoring",
-      "LOCK",         kCommitNoteName, kAddressFile,    kOutageFile, kStartNoteName};
+  constexpr std::array<std::string_view, 18> kPrefixes{
+      "dashboard.db", ".dashboard.db", "append-times-", "wal-",          "next.tmp",   "image.",
+      "artefact.",    "snapshot",      "history.db",    "aside-",        "rebuild",    "founds",
+      "first-node",   "restoring",     "LOCK",          kCommitNoteName, kAddressFile, kOutageFile};
   return name == "lost+found" ||
          std::ranges::any_of(kPrefixes, [&](std::string_view prefix) { return name.starts_with(prefix); });
 }

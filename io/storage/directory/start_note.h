@@ -12,7 +12,8 @@
 
 namespace patronus {
 
-inline constexpr std::string_view kStartNoteName = "starts";
+// All releases take files whose names begin with kOutageFile for notes that a node can do without.
+inline constexpr std::string_view kStartNoteName = "outage-starts";
 
 // In Unix ms, oldest first. Empty if the file is missing or unreadable.
 [[nodiscard]] std::vector<int64_t> read_start_note(const std::string& directory);

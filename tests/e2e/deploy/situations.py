@@ -119,7 +119,7 @@ def redis_fills_the_cluster(truth: Truth, roles: Roles) -> Iterator[None]:
     """The HTTP API runs Redis commands too, with the same share of the quota."""
     with truth.changed(roles.third, "patronusctl config set quota_bytes 16MiB", "patronusctl config unset quota_bytes"), \
             application(truth, roles) as client:
-        commands = (json.dumps({"command": ["SET", str(number), "v" * 100_000]}).encode() for number in range(1_000))
+        commands = (b"*3\r\n$3\r\nSET\r\n$3\r\n%03d\r\n$100000\r\n%s\r\n" % (number, bytes(100_000)) for number in range(1_000))
         assert any(b"OOM" in client.ask("POST", "/api/v1/redis/shop/write", command).body for command in commands)
         yield
 

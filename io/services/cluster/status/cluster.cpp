@@ -288,6 +288,7 @@ const Operation kClusterOperations[] = {
      .freshness = Freshness::kOwn,
      .since = protocol::kOldest,
      .is_diagnostic = true,
+     .needs_all_reports = true,
      .results = {{200, "The findings.", {}, object<findings::FindingList>()}},
      .handler = get_findings},
 };

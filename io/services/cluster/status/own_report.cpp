@@ -133,27 +133,18 @@ ReportsById reports_with_replicas(const ClusterService& node, Now now) {
 
 contract::ClientExperience gather_experience(const ClusterService& node, std::vector<NodeView>& nodes,
                                              Now now) {
-  const auto own =
-      node.activity == nullptr ? contract::ClientExperience{} : node.activity->experience(now.mono);
-  const auto clients_of = [&](const NodeView& view) {
-    return view.id == node.self ? &own : node.reports.clients_of(view.id, now.mono);
-  };
-  contract::ClientExperience all;
-  bool waits_for_others = false;
+  auto all = node.activity == nullptr ? contract::ClientExperience{} : node.activity->experience(now.mono);
   for (const NodeView& view : nodes) {
-    const contract::ClientExperience* clients = clients_of(view);
-    if (clients == nullptr) continue;
-    all.add(*clients);
-    const auto& slow = clients->slow_writes;
-    waits_for_others = waits_for_others || (slow && 2 * slow->replication_ms > slow->total_ms());
+    if (const contract::ClientExperience* clients = node.reports.clients_of(view.id, now.mono))
+      all.add(*clients);
   }
-  if (!all.slow_writes) return all;
+  const std::optional<contract::LatencySplit>& slow = all.slow_writes;
+  if (!slow || slow->disk_ms + slow->replication_ms < slow->total_ms() / 2) return all;
   const LinkMatrix links = node.core.link_matrix(now);
   for (NodeView& view : nodes) {
     const LinkRow* row = links.row(view.id);
-    if (row == nullptr || std::chrono::microseconds(row->sync_us) < limits::kNoticeableSync) continue;
-    const contract::ClientExperience* clients = clients_of(view);
-    view.slow_disk = view.slow_disk || waits_for_others || (clients != nullptr && clients->slow_writes);
+    if (row != nullptr && std::chrono::microseconds(row->sync_us) >= limits::kNoticeableSync)
+      view.slow_disk = true;
   }
   return all;
 }

@@ -22,7 +22,7 @@ class SlowWrites : public ::testing::Test {
     for (int i = 0; i < count; ++i) stats_.count(result, latency, {});
   }
   bool is_slow_after_period() {
-    stats_.end_period();
+    stats_.end_period({});
     return stats_.experience({}).slow_writes.has_value();
   }
 
@@ -49,7 +49,7 @@ TEST_F(SlowWrites, MustLastAndEndWithTheFirstGoodPeriod) {
 TEST_F(SlowWrites, EndWhenNobodyWritesAnyMore) {
   for (int period = 0; period < 2; ++period) {
     write(10, 91ms);
-    stats_.end_period();
+    stats_.end_period({});
   }
   for (size_t period = 1; period < limits::kRecentPeriods; ++period) EXPECT_TRUE(is_slow_after_period());
   EXPECT_FALSE(is_slow_after_period());

@@ -58,6 +58,19 @@ TEST_F(ApplicationErrors, AreListedForThoseWhoMaySeeTheApplication) {
   EXPECT_EQ(api_.ask("GET /api/v1/activity/errors?application=none").status, 404);
 }
 
+TEST_F(ApplicationErrors, IncludeALostLeaseAndAWatchThatHasMissedChanges) {
+  const auto post = [&](const std::string& path, const std::string& body) {
+    return api_.ask("POST /v3/" + path, body, bearer(blog_));
+  };
+  ASSERT_EQ(post("kv/put", R"({"key":"YQ==","lease":"7"})").status, 404);
+  EXPECT_EQ(errors().at(0).code, "lease_not_found");
+  for (int i = 0; i < 2; ++i) ASSERT_EQ(post("kv/put", R"({"key":"YQ=="})").status, 200);
+  const std::string revision = std::to_string((*api_.node).store().applied().value);
+  ASSERT_EQ(post("kv/compaction", R"({"revision":")" + revision + "\"}").status, 200);
+  (void)post("watch", R"({"create_request":{"key":"YQ==","start_revision":"1"}})");
+  EXPECT_TRUE(std::ranges::contains(errors(), "compacted", &contract::RecentError::code));
+}
+
 TEST_F(ApplicationErrors, AReplacedTokenThatIsStillTriedIsAFinding) {
   rotate(1);
   api_.pass(2s);

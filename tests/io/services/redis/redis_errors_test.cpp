@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/text.h"
 #include "tests/io/services/redis/redis_fixture.h"
 
 namespace patronus::redis::redis_errors_test {
@@ -52,21 +53,28 @@ TEST_F(RedisErrors, NamesUnsupportedCommandsAndCountsByCode) {
 }
 
 TEST_F(RedisErrors, ContainNoKeyValueOrToken) {
-  for (const std::string& line : {secret_, std::string("user:secret"), std::string("NOSUCH secret"),
-                                  std::string("XREADGROUP GROUP secret c STREAMS secret >"),
-                                  std::string(R"x(EVAL "return redis.error_reply('SECRET secret')" 0)x"),
-                                  std::string(R"x(EVAL "return {err=\"ERR unknown command 'secret'\"}" 0)x")})
+  ASSERT_TRUE(say(secret_).starts_with('-'));
+  for (const char* line : {"secret", "OBJECT secret", "XREADGROUP GROUP secret c STREAMS secret >",
+                           R"x(EVAL "return redis.error_reply('SECRET secret')" 0)x"})
     ASSERT_TRUE(say(line).starts_with('-')) << line;
-  EXPECT_EQ(errors(), (Lines{"1 nosuch ERR", "1 xreadgroup NOGROUP", "2 eval ERR", "2 unknown ERR"}));
-  for (const activity::ErrorRow& row : rows()) EXPECT_FALSE(row.reason.contains("secret")) << row.reason;
+  for (const activity::ErrorRow& row : rows())
+    EXPECT_FALSE(ascii_lower(row.command + row.code + row.reason).contains("secret")) << row.command;
+  EXPECT_EQ(errors(), (Lines{"1 eval ERR", "1 unknown ERR", "1 xreadgroup NOGROUP", "2 unknown ERR"}));
 }
 
 TEST_F(RedisErrors, AreBoundedButTheirTotalsStay) {
-  for (char first = 'a'; first <= 'z'; ++first) {
-    for (const char* rest : {"one", "two"}) (void)say(first + std::string(rest));
+  for (ConnId conn = 2; conn < 52; ++conn) {
+    server_.accept(conn, {"198.51.100." + std::to_string(conn), true}, node_.now());
+    (void)say("AUTH " + secret_ + "\r\nGET", conn);
   }
   EXPECT_EQ(rows().size(), limits::kErrorsKept);
-  EXPECT_TRUE(say("INFO errorstats").contains("errorstat_ERR:count=52\r\n"));
+  EXPECT_TRUE(say("INFO errorstats").contains("errorstat_ERR:count=50\r\n"));
+}
+
+TEST_F(RedisErrors, AScriptCannotPretendThatAQuotaIsFull) {
+  ASSERT_TRUE(say("EVAL \"return redis.error_reply(ARGV[1])\" 0 \"" + std::string(kOutOfMemory) + "\"")
+                  .starts_with("-OOM"));
+  EXPECT_TRUE(experience().refused_writes.empty());
 }
 
 TEST_F(RedisErrors, CountAConnectionWhoseTokenHasExpired) {
