@@ -136,6 +136,8 @@ struct ClusterStatus : PublicStatus {
   bool FIELD(notifications_unconfirmed, kOptional,
              "True if the cluster was restored or forked and notifications to its previous targets are "
              "suspended; otherwise omitted.");
+  uint64_t FIELD(leader_timeouts, kOptional,
+                 "How often the leader has stopped responding lately. Omitted unless that keeps happening.");
   ClientExperience FIELD(clients, kLater, "What the clients of all nodes have experienced lately.");
   std::vector<NodeView> FIELD(nodes, kDefaulted);
   std::vector<NodeLinks> FIELD(network, kOptional,

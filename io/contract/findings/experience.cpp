@@ -1,4 +1,4 @@
-// Findings from what clients have experienced: refused writes, old tokens and slow writes.
+// Findings from what clients have experienced: refused, slow and interrupted writes, and old tokens.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -75,6 +75,15 @@ void look_at_clients(const contract::ClusterStatus& status, std::vector<Finding>
   }
   for (const contract::OldTokenUse& use : clients.old_tokens) {
     if (use.count >= kOldTokenUsesMin) look_at_old_token(use, findings);
+  }
+  if (status.healthy && status.leader_timeouts > 0) {
+    findings.push_back(finding_of(Severity::kOk, "leader_timeouts", "",
+                                  "writes keep pausing for elections: the leader has stopped responding " +
+                                      plural(status.leader_timeouts, "time") + " lately",
+                                  {"check whether the nodes' machines are paused, swapping or short of CPU, "
+                                   "and whether the network drops out. To see "
+                                   "the former leaders, run",
+                                   "patronusctl history"}));
   }
   // Each of these has a finding that names the node.
   const auto is_cause = [](const contract::NodeView& node) {

@@ -220,9 +220,9 @@ std::string ReportTrials::wrong_findings(const Host& asked) {
   bool was_advice = false;
   for (const picojson::value& one : array_of(shown, "findings")) {
     const std::string severity = text_of(one, "severity");
-    // These follow from the requests of earlier trials, and not from the trouble that this one has made.
+    // These follow from earlier trials and faults, and not from the trouble that this one has made.
     const std::string code = text_of(one, "code");
-    if (code != "writes_refused" && code != "old_token" && code != "slow_writes")
+    if (code != "writes_refused" && code != "old_token" && code != "slow_writes" && code != "leader_timeouts")
       found.insert(severity + " " + code + " " + text_of(one, "node"));
     if (was_advice && severity != "ok") return "the most serious is not first in " + shown.serialize();
     was_advice = severity == "ok";

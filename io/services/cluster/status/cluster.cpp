@@ -16,6 +16,7 @@
 #include "io/contract/cluster/export_record.h"
 #include "io/contract/cluster/history.h"
 #include "io/contract/cluster/open_access.h"
+#include "io/contract/findings/failures.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/group_names.h"
@@ -146,6 +147,15 @@ void add_network(contract::ClusterStatus& out, const LinkMatrix& links) {
   }
 }
 
+// Counted by the same rule as a node's crashes.
+uint64_t repeated_leader_timeouts(const StateView& store, int64_t now_ms) {
+  std::vector<int64_t> starts_ms{0};
+  for (const LeaderChange& change : store.history().changes | std::views::reverse) {
+    if (change.cause == LeaderCause::kTimeout) starts_ms.push_back(change.stamp.wall_ms);
+  }
+  return findings::repeated_restarts(starts_ms, now_ms).value_or(contract::Restarts{}).count;
+}
+
 // Also returns what clients have experienced, on which `degraded` depends.
 std::pair<contract::PublicStatus, contract::ClientExperience> public_status(const ClusterService& node,
                                                                             const Status& status, Now now) {
@@ -177,6 +187,7 @@ contract::ClusterStatus status_without_advice(const ClusterService& node, Now no
   auto [known, clients] = public_status(node, status, now);
   contract::ClusterStatus out{std::move(known)};
   out.clients = std::move(clients);
+  out.leader_timeouts = repeated_leader_timeouts(node.state, node.cluster_stamp(now).wall_ms);
   out.ctl_command = node.ctl_command;
   out.protocol = status.protocol;
   out.cluster_version = status.cluster_version;

@@ -19,7 +19,7 @@ const FINDINGS = [
   [/^several_clusters$/, "reference/runbooks#two-leaders"],
   [/^(other_disk|log_contradicted)$/, "reference/runbooks#a-disk-was-restored-from-an-old-copy"],
   [/^state_/, "reference/runbooks#states-differ"],
-  [/^(slow_writes|slow_disk)$/, "reference/runbooks#it-is-slow"],
+  [/^(slow_writes|slow_disk|leader_timeouts)$/, "reference/runbooks#it-is-slow"],
   [/^old_token$/, "reference/runbooks#an-application-gets-errors"],
   [/^(quota|writes_refused)/, "reference/runbooks#the-quota-is-full"],
   [/^memory_/, "reference/runbooks#a-node-is-short-of-memory"],

@@ -37,6 +37,10 @@ TEST(Experience, SlowWritesNameTheirCause) {
                      Severity::kWarning, "queue", ""));
 }
 
+TEST(Experience, ALeaderThatKeepsStallingIsAdvice) {
+  EXPECT_EQ(find({node("n1", kThree, R"(,"leader_timeouts":4)")}).at(0).code, "leader_timeouts");
+}
+
 TEST(Experience, OfSeveralNodesAddsUp) {
   const contract::ClientExperience first{.writes = {{.requests = 1, .disk_ms = 8}},
                                          .old_tokens = {{"shop", 2}}};
