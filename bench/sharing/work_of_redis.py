@@ -58,7 +58,8 @@ subscribe @channels & unsubscribe; ssubscribe @channels & sunsubscribe; psubscri
 pubsub|channels *; pubsub|help; pubsub|numpat; pubsub|numsub @members; pubsub|shardchannels *; pubsub|shardnumsub @members
 multi & mset @pairs & discard; multi & @reads & exec; watch @watched; watch @watched & unwatch
 !auth @half; client LIST; command; config GET *; echo @value; hello 3; info; ping @value; role; select 1; sentinel MASTERS; time
-slowlog GET -1; monitor; wait 0 0; waitaof 0 0 0; readonly; readwrite; quit; reset; multi; mset @new & flushdb; mset @new & flushall
+slowlog GET -1; latency LATEST; monitor; wait 0 0; waitaof 0 0 0; readonly; readwrite; quit; reset; multi
+mset @new & flushdb; mset @new & flushall
 """
 # A ! marks those that are always refused. These two leave a state in which the client's closing PING has no usual reply.
 FOLLOWED_BY = {"redis multi": "discard", "redis reset": "auth @token"}

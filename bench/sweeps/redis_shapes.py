@@ -73,7 +73,7 @@ publish m# @value; spublish m# @value; subscribe m# & unsubscribe m#; ssubscribe
 pubsub|channels *; pubsub|help; pubsub|numpat; pubsub|numsub @members; pubsub|shardchannels *; pubsub|shardnumsub @members
 multi & set t v & discard; multi & incr n & expire n 1000 & exec; watch k# & unwatch
 auth @token; client ID; command; config GET maxmemory; echo @value; hello 2; info; ping; role; select 0; !sentinel MASTERS; time
-slowlog GET 10; wait 0 0; waitaof 0 0 0; !readonly; !readwrite; reset & auth @token
+slowlog GET 10; latency LATEST; wait 0 0; waitaof 0 0 0; !readonly; !readwrite; reset & auth @token
 select 1 & mset @pairs & flushdb & select 0; mset @pairs & flushall
 """
 SHAPES = [shape for line in CASES.strip().splitlines() for shape in line.split("; ")]

@@ -193,7 +193,7 @@ constexpr Row kRows[] = {
     {kMember,   kAll,       "redis",  "PING ECHO SELECT COMMAND INFO TIME MULTI EXEC DISCARD"},
     {kMember,   kAll,       "redis",  "UNWATCH UNSUBSCRIBE PUNSUBSCRIBE SUNSUBSCRIBE SCRIPT|KILL CONFIG|GET"},
     {kMember,   kAll,       "redis",  "MEMORY|HELP OBJECT|HELP PUBSUB|HELP SCRIPT|HELP XGROUP|HELP XINFO|HELP"},
-    {kMember,   kAll,       "redis",  "ROLE WAIT WAITAOF READONLY READWRITE SLOWLOG"},
+    {kMember,   kAll,       "redis",  "ROLE WAIT WAITAOF READONLY READWRITE SLOWLOG LATENCY"},
     {kViewer,   kOfSpace,   "redis",  "WATCH"},
     {kViewer,   kOfSpace,   "redis",  "GET GETRANGE LCS MGET STRLEN SUBSTR"},
     {kOperator, kOfSpace,   "redis",  "APPEND DECR DECRBY GETDEL GETEX GETSET INCR INCRBY INCRBYFLOAT MSET"},

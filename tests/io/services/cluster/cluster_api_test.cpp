@@ -80,7 +80,7 @@ TEST_F(ClusterApi, TheStatusShowsNodesAndFiguresOnlyAfterALogin) {
       api_.ask(kStatus).json(),
       parsed_json(open + R"(,"protocol":2,"cluster_version":1,"state_bytes":8000,"state_quota_bytes":9000,
                         "memory_needed_bytes":872415232,"zone_tolerance":null,
-                        "network":[{"node":"a","links":[]}],
+                        "network":[{"node":"a","links":[]}],"clients":{},
                         "quorum":4,"failure_tolerance":3,"commit_index":200,"applied_index":190,)" +
                   nodes));
   EXPECT_EQ(api_.ask("GET /api/v1/cluster/nodes").json(), parsed_json(R"({"leader":"b","term":5,)" + nodes));
