@@ -288,6 +288,8 @@ void LeaderTrials::drained_nodes_do_not_lead() {
   if (serving() != &able) fail(able.name() + " does not lead, though all other followers drain");
   if (const Duration took = events_.now() - since; took > most_for(18, 8) + limits::kTransferRetry)
     fail("it takes " + said(took) + " until the only node leads that can");
+  // A drained node must lead if only its log has the audit record of the transfer.
+  pass(most_for(4, 4));
   const Term term = able.node().raft().term();
   able.crash(false);
   if (const Host& next = next_leader(term); &next != &first)
