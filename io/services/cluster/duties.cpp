@@ -92,35 +92,6 @@ void record_events(ClusterService& node, DutyHost& host, Now now) {
   if (is_current) keep_drain_mark(node, host, now);
 }
 
-// Sends this node's report at each interval. It also sends one as soon as a link comes up or a component
-// recovers, so that the other nodes' findings about a node that has just started are current.
-class ReportSender {
- public:
-  void step(ClusterService& node, DutyHost& host, Now now) {
-    if (!is_due(node, now) || node.core.raft().log().configuration().empty()) return;
-    const contract::NodeReport report = own_report(node, now);
-    std::string text = contract::to_json(report);
-    if (text.size() <= limits::kNodeReportBytesMax && !host.send_to_all(NodeReport{std::move(text)})) return;
-    node.next_report = now.mono + limits::kNodeReportInterval;
-    failing_ = std::ranges::count(report.components, false, &ComponentView::ok);
-  }
-
- private:
-  bool is_due(const ClusterService& node, Now now) {
-    const size_t links = node.core.context().links.size();
-    if (std::exchange(links_, links) < links || now.mono >= node.next_report) return true;
-    if (failing_ == 0 || now.mono < next_check_) return false;
-    next_check_ = now.mono + kRecoveryCheckInterval;
-    return std::ranges::count(components_of(node.core, now), false, &ComponentView::ok) < failing_;
-  }
-
-  static constexpr std::chrono::milliseconds kRecoveryCheckInterval{10};
-
-  Instant next_check_;
-  size_t links_ = 0;
-  ptrdiff_t failing_ = 0;  // components in the last report
-};
-
 // A learner sends no reports until it has the configuration, which may follow a large snapshot.
 void expect_reports(ClusterService& node, Now now) {
   const Raft& raft = node.core.raft();
@@ -132,6 +103,37 @@ void expect_reports(ClusterService& node, Now now) {
   }
   node.reports.expect_from(senders, now.mono);
 }
+
+// Sends this node's report at each interval. It also sends one as soon as a link comes up or a component
+// recovers, so that the other nodes' findings about a node that has just started are current.
+class ReportSender {
+ public:
+  void step(ClusterService& node, DutyHost& host, Now now) {
+    if (!is_due(node, now) || node.core.raft().log().configuration().empty()) return;
+    expect_reports(node, now);
+    const contract::NodeReport report = own_report(node, now);
+    std::string text = contract::to_json(report);
+    if (text.size() <= limits::kNodeReportBytesMax && !host.send_to_all(NodeReport{std::move(text)})) return;
+    node.next_report = now.mono + limits::kNodeReportInterval;
+    failing_ = std::ranges::count(report.components, false, &ComponentView::ok);
+  }
+
+ private:
+  bool is_due(const ClusterService& node, Now now) {
+    if (now.mono < next_check_) return false;
+    next_check_ = now.mono + kCheckInterval;
+    const size_t links = node.core.context().links.size();
+    if (std::exchange(links_, links) < links || now.mono >= node.next_report) return true;
+    return failing_ > 0 &&
+           std::ranges::count(components_of(node.core, now), false, &ComponentView::ok) < failing_;
+  }
+
+  static constexpr std::chrono::milliseconds kCheckInterval{10};
+
+  Instant next_check_;
+  size_t links_ = 0;
+  ptrdiff_t failing_ = 0;  // components in the last report
+};
 
 }  // namespace
 
@@ -149,7 +151,6 @@ void add_duties(ClusterService& node, Duties& duties) {
   duties.add([&node](DutyHost& host, Now now) { record_events(node, host, now); });
   duties.add(
       [&node, sender = ReportSender()](DutyHost& host, Now now) mutable { sender.step(node, host, now); });
-  duties.every(limits::kNodeReportInterval, [&node](DutyHost&, Now now) { expect_reports(node, now); });
 }
 
 }  // namespace patronus::api
