@@ -120,7 +120,10 @@ def redis_fills_the_cluster(truth: Truth, roles: Roles) -> Iterator[None]:
     with truth.changed(roles.third, "patronusctl config set quota_bytes 16MiB", "patronusctl config unset quota_bytes"), \
             application(truth, roles) as client:
         commands = (b"*3\r\n$3\r\nSET\r\n$3\r\n%03d\r\n$100000\r\n%s\r\n" % (number, bytes(100_000)) for number in range(1_000))
-        assert any(b"OOM" in client.ask("POST", "/api/v1/redis/shop/write", command).body for command in commands)
+        headers = {"Content-Type": "application/x-resp"}
+        answers = (client.ask("POST", "/api/v1/redis/shop/write", command, headers) for command in commands)
+        refusal = next(answer for answer in answers if b"+OK" not in answer.body)
+        assert b"OOM" in refusal.body, refusal
         yield
 
 
