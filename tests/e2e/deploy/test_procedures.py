@@ -3,6 +3,7 @@ that cause each failure are here."""
 
 from __future__ import annotations
 
+import json
 import os
 import unittest
 from typing import Any
@@ -27,8 +28,9 @@ class Procedures(Case):
             self.machines, self.manual = self.site.machines, self.site.manual
             for step in (self.deploy, self.open_ports, self.add_and_remove_a_node, self.separate_balancers, self.replace_a_machine,
                          self.upgrade, self.renew_and_revoke, self.back_up_and_restore, self.quota_is_full, self.program_is_refused,
-                         self.leader_dies, self.database_is_damaged, self.network_is_cut, self.two_nodes_lead, self.rebuild_a_node,
-                         self.majority_is_down, self.majority_is_lost, self.all_machines_are_lost, self.password_is_lost):
+                         self.application_fails, self.leader_dies, self.database_is_damaged, self.network_is_cut, self.two_nodes_lead,
+                         self.rebuild_a_node, self.majority_is_down, self.majority_is_lost, self.all_machines_are_lost,
+                         self.password_is_lost):
                 step()
                 print(f"  {step.__name__}: done [{self.elapsed():.1f} s]", flush=True)
         self.assertEqual([block for block in self.manual.unused() if block.page != "reference/clouds.md"], [],
@@ -155,6 +157,16 @@ class Procedures(Case):
         self.manual.check(check, "private")
         self.manual.run(remedy)
         self.assertEqual(self.manual.sh("dashboard1", write), "200")
+
+    def application_fails(self) -> None:
+        (timing,), (errors,) = self.manual.runbook("It is slow"), self.manual.runbook("An application gets errors")
+        token = json.loads(self.manual.sh("dashboard1", "patronusctl app add worker -o json"))["token"]
+        write = (f"curl -sk -o /dev/null -w '%{{http_code}}' -H 'Authorization: Bearer {token}' -X PUT -d 1 "
+                 "https://localhost:8443/api/v1/state/")
+        self.assertEqual([self.manual.sh("dashboard1", write + key) for key in ("worker/job", "shop/order")], ["201", "403"])
+        self.manual.check(timing, r"writes .* disk", r"(?m)^worker ", codes=(OK, OK))
+        self.manual.check(errors, r"worker .* forbidden")
+        self.manual.sh("dashboard1", "patronusctl app remove worker --yes")
 
     def leader_dies(self) -> None:
         check, remedy = self.manual.runbook("A node is down")

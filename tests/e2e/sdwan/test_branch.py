@@ -173,8 +173,13 @@ class Branch(SitesCase):
 
     def check_without_cluster(self) -> None:
         stored = self.home(self.oslo) / "agent/plan.json"
-        selected = self.api("GET", f"policies/{self.main}/pairs")["items"][0]["selected_path"]
-        wait_for("the agent to store its plan", lambda: f'"selected_path":"{selected}"' in stored.read_text())
+
+        def is_stored() -> bool:
+            """The cluster may still be returning to the preferred path, so its selection is read each time."""
+            selected = self.api("GET", f"policies/{self.main}/pairs")["items"][0]["selected_path"]
+            return f'"selected_path":"{selected}"' in stored.read_text()
+
+        wait_for("the agent to store its plan", is_stored)
         for node in self.cluster.nodes:
             node.kill()
         self.stop_agent(self.oslo)
