@@ -67,6 +67,8 @@ SHARING = {
     r"redis_libraries:.*flows": {"alone": True},
     r"full_etcd_kubernetes(_move)?:": {"alone": True},
     r"full_containers:|newer_debian:": {"alone": True, "timeout": 3 * HOUR},
+    # With fast failover, a starved HAProxy takes working nodes out, and these tests allow no failed request.
+    r"(three_machines|reconfigure):": {"min_load": 1.1},
     # The CPU time of a container that is killed can't be measured.
     rf"({'|'.join(ON_MACHINES)}):": {"min_load": 0.6},
     # Two of its cases install into the same cached system.

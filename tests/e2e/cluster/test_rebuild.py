@@ -194,12 +194,14 @@ class Rebuild(Case):
                 writers.finish()
             node = cluster.followers()[0]
             node.kill()
-            before = {path.name: path.stat().st_size for path in node.data.iterdir() if path.name != "LOCK"}
+            staying = {"LOCK", "outage-starts"}
+            before = {path.name: path.stat().st_size for path in node.data.iterdir() if path.name not in staying}
             zeros_over_the_log(node)
             node.start()
             wait_for(f"{node} to be back", lambda: is_back(cluster, node))
             aside = {path.name: path.stat().st_size for path in (node.data / "aside-1").iterdir()}
             self.assertEqual(aside, before)
+            self.assertEqual(len((node.data / "outage-starts").read_text().split()), 2, "the crash is still counted")
 
     def test_where_all_disks_are_damaged_nobody_begins_anew(self) -> None:
         with Cluster(election_timeout=SHORT_TIMEOUT, settings=SETTINGS).start() as cluster:

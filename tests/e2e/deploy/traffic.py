@@ -12,6 +12,8 @@ import uuid
 from typing import Optional, Sequence
 
 import redis
+from redis.backoff import ConstantBackoff
+from redis.retry import Retry
 
 from client import TIMEOUT_SECONDS, Client, Unreachable, state_path
 from haproxy import SERVER_COOKIE
@@ -189,7 +191,9 @@ class Traffic:
         by_http, by_redis = ([key for visitor in self.visitors[kind] for key in visitor.acknowledged] for kind in ("HTTPS", "Redis"))
         stored = self._front.list_all(NAMESPACE)
         lost = [key for key in by_http if key not in stored or (stored[key]["value"], stored[key]["version"]) != (key, 1)]
-        with redis.Redis.from_url(self._redis_url, socket_timeout=TIMEOUT_SECONDS) as client:
+        # A load balancer that is still settling may close the connection, which says nothing about the data.
+        with redis.Redis.from_url(self._redis_url, socket_timeout=TIMEOUT_SECONDS, retry=Retry(ConstantBackoff(0.5), 20),
+                                  retry_on_error=[redis.ConnectionError]) as client:
             lost += [key for key in by_redis if client.get(key) != key.encode()]
         assert not lost, f"{len(lost)} acknowledged writes are lost or were done twice: {lost[:5]}"
         return len(by_http) + len(by_redis)
