@@ -54,7 +54,7 @@ Profile idle_profile(uint32_t nodes) {
   profile.sync_max = 2ms;
   profile.think_max = 2min;
   profile.session_idle = 2h;
-  profile.segment_bytes = 256 * 1024;
+  profile.segment_bytes = size_t{256} * 1024;
   profile.trouble_interval = 20ms;  // no fault is enabled, but time passes only while something is scheduled
   return profile;
 }
@@ -79,6 +79,7 @@ class FaultedCluster {
   [[nodiscard]] std::vector<HostId> nodes() {
     std::vector<HostId> ids;
     const HostId first = random().choose(nodes_);
+    ids.reserve(nodes_);
     for (HostId i = 0; i < nodes_; ++i) ids.push_back((first + i) % nodes_);
     return ids;
   }

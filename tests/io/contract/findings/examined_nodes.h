@@ -56,8 +56,7 @@ inline testing::AssertionResult finds(const std::vector<Finding>& findings, Seve
                                       const std::string& text, const std::string& remedy) {
   std::string all;
   for (const Finding& entry : findings) {
-    if (entry.severity == severity && entry.text.find(text) != std::string::npos &&
-        entry.remedy.find(remedy) != std::string::npos)
+    if (entry.severity == severity && entry.text.contains(text) && entry.remedy.contains(remedy))
       return testing::AssertionSuccess();
     all += entry.text + " => " + entry.remedy + "\n";
   }
