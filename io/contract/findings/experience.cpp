@@ -43,8 +43,7 @@ void look_at_old_token(const contract::OldTokenUse& use, std::vector<Finding>& f
                  ", which is no longer valid") +
           "; it was refused " + plural(use.count, "time"),
       {"give the client a current token, or stop it. This warning clears 10 minutes after its last attempt. "
-       "To see "
-       "its address, run",
+       "To see its address, run",
        "patronusctl app errors" +
            (is_application && !use.application.starts_with('-') ? " " + use.application : "")}));
   if (is_application) findings.back().subject = {contract::SubjectKind::kApplication, use.application};
@@ -81,8 +80,7 @@ void look_at_clients(const contract::ClusterStatus& status, std::vector<Finding>
                                   "writes keep pausing for elections: the leader has stopped responding " +
                                       plural(status.leader_timeouts, "time") + " lately",
                                   {"check whether the nodes' machines are paused, swapping or short of CPU, "
-                                   "and whether the network drops out. To see "
-                                   "the former leaders, run",
+                                   "and whether the network drops out. To see the former leaders, run",
                                    "patronusctl history"}));
   }
   // Each of these has a finding that names the node.

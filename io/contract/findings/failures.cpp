@@ -27,8 +27,7 @@ struct ErrorHelp {
 constexpr auto kErrorHelp = std::to_array<ErrorHelp>({
     {kListenerFailed, "can't open a port for clients",
      "stop the program that uses the port, or choose another port with `patronusctl config set NAME PORT`; "
-     "the node "
-     "retries every second"},
+     "the node retries every second"},
     {kCertificateRejected, "has rejected its new certificate files",
      "replace the files with valid ones before the node restarts; it reloads them automatically"},
     {kCertificateRevoked, "is using a revoked certificate",

@@ -11,7 +11,7 @@ using contract::QuotaScope;
 using contract::RefusedWrites;
 
 void WriteStats::count(const WriteResult& result, Duration latency, Instant now) {
-  // An outage is no slowdown, and has its own findings.
+  // Writes that fail in an outage don't count as slow; the outage has its own findings.
   if (result.outcome >= Outcome::kNoLeader) return;
   if (result.outcome == Outcome::kQuotaExceeded) count_refusal(result.id, now);
   Work work = result.units.empty() ? result.work.value : 0;
